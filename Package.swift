@@ -47,12 +47,15 @@ let modules: [Target] = [
     module("BlobStore", uses: ["CLinux", "Cleaning", "Digests", "Layers", "Removal", .system]),
     module("Sandbox", uses: ["CLinux", "Digests", "Removal", .system]),
     module(
-        "Registry", uses: ["Digests", "Images", .http, .logging, .nioCore, .nioHTTP1, .nioSSL, .subprocess, .system]),
+        "Registry",
+        uses: [
+            "Digests", "HTTPMessages", "Images", .http, .logging, .nioCore, .nioHTTP1, .nioSSL, .subprocess, .system,
+        ]),
     module("HTTP2", uses: ["CNghttp2", .httpTypes]),
     // Before whoever keeps agreed records: it knows of etcd, and nothing of stages.
     module("Etcd", uses: ["CLinux", "HTTP2", .httpTypes, .nioCore, .nioPosix, .nioSSL, .system]),
     // Before Publishing: voters keep the records of repos that they publish nothing to.
-    module("Ledgers", uses: ["Digests", "Etcd", .system]),
+    module("Ledgers", uses: ["Digests", "Etcd", "Settings", .system]),
     module("Locks", uses: ["Digests", .http, .nioCore, .nioHTTP1, .nioSSL, .subprocess, .system, .yams]),
     module(
         "Building",
@@ -97,7 +100,7 @@ let modules: [Target] = [
             .httpTypes, .logging,
             .system,
         ],
-        swiftSettings: .house
+        swiftSettings: .house, linkerSettings: .program
     ),
 
     // Tests, a folder per module.
@@ -127,7 +130,7 @@ let modules: [Target] = [
         dependencies: [
             "weft", "Authority", "Building", "Digests", "FileTrees", "Images", "Ledgers", "Mesh", "Naming", "Peering",
             "Projects",
-            "Registry", "Reports", "Scheduling", "Settings", .arguments, .logging, .system,
+            "Registry", "Reports", "Scheduling", "Settings", "TLS", .arguments, .logging, .system,
         ],
         swiftSettings: .house),
     tests(of: "Naming", with: ["Digests", "Dockerfiles", "Images", "Projects", "Stages"]),
@@ -156,7 +159,7 @@ let modules: [Target] = [
         path: "Tests/LedgerProposers", swiftSettings: .house),
     tests(
         of: "Ledgers",
-        with: ["Digests", "Etcd", "EtcdTesting", "LedgerTesting", "MeshSimulation", .system]),
+        with: ["Digests", "Etcd", "EtcdTesting", "LedgerTesting", "MeshSimulation", "Settings", .system]),
     tests(of: "Building", with: ["Dockerfiles", "FileTrees", "Sandbox"]),
     tests(
         of: "Locks",
@@ -167,13 +170,13 @@ let modules: [Target] = [
         with: [
             "Digests", "Images", "LedgerTesting", "Ledgers", "Locks", "Mesh", "MeshSimulation", "Planning", "Reports",
             "Stages",
-        ]),
+        ], except: ["Simulation/StoryTeller.swift"]),
     tests(
         of: "Peering",
         with: [
-            "Authority", "Availability", "BlobStore", "Building", "Digests", "HTTPMessages", "Images", "Membership",
-            "Mesh", "Registry", "RegistryServer", "Reports", "Settings", "Stages", "TLS", "Transport", .httpTypes,
-            .logging, .system,
+            "Authority", "Availability", "BlobStore", "Building", "Digests", "Etcd", "EtcdTesting", "HTTPMessages",
+            "Images", "Ledgers", "Membership", "Mesh", "Registry", "RegistryServer", "Reports", "Settings", "Stages",
+            "TLS", "Transport", .httpTypes, .logging, .system,
         ]),
     tests(of: "Settings", inputs: true),
     tests(of: "HTTPMessages", with: [.httpTypes]),
@@ -232,6 +235,20 @@ let fuzzing: [Target] =
             swiftSettings: .house + [.unsafeFlags(["-parse-as-library"])])
     ]
 
+/// Only Tests/Simulation/run asks for it: it tells the stories that are too long for a debug build.
+let stories: [Target] =
+    Context.environment["WEFT_STORIES"] == nil
+    ? []
+    : [
+        .executableTarget(
+            name: "StoryTeller",
+            dependencies: [
+                "Digests", "Images", "LedgerTesting", "Ledgers", "Locks", "Mesh", "MeshSimulation", "Planning",
+                "Publishing", "Reports", "Stages",
+            ],
+            path: "Tests/PublishingTests/Simulation", swiftSettings: .house)
+    ]
+
 /// Only those who measure ask for them: the benchmark tool is no dependency of anything else.
 let benchmarks: [Target] =
     Context.environment["WEFT_BENCHMARKS"] == nil
@@ -243,13 +260,28 @@ let benchmarks: [Target] =
         .executableTarget(
             name: "SchedulerDrain", dependencies: ["ScheduleShapes", "Scheduling"], path: "benchmarks/SchedulerDrain",
             swiftSettings: .house),
+        .target(name: "LoadMeasuring", path: "benchmarks/LoadMeasuring", swiftSettings: .house),
         .executableTarget(
             name: "LedgerLoad",
-            dependencies: ["Digests", "Etcd", "Images", "Ledgers", "Locks", "Registry", .arguments, .logging],
+            dependencies: [
+                "Digests", "Etcd", "Images", "Ledgers", "LoadMeasuring", "Locks", "Registry", .arguments, .logging,
+            ],
             path: "benchmarks/LedgerLoad", swiftSettings: .house),
         .executableTarget(
-            name: "MembershipTable", dependencies: ["Membership", "MembershipSimulation"],
+            name: "MeshLoad",
+            dependencies: [
+                "Authority", "BlobStore", "Building", "Digests", "Images", "LoadMeasuring", "Mesh", "Peering",
+                "Registry", "Settings", "TLS", .arguments, .logging, .system,
+            ],
+            path: "benchmarks/MeshLoad", swiftSettings: .house),
+        .target(name: "GrowthTables", path: "benchmarks/GrowthTables", swiftSettings: .house),
+        .executableTarget(
+            name: "MembershipTable", dependencies: ["GrowthTables", "Membership", "MembershipSimulation"],
             path: "benchmarks/MembershipTable", swiftSettings: .house),
+        .executableTarget(
+            name: "AvailabilityTable",
+            dependencies: ["Availability", "GrowthTables", "Membership", "MembershipSimulation"],
+            path: "benchmarks/AvailabilityTable", swiftSettings: .house),
         .target(
             name: "BenchmarkBodies", dependencies: ["Digests", "FileTrees", "Layers", "ScheduleShapes", .system],
             path: "benchmarks/BenchmarkBodies", swiftSettings: .house),
@@ -263,6 +295,13 @@ let benchmarks: [Target] =
         benchmark(of: "Layers"),
         benchmark(of: "Scheduling"),
     ]
+
+/// What StoryTeller and AvailabilityTable look into, like tests: a release build shows it only when it is told to. All others
+/// stay as they are, so that what is compiled is used.
+let opened: [String] = (stories.isEmpty ? [] : ["Publishing"]) + (benchmarks.isEmpty ? [] : ["Availability"])
+for target in modules where opened.contains(target.name) {
+    target.swiftSettings?.append(.unsafeFlags(["-enable-testing"]))
+}
 
 let package = Package(
     name: "weft",
@@ -282,9 +321,12 @@ let package = Package(
     ]
         + (benchmarks.isEmpty
             ? [] : [.package(url: "https://github.com/ordo-one/benchmark", exact: "1.38.1", traits: [])]),
-    targets: recompiled(modules + fuzzing + benchmarks),
+    targets: recompiled((stories.isEmpty ? modules : withoutStories(modules) + stories) + fuzzing + benchmarks),
     swiftLanguageModes: [.v6]
 )
+
+/// No file belongs to two targets: what StoryTeller tells is a part of PublishingTests otherwise.
+func withoutStories(_ modules: [Target]) -> [Target] { modules.filter { $0.name != "PublishingTests" } }
 
 /// `targets`, each with everything below it as a dependency: values hold values of lower modules, so their layout
 /// changes with those, and a build that only looks at direct uses would link modules that do not fit together.
@@ -321,6 +363,13 @@ extension Target.Dependency {
     static var yams: Self { .product(name: "Yams", package: "Yams") }
 }
 
+extension [LinkerSetting] {
+    /// Nobody looks up names in a program; with a static runtime there are 50,000 that each start would go through.
+    static let program = [
+        LinkerSetting.unsafeFlags(["-Xlinker", "--no-export-dynamic"], .when(configuration: .release))
+    ]
+}
+
 extension [SwiftSetting] {
     static var house: Self {
         [
@@ -342,11 +391,13 @@ func library(_ name: String, pkgConfig: String, apt package: String) -> Target {
     .systemLibrary(name: name, pkgConfig: pkgConfig, providers: [.apt([package])])
 }
 
-/// `inputs`: the folder `Inputs` holds saved inputs, which tests read by path.
-func tests(of name: String, with modules: [Target.Dependency] = [], inputs: Bool = false) -> Target {
+/// `inputs`: the folder `Inputs` holds saved inputs, which tests read by path. `except`: files of another target.
+func tests(
+    of name: String, with modules: [Target.Dependency] = [], inputs: Bool = false, except files: [String] = []
+) -> Target {
     .testTarget(
-        name: "\(name)Tests", dependencies: [.byName(name: name)] + modules, exclude: inputs ? ["Inputs"] : [],
-        swiftSettings: .house)
+        name: "\(name)Tests", dependencies: [.byName(name: name)] + modules,
+        exclude: (inputs ? ["Inputs"] : []) + files, swiftSettings: .house)
 }
 
 /// The tool finds its targets by the folder `Benchmarks`.

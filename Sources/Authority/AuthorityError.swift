@@ -5,6 +5,8 @@ import SystemPackage
 package enum AuthorityError: Error, Equatable, Sendable {
     /// A file call failed; `code` is errno.
     case file(action: String, path: String, code: Int32)
+    /// Another process keeps a lock for longer than its work takes.
+    case locked(path: String)
     /// A file that would be overwritten.
     case exists(path: String)
     case missing(path: String)
@@ -28,6 +30,9 @@ extension AuthorityError: CustomStringConvertible {
     package var description: String {
         switch self {
         case .file(let action, let path, let code): "can't \(action) \(path): \(Errno(rawValue: code))."
+        case .locked(let path):
+            "another process holds \(path) and does not let go of it: it may be stopped. `fuser \(path)` says which one it "
+                + "is: let it go on or end it, and try again."
         case .exists(let path):
             "\(path) exists already. Nothing was changed. Choose another folder, or say --force to replace it."
         case .missing(let path): "\(path) does not exist."

@@ -10,6 +10,8 @@ package enum CertificateFiles {
     static let keyMode: CInterop.Mode = 0o600
     static let certificateMode: CInterop.Mode = 0o644
     static let folderMode: CInterop.Mode = 0o700
+    /// What the group of a key has where its owner wants it to.
+    private static let group: CInterop.Mode = 0o040
     /// What "others" may have.
     private static let others: CInterop.Mode = 0o007
 
@@ -42,11 +44,13 @@ package enum CertificateFiles {
     }
 
     /// Beside its place, synced, then moved there: a reader finds the old file or the new one.
+    /// - Parameter old: whose owner has the new file, too; nil: that of the file that it replaces.
     package static func write(
-        _ text: String, to path: FilePath, isSecret: Bool, replaces: Bool
+        _ text: String, to path: FilePath, isSecret: Bool, replaces: Bool, ownedAs old: FilePath? = nil
     ) throws(AuthorityError) {
         if !replaces, exists(path) { throw .exists(path: path.string) }
-        let mode = isSecret ? keyMode : certificateMode
+        let owner = owner(of: old ?? path)
+        let mode = isSecret ? keyMode | (owner?.st_mode ?? 0) & group : certificateMode
         let name = path.lastComponent?.string ?? "file"
         let draft = path.removingLastComponent().appending(".\(name).\(getpid()).new")
         _ = unsafe unlink(draft.string)
@@ -55,6 +59,7 @@ package enum CertificateFiles {
                 draft, .writeOnly, options: [.create, .exclusiveCreate, .closeOnExec, .noFollow],
                 permissions: FilePermissions(rawValue: mode))
             try file.closeAfter {
+                if let owner, fchown(file.rawValue, owner.st_uid, owner.st_gid) != 0 { throw Errno(rawValue: errno) }
                 // The user's mask took bits away.
                 guard fchmod(file.rawValue, mode) == 0 else { throw Errno(rawValue: errno) }
                 _ = try file.writeAll(Array(text.utf8))
@@ -68,11 +73,51 @@ package enum CertificateFiles {
         try place(draft, at: path, replaces: replaces)
     }
 
+    /// Who has a file, for root to leave it to them; nil without such a file, and for others, who can give nothing away.
+    private static func owner(of path: FilePath) -> stat? {
+        var status = stat()
+        guard geteuid() == 0, unsafe stat(path.string, &status) == 0 else { return nil }
+        return status
+    }
+
+    /// Tries to take a lock: 5 s together, and who holds it only writes two small files.
+    static let lockTriesMax = 250
+    /// Between two looks at what another process is about to change.
+    private static let pauseMicroseconds: UInt32 = 20_000
+
+    static func pause() { usleep(pauseMicroseconds) }
+
+    /// Runs `body` while no other process does the same; the lock is free as soon as its holder is dead. One that is only
+    /// stopped keeps it: then this throws `locked`.
+    /// - Parameter other: whose owner can take the lock, too.
+    static func locked(
+        by path: FilePath, ownedAs other: FilePath, triesMax: Int = lockTriesMax,
+        _ body: () throws(AuthorityError) -> Void
+    ) throws(AuthorityError) {
+        // A file that is there is not given away: in somebody's folder it may be a link to any other.
+        if !exists(path) { try? write("", to: path, isSecret: true, replaces: false, ownedAs: other) }
+        let file: FileDescriptor
+        do {
+            file = try FileDescriptor.open(
+                path, .readWrite, options: [.create, .closeOnExec, .noFollow],
+                permissions: FilePermissions(rawValue: keyMode))
+        } catch { throw AuthorityError(error, "lock", path) }
+        defer { try? file.close() }
+        var tries = 1
+        while flock(file.rawValue, LOCK_EX | LOCK_NB) != 0 {
+            guard errno == EWOULDBLOCK || errno == EINTR else { throw failure("lock", path) }
+            guard tries < triesMax else { throw .locked(path: path.string) }
+            tries += 1
+            pause()
+        }
+        try body()
+    }
+
     static func move(_ path: FilePath, to target: FilePath) throws(AuthorityError) {
         guard unsafe rename(path.string, target.string) == 0 else { throw failure("write", target) }
     }
 
-    static func remove(_ path: FilePath) { _ = unsafe unlink(path.string) }
+    package static func remove(_ path: FilePath) { _ = unsafe unlink(path.string) }
 
     /// `link` takes no name that is in use, `rename` does.
     private static func place(_ draft: FilePath, at path: FilePath, replaces: Bool) throws(AuthorityError) {

@@ -28,6 +28,19 @@ package struct CertificateRequest: Sendable {
         } catch { throw .unfit(what: "the request of `\(subject.name)`", why: "it can't be made: \(error)") }
     }
 
+    /// Before what is signed: the same key signs results and a node's records, which never begin so.
+    private static let purpose = "weft certificate request 1\n"
+
+    private var signed: [UInt8] { Array(Self.purpose.utf8) + der }
+
+    /// With the key of the certificate that is to be followed.
+    package func proof(by old: NodeKey) throws(AuthorityError) -> [UInt8] { try old.sign(signed) }
+
+    /// Whether `proof` was made with the key of that certificate.
+    func isProven(by proof: [UInt8], of peer: CertifiedPeer) -> Bool {
+        NodeKey.verify(proof, of: signed, by: peer.publicKey)
+    }
+
     /// As it came. Its signature was checked; whether it may be granted is `RenewalRule`'s to say.
     package init(der: [UInt8]) throws(AuthorityError) {
         let what = "the certificate request"

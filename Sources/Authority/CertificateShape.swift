@@ -5,18 +5,28 @@ import X509
 enum CertificateShape {
     /// RFC 5280 section 4.1.2.2 allows no more.
     static let serialBytes = 20
+    /// Those at its beginning, which a renewed certificate has from the one before: by them it is known what came of a
+    /// certificate. The others make each serial number its own.
+    private static let lineageBytes = 12
 
     static func commonName(_ name: String) throws -> DistinguishedName {
         try DistinguishedName { CommonName(name) }
     }
 
     /// Random, positive, and always of the same length.
-    static func serial() -> Certificate.SerialNumber {
+    /// - Parameter old: of the certificate that is renewed; nil: this one begins a lineage.
+    static func serial(after old: String? = nil) -> Certificate.SerialNumber {
         var random = SystemRandomNumberGenerator()
         var bytes = (0..<serialBytes).map { _ in UInt8.random(in: .min ... .max, using: &random) }
         bytes[0] = bytes[0] & 0x3F | 0x40
+        if let inherited = old.flatMap({ Hexadecimal.bytes(lineage(of: $0)) }) {
+            bytes.replaceSubrange(..<inherited.count, with: inherited)
+        }
         return Certificate.SerialNumber(bytes: bytes)
     }
+
+    /// What the serial numbers of a certificate and of all that it was renewed to have in common.
+    static func lineage(of serial: some StringProtocol) -> String { String(serial.prefix(2 * lineageBytes)) }
 
     static func authority(_ key: Certificate.PublicKey) throws -> Certificate.Extensions {
         try Certificate.Extensions {

@@ -81,6 +81,11 @@ package struct CertifiedPeer: Hashable, Sendable {
         }
     }
 
+    /// Whether the certificate with that serial number is this one, or was renewed to it or from it.
+    package func isOfLineage(_ serial: String) -> Bool {
+        CertificateShape.lineage(of: serial) == CertificateShape.lineage(of: self.serial)
+    }
+
     /// Seconds that it was issued for; the slack before its making is no part of them.
     package var lifetime: Int64 { max(1, notAfter - notBefore - CertificateTime.slack) }
 

@@ -2,7 +2,8 @@
 package import SystemPackage
 
 /// A line each: `serial HEX REASON…` or `name NAME REASON…`; blanks and lines that begin with `#` are passed over.
-/// A name is denied with every certificate that bears it, those to come too, until the line is taken away.
+/// A name is denied with every certificate that bears it, those to come too, until the line is taken away; a serial number
+/// with all certificates of its lineage: who stole a key may have renewed its certificate since.
 package struct DenyList: Equatable, Sendable {
     package static let fileName = "denied"
     /// Lines that deny.
@@ -14,11 +15,12 @@ package struct DenyList: Equatable, Sendable {
 
     package static let heading = """
         # Certificates of this mesh that are not believed any more, a line each:
-        #   serial HEX REASON    one certificate
+        #   serial HEX REASON    one certificate, and those that it was renewed to
         #   name NAME REASON     all certificates of a node or client, those to come too
 
         """
 
+    /// By lineage.
     private var serials: [String: String] = [:]
     private var names: [String: String] = [:]
 
@@ -37,7 +39,7 @@ package struct DenyList: Equatable, Sendable {
             let reason = words.count == 3 ? Self.reason(words[2]) : "no reason given"
             let subject = words.count > 1 ? String(words[1]) : ""
             if kind == "serial", Hexadecimal.isText(subject), subject.utf8.count <= Self.serialDigitsMax {
-                serials[subject] = reason
+                serials[CertificateShape.lineage(of: subject)] = reason
             } else if kind == "name", MeshName.problem(subject) == nil {
                 names[subject] = reason
             } else {
@@ -68,13 +70,17 @@ package struct DenyList: Equatable, Sendable {
         let lines = text.split(separator: "\n", omittingEmptySubsequences: false)
         let rest = lines.filter { line in
             let words = line.split(maxSplits: 2) { $0 == " " || $0 == "\t" || $0 == "\r" }
-            return words.count < 2 || words[0].hasPrefix("#") || words[1] != subject
+            guard words.count > 1, !words[0].hasPrefix("#") else { return true }
+            return words[0] == "serial"
+                ? CertificateShape.lineage(of: words[1]) != CertificateShape.lineage(of: subject) : words[1] != subject
         }
         return rest.count < lines.count ? rest.joined(separator: "\n") : nil
     }
 
     /// The reason; nil when the peer is not denied.
-    package func isDenied(_ peer: CertifiedPeer) -> String? { serials[peer.serial] ?? names[peer.name] }
+    package func isDenied(_ peer: CertifiedPeer) -> String? {
+        serials[CertificateShape.lineage(of: peer.serial)] ?? names[peer.name]
+    }
 
     /// The line that denies `subject`, a serial number's 40 digits or a name.
     package static func line(for subject: String, reason: String) throws(AuthorityError) -> String {

@@ -66,10 +66,12 @@ package struct MeshAuthority: Sendable {
     /// A certificate for the owner of `publicKey`.
     /// - Parameters:
     ///   - publicKey: Ed25519, 32 bytes.
+    ///   - old: the certificate that this one renews, so that who denies one denies both.
     ///   - seconds: how long from `now` on; never longer than the authority's own.
     ///   - now: Unix seconds.
     package func issue(
-        _ subject: CertificateSubject, to publicKey: [UInt8], seconds: Int64, now: Int64
+        _ subject: CertificateSubject, to publicKey: [UInt8], after old: CertifiedPeer? = nil, seconds: Int64,
+        now: Int64
     ) throws(AuthorityError) -> IssuedCertificate {
         guard now <= certificate.notAfter else { throw .authorityEnded(name: certificate.name) }
         do {
@@ -77,8 +79,8 @@ package struct MeshAuthority: Sendable {
             let issuer = certificate.certificate
             let made = try CertificateTime(from: now, seconds: seconds).ending(noLaterThan: certificate.notAfter)
                 .certificate(
-                    serial: CertificateShape.serial(), of: owner, subject: CertificateShape.commonName(subject.name),
-                    issuer: issuer.subject,
+                    serial: CertificateShape.serial(after: old?.serial), of: owner,
+                    subject: CertificateShape.commonName(subject.name), issuer: issuer.subject,
                     extensions: CertificateShape.leaf(subject, key: owner, authority: issuer), key: key.certificateKey)
             let document = try made.serializeAsPEM()
             return IssuedCertificate(

@@ -1,4 +1,5 @@
 // A node's or client's certificate and key as a pair of files: NAME.pem and NAME.key in one folder.
+import Glibc
 package import SystemPackage
 
 package struct PeerFiles: Sendable {
@@ -17,20 +18,37 @@ package struct PeerFiles: Sendable {
 
     /// The key of a certificate that is about to come.
     private var nextKey: FilePath { FilePath(key.string + ".next") }
+    /// Builds of one host may renew their certificate at the same time.
+    private var lock: FilePath { FilePath(key.string + ".lock") }
 
     /// Puts a new pair in the place of the one there. A process that is killed on the way leaves a pair that fits, or one
     /// that `settle` mends.
     package func renew(_ issued: IssuedCertificate, key nodeKey: NodeKey) throws(AuthorityError) {
-        try CertificateFiles.write(try nodeKey.pem(), to: nextKey, isSecret: true, replaces: true)
-        try CertificateFiles.write(issued.pem, to: certificate, isSecret: false, replaces: true)
-        try CertificateFiles.move(nextKey, to: key)
+        try CertificateFiles.locked(by: lock, ownedAs: key) { () throws(AuthorityError) in
+            try CertificateFiles.write(
+                try nodeKey.pem(), to: nextKey, isSecret: true, replaces: true, ownedAs: key)
+            try CertificateFiles.write(issued.pem, to: certificate, isSecret: false, replaces: true)
+            try CertificateFiles.move(nextKey, to: key)
+        }
     }
 
-    /// Ends what a killed process began with `renew`.
+    /// Ends what a killed process began with `renew`. Who may only read the files leaves that to others.
     package func settle() throws(AuthorityError) {
         guard CertificateFiles.exists(nextKey) else { return }
-        let isOfCertificate = try NodeKey(file: nextKey).publicKey == read().publicKey
-        if isOfCertificate { try CertificateFiles.move(nextKey, to: key) } else { CertificateFiles.remove(nextKey) }
+        do throws(AuthorityError) {
+            try CertificateFiles.locked(by: lock, ownedAs: key) { () throws(AuthorityError) in
+                // Whoever was at it has ended it.
+                guard CertificateFiles.exists(nextKey) else { return }
+                let isOfCertificate = try NodeKey(file: nextKey).publicKey == read().publicKey
+                if isOfCertificate {
+                    try CertificateFiles.move(nextKey, to: key)
+                } else {
+                    CertificateFiles.remove(nextKey)
+                }
+            }
+        } catch {
+            guard case .file(_, _, let code) = error, code == EACCES || code == EROFS else { throw error }
+        }
     }
 
     /// The key first: a certificate without its key would be of no use, and a key waits for its certificate.
@@ -45,6 +63,32 @@ package struct PeerFiles: Sendable {
 
     /// The first certificate of the file.
     package func read() throws(AuthorityError) -> CertifiedPeer { try CertificateFile(certificate).leaf }
+
+    /// Readings of a pair, in case others renew it between that of the certificate and that of the key.
+    private static let readingsMax = 10
+
+    /// The certificate and its key, which fit each other. A node's key that everybody may open is refused.
+    package func readPair() throws(AuthorityError) -> PeerPair {
+        for _ in 0..<Self.readingsMax {
+            let pem = try CertificateFiles.read(certificate)
+            let file = try CertificateFile(pem: pem, what: certificate.string)
+            let text = try file.leaf.role == .node ? CertificateFiles.readKey(key) : CertificateFiles.read(key)
+            let pair = PeerPair(pem: pem, certificate: file, key: try NodeKey(pem: text, what: key.string))
+            if pair.key.publicKey == file.leaf.publicKey { return pair }
+            try settle()
+            CertificateFiles.pause()
+        }
+        throw .unfit(
+            what: key.string, why: "it is not the key of \(certificate); `weft ca renew` makes a new pair")
+    }
+}
+
+/// What lies in the files of a peer at one moment.
+package struct PeerPair: Sendable {
+    /// The certificate and those above it.
+    package let pem: String
+    package let certificate: CertificateFile
+    package let key: NodeKey
 }
 
 /// What a PEM file of a peer holds: its own certificate, and those above it.

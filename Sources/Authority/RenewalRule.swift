@@ -9,19 +9,25 @@ package enum RenewalRule {
     }
 
     /// - Parameters:
-    ///   - peer: whom the link's certificate names; TLS has checked its chain.
+    ///   - peer: whom the certificate names that is to be followed; its authority's signature was checked.
+    ///   - proof: by that certificate's key. Who has only an older one, as a thief may, gets nothing of this one's lineage.
+    ///   - isListed: whether the config lets this client renew, and with it who stole its key, until it is denied.
     ///   - now: Unix seconds.
     package static func decide(
-        _ request: CertificateRequest, from peer: CertifiedPeer, denied: DenyList, now: Int64
+        _ request: CertificateRequest, from peer: CertifiedPeer, proof: [UInt8], denied: DenyList,
+        isListed: Bool = false, now: Int64
     ) -> Decision {
+        guard request.isProven(by: proof, of: peer) else {
+            return .refuse("who asks does not have the key of that certificate of `\(peer.name)`")
+        }
         if let reason = denied.isDenied(peer) { return .refuse("`\(peer.name)` is on the deny list: \(reason)") }
         switch peer.validity(at: now) {
         case .valid: break
         case .expired: return .refuse("the certificate of `\(peer.name)` has expired; issue one with `weft ca renew`")
         case .notYet: return .refuse("the certificate of `\(peer.name)` is not yet valid; is a clock wrong?")
         }
-        guard peer.role == .node else {
-            return .refuse("`\(peer.name)` is a client; clients get certificates from `weft ca issue client`")
+        guard peer.role == .node || isListed else {
+            return .refuse("`\(peer.name)` is a client that no `tls.renews` names where the authority's key is")
         }
         if let difference = request.subject.difference(from: peer.subject) {
             return .refuse("\(difference); only `weft ca issue` changes what a certificate says")

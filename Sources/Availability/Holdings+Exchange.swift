@@ -48,17 +48,20 @@ extension Holdings {
     }
 
     mutating func receive(_ bytes: [UInt8], from peer: NodeName) {
-        guard slots[peer] != nil else { return }
         do throws(Unreadable) {
-            switch try AvailabilityPacket(bytes) {
-            case .hash(let theirs): if theirs != hash { sendSummary(to: peer) }
-            case .summary(let known, let wantsAnswer): take(known, wantsAnswer: wantsAnswer, from: peer)
-            case .batches(let batches): for batch in batches { take(batch, from: peer) }
-            case .since(let epoch, let version): answer(epoch, version, to: peer)
-            }
+            receive(try AvailabilityPacket(bytes), from: peer)
         } catch {
             counts.unreadablePackets += 1
             effects.append(.warn(peer, "sent what is no packet: \(error)"))
+        }
+    }
+
+    mutating func receive(_ packet: AvailabilityPacket, from peer: NodeName) {
+        switch packet {
+        case .hash(let theirs): if theirs != hash { sendSummary(to: peer) }
+        case .summary(let known, let wantsAnswer): take(known, wantsAnswer: wantsAnswer, from: peer)
+        case .batches(let batches): for batch in batches { take(batch, from: peer) }
+        case .since(let epoch, let version): answer(epoch, version, to: peer)
         }
     }
 

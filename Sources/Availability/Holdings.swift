@@ -28,6 +28,8 @@ package struct Holdings: Sendable {
         /// This node no longer holds these.
         case dropped([HeldName])
         case received([UInt8], from: NodeName)
+        /// The same, already read.
+        case delivered(AvailabilityPacket, from: NodeName)
         /// The node was asked for the name and did not have it.
         case lie(NodeName, HeldName)
         /// The node was asked and had it.
@@ -94,7 +96,8 @@ package struct Holdings: Sendable {
         case .held(let names):
             for name in names { own.add(name.fingerprint, max: namesLimit) }
         case .dropped(let names): for name in names { own.remove(name.fingerprint) }
-        case .received(let bytes, let peer): receive(bytes, from: peer)
+        case .received(let bytes, let peer): if slots[peer] != nil { receive(bytes, from: peer) }
+        case .delivered(let packet, let peer): if slots[peer] != nil { receive(packet, from: peer) }
         case .lie(let node, let name): noteLie(node, name)
         case .rekeyed(let key):
             self.key = key

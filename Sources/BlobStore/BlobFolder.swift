@@ -151,9 +151,13 @@ package struct BlobFolder: Sendable {
         _ digest: BlobDigest, size: Int64, after patience: inout PartialPatience
     ) throws -> PartialBlob? {
         if let free = try partial(digest, size: size) { return free }
-        let lastWrite = Disk.lastWrite(partials.appending(digest.hex))
-        guard self.size(digest) != size, patience.isOver(lastWrite: lastWrite) else { return nil }
+        guard self.size(digest) != size, isStill(digest, after: &patience) else { return nil }
         return try PartialBlob.beginBeside(digest, size: size, in: self)
+    }
+
+    /// Whether no byte comes any more of a download that another has.
+    package func isStill(_ digest: BlobDigest, after patience: inout PartialPatience) -> Bool {
+        patience.isOver(lastWrite: Disk.lastWrite(partials.appending(digest.hex)))
     }
 
     /// Whether parts of it came in any order before: an in-order download would begin anew.

@@ -1,4 +1,4 @@
-// Published stages of which a build found a part missing: whoever can write to the repo marks them as rejected.
+// Published stages that turned out to be of no use to a build: whoever can write to the repo marks them as rejected.
 package import Digests
 import Synchronization
 
@@ -7,7 +7,7 @@ package final class BrokenStages: Sendable {
 
     package init() {}
 
-    func note(_ stage: StageID, reason: String) { found.withLock { $0[stage] = $0[stage] ?? reason } }
+    package func note(_ stage: StageID, reason: String) { found.withLock { $0[stage] = $0[stage] ?? reason } }
 
     package var isEmpty: Bool { found.withLock { $0.isEmpty } }
 

@@ -11,6 +11,7 @@ package final class CacheRepos: Sendable {
     private struct State {
         var resting: Set<RepositoryName> = []
         var stages: Set<StageID> = []
+        var made: Set<BlobDigest> = []
     }
 
     /// Impatient: whoever waits long for a cache would have had the blob from the registry.
@@ -61,7 +62,16 @@ package final class CacheRepos: Sendable {
     // MARK: What it is given
 
     /// This build made the stage, or fetched layers of it: the caches are to have it, too.
-    package func note(_ stage: StageID) { state.withLock { _ = $0.stages.insert(stage) } }
+    ///
+    /// - Parameter blobs: of its layers, those that this build made. They need not be here.
+    package func note(_ stage: StageID, made blobs: [BlobDigest] = []) {
+        state.withLock { state in
+            state.stages.insert(stage)
+            state.made.formUnion(blobs)
+        }
+    }
+
+    package func isMade(_ blob: BlobDigest) -> Bool { state.withLock { $0.made.contains(blob) } }
 
     /// What was noted; none of it is given a second time.
     package func takeStages() -> [StageID] {

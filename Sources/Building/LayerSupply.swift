@@ -20,6 +20,9 @@ package protocol PublishedLayers: Sendable {
 
 /// Layers that other nodes have.
 package protocol LayersElsewhere: Sendable {
+    /// The blob in which one of those has the layer that work for this build, others may have it in other ones; nil when none
+    /// of them answers that it has it. Nobody has seen that the blob holds the layer.
+    func blob(of layer: BlobDigest) async throws -> Descriptor?
     /// Brings the layer to this node's store; false when nobody has it who answers.
     func bring(_ layer: LayerName, report: @escaping @Sendable (BuildEvent) -> Void) async throws -> Bool
     /// Brings one blob of a base image; false when nobody has it.
@@ -45,11 +48,12 @@ package struct SuppliedLayers: Sendable {
 }
 
 package struct LayerSupply: Sendable {
-    private let store: Store
+    let store: Store
     private let registry: RegistryClient
-    private let published: any PublishedLayers
-    private let elsewhere: (any LayersElsewhere)?
+    let published: any PublishedLayers
+    let elsewhere: (any LayersElsewhere)?
     package let caches: CacheRepos?
+    let publishedPlaces = PublishedPlaces()
     private let gate = KeyedFlights<BlobDigest>()
     package let broken = BrokenStages()
 
@@ -101,14 +105,23 @@ package struct LayerSupply: Sendable {
             throw BuildingError(
                 "the layer \(missing[0].diffID) was made here and is gone from \(store.root): build again")
         }
-        _ = try await mapBounded(missing, atOnce: Self.layersAtOnce) { [store, gate] layer in
-            try await gate.run(layer.diffID) {
-                guard !store.layers.contains(layer.diffID) else { return }
-                guard try await elsewhere.bring(layer, report: report) else {
-                    throw LostLayer(layer.diffID)
-                }
+        _ = try await mapBounded(missing, atOnce: Self.layersAtOnce) { layer in
+            let isHere = try await gate.run(layer.diffID) {
+                if store.layers.contains(layer.diffID) { return true }
+                return try await elsewhere.bring(layer, report: report)
             }
+            if isHere { return }
+            guard try await bringPublished(layer.diffID, report: report) else { throw LostLayer(layer.diffID) }
         }
+    }
+
+    /// Makes sure that a blob is here that its registry has lost. Nodes with the layer `diffID` are asked first; false when
+    /// none of those that answer has the blob.
+    package func recover(
+        _ blob: Descriptor, near diffID: BlobDigest, report: @escaping @Sendable (BuildEvent) -> Void
+    ) async throws -> Bool {
+        if store.blobs.contains(blob.digest) { return true }
+        return try await elsewhere?.bring(blob: blob, of: diffID, report: report) ?? false
     }
 
     /// The image at the root of `content`; nil for scratch.
@@ -164,7 +177,7 @@ package struct LayerSupply: Sendable {
         return fetched.contains(true)
     }
 
-    private func unpack(
+    func unpack(
         _ layer: Descriptor, _ diffID: BlobDigest, of image: BaseImage, report: @escaping @Sendable (BuildEvent) -> Void
     ) async throws -> Bool {
         try await gate.run(diffID) {

@@ -58,9 +58,15 @@ package final class EtcdClient: Sendable {
 
     /// Forgets the history before `revision`; false when it was forgotten already. Done twice it is done once.
     package func compact(before revision: Int64) async throws -> Bool {
-        let body = RequestFields.message { $0.number(1, revision) }
+        let body = RequestFields.message { fields in
+            fields.number(1, revision)
+            // `physical`: answered when it is gone from the database, too. Who defragments sooner keeps most of it.
+            fields.flag(2, true)
+        }
+        var call = EtcdCall("compaction", "KV/Compact", body, isWrite: false)
+        call.limit = timeouts.maintenance
         do {
-            try await perform(EtcdCall("compaction", "KV/Compact", body, isWrite: false))
+            try await perform(call)
             return true
         } catch let error as EtcdError where error.isCompacted {
             return false

@@ -16,6 +16,11 @@ package enum MemberUpkeep {
         return size > quota / 2 && used < size / 2 ? [.defragment] : []
     }
 
+    /// Of the quota that may be in use. With more it is time to raise it: what is in use no step gives back.
+    package static let usedPercentMax: Int64 = 80
+
+    package static func isShort(used: Int64, quota: Int64) -> Bool { used > quota / 100 * usedPercentMax }
+
     /// Afterwards: with a file that is larger the alarm would be back at once.
     package static func mayWrite(size: Int64, quota: Int64) -> Bool { size < quota / 10 * 9 }
 }

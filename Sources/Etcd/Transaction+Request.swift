@@ -72,7 +72,6 @@ extension Get {
         fields.number(4, revision)
         // `DESCEND`, by the keys.
         fields.number(5, Int64(isDescending ? 2 : 0))
-        fields.flag(7, isSerializable)
         fields.flag(8, isKeysOnly)
         fields.flag(9, isCountOnly)
     }

@@ -77,21 +77,18 @@ package struct Get: Hashable, Sendable {
     package var isKeysOnly: Bool
     /// Only how many there are.
     package var isCountOnly: Bool
-    /// From what the asked member knows, without the others: perhaps stale, and answered without a quorum.
-    package var isSerializable: Bool
     /// The last keys come first.
     package var isDescending: Bool
 
     package init(
         _ keys: KeyRange, limit: Int64 = 0, revision: Int64 = 0, isKeysOnly: Bool = false, isCountOnly: Bool = false,
-        isSerializable: Bool = false, isDescending: Bool = false
+        isDescending: Bool = false
     ) {
         self.keys = keys
         self.limit = limit
         self.revision = revision
         self.isKeysOnly = isKeysOnly
         self.isCountOnly = isCountOnly
-        self.isSerializable = isSerializable
         self.isDescending = isDescending
     }
 }

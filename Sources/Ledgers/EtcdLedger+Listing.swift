@@ -7,8 +7,13 @@ extension EtcdLedger {
     private static let pageMax: Int64 = 400
 
     package func page(after cursor: LedgerCursor?) async throws -> LedgerPage {
+        // At a moment before repos got their names, some of the records stood elsewhere.
+        if let moment = cursor?.version.number, moment != 0, moment < mesh.epoch.namesRevision {
+            throw ListingTooOld()
+        }
         let range: KeyRange =
             cursor.map { .all(startingWith: keys.all, after: keys.state($0.last)) } ?? .all(startingWith: keys.all)
+        // 0 is the newest revision.
         let get = Get(range, limit: 2 * Self.pageMax, revision: cursor?.version.number ?? 0)
         do {
             let (found, revision) = try await read(get)

@@ -16,9 +16,9 @@ package struct EtcdLedger: ListedLedger {
 
     package func epoch() async throws -> String? { mesh.epoch.known }
 
-    package func publications(of digest: StageDigest, _ freshness: Freshness) async throws -> PublicationList {
-        let get = Get(keys.list(digest), limit: Self.pairsMax, isSerializable: freshness == .known)
-        let (range, revision) = try await read(get, limit: MeshLedger.answerTime)
+    package func publications(of digest: StageDigest) async throws -> PublicationList {
+        let (range, revision) = try await read(
+            Get(keys.list(digest), limit: Self.pairsMax), limit: MeshLedger.answerTime)
         return try await list(range, revision, of: digest)
     }
 
@@ -68,8 +68,14 @@ package struct EtcdLedger: ListedLedger {
     // MARK: Proposing
 
     package func propose(_ publication: Publication, on version: PublicationList.Version) async throws -> Proposed {
-        guard publication.state != .rejected else { throw LedgerError.refused("a rejected publication is no proposal") }
+        guard publication.state.isUsable else {
+            throw LedgerError.refused("a \(publication.state) publication is no proposal")
+        }
         let (id, text) = (publication.id, try publication.text())
+        // Repos had other names when that list was read: it may have been another one, and this one unchanged since.
+        guard version.number >= mesh.epoch.namesRevision else {
+            return .lost(try await publications(of: id.digest))
+        }
         try await requireKnown(version, of: id)
         let record = keys.record(id)
         let list = keys.list(id.digest)
@@ -107,14 +113,33 @@ package struct EtcdLedger: ListedLedger {
         let range = ranges.removeFirst()
         let list = try await list(range, answer.revision, of: publication.id.digest)
         let isChanged = range.pairs.contains { $0.modRevision > version.number }
-        guard !isChanged, list.find(publication.id) == nil else { return .lost(list) }
+        guard !isChanged else { return .lost(list) }
+        if let known = list.find(publication.id) {
+            guard publication.bringsBack(known) else { return .lost(list) }
+            return try await bringBack(publication, on: version)
+        }
         for (parent, found) in zip(publication.parents, ranges) {
             let state = found.pairs.first.flatMap { StateText($0.value) }
-            guard state?.manifest == parent.manifest, state?.state != .rejected else {
+            guard state?.manifest == parent.manifest, state?.state.isUsable == true else {
                 return .parentChanged(parent.id)
             }
         }
         return .lost(list)
+    }
+
+    /// One that was cleaned away as of `version`: while the list is that, it is still so, or was forgotten.
+    private func bringBack(
+        _ publication: Publication, on version: PublicationList.Version
+    ) async throws -> Proposed {
+        let (id, state) = (publication.id, StateText(publication.manifest, publication.state).bytes)
+        let cleaned = StateText(publication.manifest, .cleaned).bytes
+        let transaction = Transaction(
+            [.isUnchanged(keys.list(id.digest), since: version.number), .value(of: keys.state(id), is: cleaned)],
+            then: [.put(key: keys.state(id), value: state)])
+        let answer = try await commit(transaction, id, reads: [], byteCount: state.count)
+        mesh.note(revision: answer.revision)
+        guard !answer.transaction.succeeded else { return .won }
+        return .lost(try await publications(of: id.digest))
     }
 
     @discardableResult
@@ -129,7 +154,8 @@ package struct EtcdLedger: ListedLedger {
         _ id: StageID, _ manifest: BlobDigest, seen: Publication.State, as state: Publication.State
     ) async throws -> Publication.State {
         let key = keys.state(id)
-        var known = StateText(manifest, seen)
+        // Whoever says that it was cleaned away has seen it tagged.
+        var known = StateText(manifest, state == .cleaned ? .tagged : seen)
         for _ in 0..<Self.markRoundsMax {
             let next = StateText(manifest, seen.marked(state, from: known.state))
             let transaction = Transaction(

@@ -24,7 +24,7 @@ package struct FileLedger: Ledger {
         }
     }
 
-    package func publications(of digest: StageDigest, _: Freshness) async throws -> PublicationList {
+    package func publications(of digest: StageDigest) async throws -> PublicationList {
         try read(digest).list
     }
 
@@ -35,13 +35,17 @@ package struct FileLedger: Ledger {
         _ = try publication.text()
         return try await locked(publication.id.digest) {
             var record = try read(publication.id.digest)
-            guard record.list.version == version, record.list.find(publication.id) == nil else {
-                return .lost(record.list)
+            guard record.list.version == version else { return .lost(record.list) }
+            if let index = record.publications.firstIndex(where: { $0.id == publication.id }) {
+                guard publication.bringsBack(record.publications[index]) else { return .lost(record.list) }
+                record.publications[index].state = publication.state
+                try write(record, publication.id.digest)
+                return .won
             }
             // A parent's file is not locked: one that is rejected from now on is rejected after its child was recorded.
             for parent in publication.parents {
                 let found = try read(parent.id.digest).list.find(parent.id)
-                guard found?.manifest == parent.manifest, found?.state != .rejected else {
+                guard found?.manifest == parent.manifest, found?.state.isUsable == true else {
                     return .parentChanged(parent.id)
                 }
             }

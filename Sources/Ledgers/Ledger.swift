@@ -1,14 +1,6 @@
 // Who decides. A lock only keeps others from wasting work; a publication counts when it is recorded here.
 package import Digests
 
-/// How fresh a reading has to be.
-package enum Freshness: Sendable {
-    /// Everything that was recorded before the reading began is in it.
-    case agreed
-    /// Perhaps stale, for plans: a proposal on it is lost, and never wrong.
-    case known
-}
-
 /// All publications of a digest, the oldest first, as of one version of the ledger.
 package struct PublicationList: Hashable, Sendable {
     /// Grows with each change of the list.
@@ -39,7 +31,7 @@ package enum Proposed: Hashable, Sendable {
     case won
     /// Somebody changed the list since: this is it now.
     case lost(PublicationList)
-    /// A parent is gone, rejected, or another one.
+    /// A parent is not there, cleaned away, rejected, or another one.
     case parentChanged(StageID)
 }
 
@@ -52,10 +44,12 @@ package protocol Ledger: Sendable {
     /// It was restored from a copy of the ledger of another epoch.
     func succeeds(_ epoch: String) async throws -> Bool
 
-    func publications(of digest: StageDigest, _ freshness: Freshness) async throws -> PublicationList
+    /// Everything that was recorded before the question is in it.
+    func publications(of digest: StageDigest) async throws -> PublicationList
 
-    /// Records `publication` if its digest's list is still that of `version` and its parents are as it says. One try: when
-    /// its outcome is unknown this throws `LedgerError.outcomeUnknown`.
+    /// Records `publication` if its digest's list is still that of `version` and its parents are as it says. Of one that was
+    /// cleaned away the state alone is written: with the same manifest it counts again. One try: when its outcome is unknown
+    /// this throws `LedgerError.outcomeUnknown`.
     func propose(_ publication: Publication, on version: PublicationList.Version) async throws -> Proposed
 
     /// Writes down what became of a publication; the same twice is the same. Gives its state afterwards, which is another
@@ -96,7 +90,7 @@ extension Ledger {
             }
             try await clock.sleep(for: pause)
             pause = pause * 2
-            let list = try? await publications(of: publication.id.digest, .agreed)
+            let list = try? await publications(of: publication.id.digest)
             if list?.has(publication) == true { return .won }
         }
         throw doubt ?? LedgerError.unavailable("it does not answer")
@@ -105,6 +99,7 @@ extension Ledger {
 
 extension PublicationList {
     fileprivate func has(_ publication: Publication) -> Bool {
-        find(publication.id)?.isSameProposal(as: publication) == true
+        guard let known = find(publication.id) else { return false }
+        return known.isSameProposal(as: publication) && known.state != .cleaned
     }
 }

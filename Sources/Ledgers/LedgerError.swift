@@ -33,9 +33,20 @@ package enum LedgerError: Error, Hashable, CustomStringConvertible {
         case .newer(let what, let version):
             "\(what) in the ledger was written by a newer weft (form \(version)): install that one here, too"
         case .refused(let reason): reason
-        case .full:
-            "the ledger's database has reached its quota: voters make room by themselves within a minute, or their log says that "
-                + "`ledger.quota` of their configs is to be raised"
+        case .full: "the ledger's \(Self.fullness)"
         }
     }
+
+    /// Why nothing is recorded now that may be in a while; nil for what does not pass by itself.
+    var passingReason: String? {
+        switch self {
+        case .unavailable(let reason): reason
+        case .full: "its \(Self.fullness)"
+        default: nil
+        }
+    }
+
+    private static let fullness =
+        "database has reached its quota: voters make room by themselves within a minute, or their log says that "
+        + "`ledger.quota` of their configs is to be raised"
 }

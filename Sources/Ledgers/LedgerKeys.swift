@@ -5,6 +5,9 @@ import Etcd
 /// ```
 /// weft/epoch                            the ledger's epoch
 /// weft/keys                             its key, and those of the ledgers that it was restored from (EpochKey)
+/// weft/names                            which names of repos mean the same one (RepoNames), as the voters agreed
+/// weft/names/VOTER                      what the config of a voter said of that when it was started last
+/// weft/quiet                            since when what has not changed (QuietNote)
 /// weft/r/REPO                           the name of a repo, which can't be told from its id
 /// weft/p/REPO/DIGEST/TIMESTAMP          a publication (PublicationText), written once
 /// weft/p/REPO/DIGEST/TIMESTAMPs         its state: `sha256:MANIFEST won`
@@ -24,6 +27,12 @@ struct LedgerKeys: Sendable {
     static func epoch(_ prefix: String) -> [UInt8] { Array("\(prefix)epoch".utf8) }
 
     static func epochKeys(_ prefix: String) -> [UInt8] { Array("\(prefix)keys".utf8) }
+
+    static func names(_ prefix: String) -> [UInt8] { Array("\(prefix)names".utf8) }
+
+    static func names(_ prefix: String, of voter: String) -> [UInt8] { names(prefix) + Array("/\(voter)".utf8) }
+
+    static func quiet(_ prefix: String) -> [UInt8] { Array("\(prefix)quiet".utf8) }
 
     var epoch: [UInt8] { Self.epoch(prefix) }
 
@@ -81,11 +90,23 @@ struct StateText: Hashable {
         self.init(manifest, state)
     }
 
-    /// The publication at `key` is there with `manifest`, and not rejected. By their bytes: rejected < tagged < won, and a
-    /// blank comes before an exclamation mark.
+    /// The publication at `key` is there with `manifest`, and others may be built on it.
     static func isUsable(_ key: [UInt8], _ manifest: BlobDigest) -> [Transaction.Compare] {
-        [
-            .init(.one(key), .greater, .value(StateText(manifest, .rejected).bytes)),
+        StateText(manifest, .cleaned).isFurther(than: key)
+    }
+
+    /// The publication at `key` is there with the same manifest, and has yet to come to this state: won, tagged, cleaned,
+    /// rejected. By their bytes: cleaned < rejected < tagged < won, and a blank comes before an exclamation mark. A state that
+    /// is yet to be invented is judged so, too.
+    func isFurther(than key: [UInt8]) -> [Transaction.Compare] {
+        let word =
+            switch state {
+            case .won, .tagged: state.rawValue
+            case .cleaned: Publication.State.rejected.rawValue
+            case .rejected: ""
+            }
+        return [
+            .init(.one(key), .greater, .value(Array("\(manifest) \(word)".utf8))),
             .init(.one(key), .less, .value(Array("\(manifest)!".utf8))),
         ]
     }

@@ -1,29 +1,36 @@
 // The mesh's ledger: the records of all repos in one etcd.
 package import Etcd
+package import Settings
 import Synchronization
 
 package final class MeshLedger: Sendable {
     let client: EtcdClient
     let epoch: LedgerEpoch
     let commits: EtcdCommits
+    /// Those of repos, as the voters agreed.
+    package let names: RepoNames
     /// Repos whose names are known to stand in the ledger.
     private let named = Mutex<Set<RepoID>>([])
     /// The newest revision that an answer had.
     private let newest = Atomic<Int64>(0)
+    let now: @Sendable () -> Int64
 
     /// What a leader that died had not answered is asked again after this: etcd itself would wait for 7 s, an election
     /// takes one or two.
     static let answerTime = Duration.seconds(2)
     /// Names of repos in one listing.
-    private static let reposMax: Int64 = 10_000
+    static let reposMax: Int64 = 10_000
 
-    /// `epoch` is the one that this node knows. `prefix` is that of all keys, in an etcd that holds other things, too.
+    /// `epoch` is the one that this node knows. `prefix` is that of all keys, in an etcd that holds other things, too. `now`,
+    /// unix milliseconds, is asked only when something may be forgotten.
     package init(
-        _ client: EtcdClient, epoch: String, prefix: String = "weft/",
-        limits: GroupCommit.Limits = GroupCommit.Limits()
+        _ client: EtcdClient, epoch: String, names: AgreedNames = AgreedNames(), prefix: String = "weft/",
+        limits: GroupCommit.Limits = GroupCommit.Limits(), now: @escaping @Sendable () -> Int64 = { 0 }
     ) {
         self.client = client
-        self.epoch = LedgerEpoch(prefix: prefix, known: epoch)
+        self.now = now
+        self.names = names.names
+        self.epoch = LedgerEpoch(prefix: prefix, known: epoch, namesRevision: names.revision)
         commits = EtcdCommits(client, self.epoch, limits)
     }
 
@@ -32,6 +39,9 @@ package final class MeshLedger: Sendable {
 
     package func repo(_ id: RepoID) -> EtcdLedger { EtcdLedger(self, id) }
 
+    /// - Parameter name: any of the repo's.
+    package func repo(named name: String) -> EtcdLedger { repo(RepoID(name: names.name(of: name))) }
+
     func note(revision: Int64) { newest.max(revision, ordering: .relaxed) }
 
     func isKnown(_ version: PublicationList.Version) -> Bool { version.number <= newest.load(ordering: .relaxed) }
@@ -39,32 +49,59 @@ package final class MeshLedger: Sendable {
     /// What is compared in every transaction.
     package var epochKnown: String { epoch.known }
 
+    /// Throws where nothing could be recorded now. Asks by what would write if a key had a version below the first: who only
+    /// reads is answered by a full etcd, too. The key is one of the ledger's: in a user's etcd others may be forbidden.
+    package func requireMajority() async throws {
+        let key = LedgerKeys.epoch(epoch.prefix)
+        let write = Transaction(
+            [Transaction.Compare(.one(key), .less, .version(0))],
+            then: [.put(key: key, value: Array(epoch.known.utf8))])
+        do {
+            _ = try await client.transact(write, limit: Self.answerTime)
+        } catch let error as EtcdError {
+            throw LedgerError(error)
+        }
+    }
+
     /// Writes the repo's name down beside its records, for people; once, and not when it stands there.
-    package func note(repo name: String) async throws {
+    package func note(repo anyName: String) async throws {
+        let name = names.name(of: anyName)
         let id = RepoID(name: name)
         guard !named.withLock({ $0.contains(id) }) else { return }
         let key = LedgerKeys.name(of: id, epoch.prefix)
         let write = Transaction([.isAbsent(key)], then: [.put(key: key, value: Array(name.utf8))])
-        do {
-            try epoch.check(try await client.transact(epoch.guarded([.transaction(write)])))
-        } catch let error as EtcdError {
-            // Done twice it is done once: an outcome that nobody knows is no trouble.
-            throw LedgerError(error)
-        }
+        _ = try await perform([.transaction(write)])
         named.withLock { _ = $0.insert(id) }
     }
 
     /// The names of all repos that have records.
     package func repos() async throws -> [String] {
+        let get = Get(.all(startingWith: LedgerKeys.repoNames(epoch.prefix)), limit: Self.reposMax)
+        return try await read(get).pairs.map { String(decoding: $0.value, as: UTF8.self) }.sorted()
+    }
+
+    func read(_ get: Get) async throws -> RangeAnswer {
+        guard case .got(let found) = try await perform([.get(get)]).first else {
+            throw LedgerError.unavailable("no answer")
+        }
+        return found
+    }
+
+    /// For what done twice is done once: an outcome that nobody knows is no trouble.
+    func perform(_ operations: [Transaction.Operation]) async throws -> [TransactionAnswer.Part] {
         do {
-            let get = Get(.all(startingWith: LedgerKeys.repoNames(epoch.prefix)), limit: Self.reposMax)
-            let answer = try await client.transact(epoch.guarded([.get(get)]))
+            let answer = try await client.transact(epoch.guarded(operations))
             try epoch.check(answer)
-            guard case .got(let found) = answer.parts.first else { throw LedgerError.unavailable("no answer") }
-            return found.pairs.map { String(decoding: $0.value, as: UTF8.self) }.sorted()
+            return answer.parts
         } catch let error as EtcdError {
             throw LedgerError(error)
         }
+    }
+
+    /// False once the ledger has another epoch, or repos have other names. Throws while the voters can't say.
+    package func isCurrent() async throws -> Bool {
+        let get = Get(.one(LedgerKeys.epoch(epoch.prefix)))
+        return try await client.transact(epoch.guarded([.get(get)])).succeeded
     }
 
     /// Makes the ledger if there is none. Gives the epoch that it has now: another one than `epoch` when it was there.

@@ -9,8 +9,8 @@ package enum LedgerNews: Hashable, Sendable {
     case goesOn(after: Duration)
 }
 
-/// Waiting is over when the ledger answers, or when it could not be asked for `limit`, whoever began to wait when: builds
-/// don't add up the patience of their stages.
+/// One that is full is waited for, too: voters make room. Waiting is over when the ledger answers, or when it did not for
+/// `limit`, whoever began to wait when: builds don't add up the patience of their stages.
 package final class PatientLedger<Time: Clock>: Ledger where Time.Duration == Duration {
     private let ledger: any Ledger
     private let limit: Duration
@@ -38,8 +38,8 @@ package final class PatientLedger<Time: Clock>: Ledger where Time.Duration == Du
         try await patiently { try await self.ledger.succeeds(epoch) }
     }
 
-    package func publications(of digest: StageDigest, _ freshness: Freshness) async throws -> PublicationList {
-        try await patiently { try await self.ledger.publications(of: digest, freshness) }
+    package func publications(of digest: StageDigest) async throws -> PublicationList {
+        try await patiently { try await self.ledger.publications(of: digest) }
     }
 
     package func propose(_ publication: Publication, on version: PublicationList.Version) async throws -> Proposed {
@@ -65,7 +65,8 @@ package final class PatientLedger<Time: Clock>: Ledger where Time.Duration == Du
                 let value = try await ask()
                 if let start = outage.withLock({ $0.take() }) { tell(.goesOn(after: start.duration(to: clock.now))) }
                 return value
-            } catch LedgerError.unavailable(let reason) {
+            } catch let error as LedgerError {
+                guard let reason = error.passingReason else { throw error }
                 let left = limit - waited(reason)
                 guard left > .zero else {
                     throw LedgerError.unavailable(

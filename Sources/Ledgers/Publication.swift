@@ -7,22 +7,30 @@ package struct Publication: Hashable, Sendable {
         case won
         /// Its tag stood when this was written.
         case tagged
+        /// Its tag was gone when this was written: it counts no more, until it is proposed again.
+        case cleaned
         /// Will never be chosen; its timestamp is not used again.
         case rejected
 
-        /// What it becomes when somebody says that it is `next`: tagged never becomes won, and rejected is for ever.
+        /// Others may be built on it.
+        package var isUsable: Bool { self == .won || self == .tagged }
+
+        /// What it becomes when somebody says that it is `next`: tagged never becomes won, only what had a tag is cleaned
+        /// away, no mark brings that back, and rejected is for ever.
         package func marked(_ next: State) -> State {
             switch (self, next) {
             case (.rejected, _), (_, .rejected): .rejected
+            case (.cleaned, _), (.tagged, .cleaned): .cleaned
             case (.tagged, _), (_, .tagged): .tagged
-            case (.won, .won): .won
+            case (.won, _): .won
             }
         }
 
         /// The same of one that is `current` by now, when somebody says it who knew it as it is here. Who gives up what had
         /// no tag gives up nothing that has got one since: a build was told that it is published.
         package func marked(_ next: State, from current: State) -> State {
-            self == .won && next == .rejected && current == .tagged ? .tagged : current.marked(next)
+            let hadTag = current == .tagged || current == .cleaned
+            return self == .won && next == .rejected && hadTag ? current : current.marked(next)
         }
     }
 
@@ -57,7 +65,7 @@ package struct Publication: Hashable, Sendable {
         }
     }
 
-    /// A publication that this one was built on. It has to be there, with this manifest and not rejected, when this one is
+    /// A publication that this one was built on, copied from or was told of. It has to be there, with this manifest and not rejected, when this one is
     /// recorded.
     package struct Parent: Hashable, Sendable {
         package let id: StageID
@@ -106,6 +114,11 @@ package struct Publication: Hashable, Sendable {
 
     /// The same proposal, however far it got since.
     package func isSameProposal(as other: Publication) -> Bool { id == other.id && nonce == other.nonce }
+
+    /// `known` was cleaned away, and counts again when this is proposed.
+    package func bringsBack(_ known: Publication) -> Bool {
+        known.state == .cleaned && known.id == id && known.manifest == manifest
+    }
 }
 
 extension Publication {

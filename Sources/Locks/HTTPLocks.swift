@@ -24,7 +24,7 @@ package struct HTTPLocks: PublishLock, LeasedLocks {
         try await lease(project: project, digest: digest)
     }
 
-    var keeper: String { "the lock server \(server.address)" }
+    var keeper: String { server.name }
 
     /// As in werf (werf.md 3.4).
     func lockName(project: String, digest: StageDigest) -> String { project + "." + digest.hex }

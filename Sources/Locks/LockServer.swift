@@ -1,10 +1,11 @@
-// A client of werf's lock API (werf.md 8.1): `werf synchronization`, or weft's own.
+// A client of werf's lock API (werf.md 8.1): of `werf synchronization`, of weft's own, or of a mesh's voters.
 import FoundationEssentials
 import NIOHTTP1
 
 package struct LockServer: Sendable {
-    /// Without a slash at its end.
-    package let address: String
+    /// As the subject of a sentence.
+    let name: String
+    private let addresses: LockAddresses
     private let exchange = LockExchange()
 
     /// A server that waits for its own quorum may take a while to answer.
@@ -13,11 +14,21 @@ package struct LockServer: Sendable {
     private static let quickAnswerTime = Duration.seconds(4)
 
     /// `address`: as `SynchronizationAddress` gives it.
-    package init(_ address: String) { self.address = address }
+    package init(_ address: String) {
+        name = "the lock server \(address)"
+        addresses = LockAddresses { [address] }
+    }
+
+    /// The voters of a mesh, of whom each gives the locks of all. `addresses`: where they do, as far as they answer; throws
+    /// `LockError` when none of them does.
+    package init(ofMesh addresses: @escaping @Sendable () async throws -> [String]) {
+        name = "the mesh"
+        self.addresses = LockAddresses(addresses)
+    }
 
     /// A new name for a space of locks.
     func newClientID() async throws -> String {
-        let answer = try await ask(ClientIDAnswer.self, "new-client-id", [String: String](), Self.answerTime)
+        let (answer, _) = try await ask(ClientIDAnswer.self, "new-client-id", [String: String](), Self.answerTime)
         guard answer.err.isEmpty, ClientID.isName(answer.clientID) else {
             throw LockTrouble("it gave no client id: \(LockExchange.shown(Array(answer.err.utf8)))")
         }
@@ -27,9 +38,12 @@ package struct LockServer: Sendable {
     /// Nil when somebody holds the lock.
     func acquire(_ name: String, client: String) async throws -> LockHandle? {
         let request = AcquireRequest(lockName: name, opts: .init(shared: false, acquirerId: ""))
-        let answer = try await ask(LockAnswer.self, Self.path(.acquire, client), request, Self.answerTime)
+        let (answer, address) = try await ask(LockAnswer.self, Self.path(.acquire, client), request, Self.answerTime)
         switch (LockRefusal(rawValue: answer.err), answer.lockHandle) {
-        case (.shouldWait?, _): return nil
+        case (.shouldWait?, _):
+            // A voter that is cut off from the others says the same, whoever holds the lock.
+            addresses.postpone(address)
+            return nil
         case (nil, let handle?) where answer.err.isEmpty && handle.lockName == name && !handle.uuid.isEmpty:
             return handle
         default: throw Self.trouble(answer)
@@ -41,7 +55,7 @@ package struct LockServer: Sendable {
     func release(_ handle: LockHandle, client: String) async throws { try await change(.release, handle, client) }
 
     private func change(_ verb: LockVerb, _ handle: LockHandle, _ client: String) async throws {
-        let answer = try await ask(
+        let (answer, _) = try await ask(
             LockAnswer.self, Self.path(verb, client), HandleRequest(handle), Self.quickAnswerTime)
         if let refusal = LockRefusal(rawValue: answer.err) { throw refusal }
         guard answer.err.isEmpty else { throw Self.trouble(answer) }
@@ -53,11 +67,29 @@ package struct LockServer: Sendable {
 
     private static func path(_ verb: LockVerb, _ client: String) -> String { client + "/locker/" + verb.rawValue }
 
+    /// The first answer, and whose it is.
     private func ask<Written: Decodable>(
         _ type: Written.Type, _ path: String, _ body: some Encodable, _ limit: Duration
-    ) async throws -> Written {
+    ) async throws -> (Written, address: String) {
         let sent = Array(try JSONEncoder().encode(body))
-        let answer = try await exchange.ask(.POST, address + "/" + path, body: sent, within: limit)
+        var trouble = LockTrouble("none of its voters answers")
+        for address in try await addresses.all() {
+            do {
+                return (try await ask(type, at: address + "/" + path, sent, limit), address)
+            } catch let error as LockTrouble where !error.isLasting {
+                addresses.postpone(address)
+                trouble = error
+            }
+        }
+        // Voters come and go.
+        addresses.forget()
+        throw trouble
+    }
+
+    private func ask<Written: Decodable>(
+        _ type: Written.Type, at address: String, _ sent: [UInt8], _ limit: Duration
+    ) async throws -> Written {
+        let answer = try await exchange.ask(.POST, address, body: sent, within: limit)
         guard answer.status == 200 else { throw answer.trouble }
         do {
             return try JSONDecoder().decode(type, from: Data(answer.body))

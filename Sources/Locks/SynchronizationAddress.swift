@@ -1,7 +1,9 @@
-// The value of --synchronization, as werf writes it (werf.md 8.6).
+// The value of --synchronization: as werf writes it (werf.md 8.6), or `mesh`.
 
 package enum SynchronizationAddress: Hashable, Sendable {
     case local
+    /// At the voters of the mesh that builds.
+    case mesh
     /// Without a slash at its end.
     case server(String)
     case kubernetes(KubernetesAddress)
@@ -14,13 +16,15 @@ package enum SynchronizationAddress: Hashable, Sendable {
         guard text.utf8.count <= Self.bytesMax else { throw LockError("it is longer than \(Self.bytesMax) bytes") }
         if text == ":local" {
             self = .local
+        } else if text == "mesh" {
+            self = .mesh
         } else if text.hasPrefix(KubernetesAddress.scheme) {
             self = .kubernetes(try KubernetesAddress(text, isFile: isFile))
         } else if let scheme = ["http://", "https://"].first(where: { text.hasPrefix($0) }) {
             self = .server(try Self.serverAddress(text, scheme))
         } else {
             throw LockError(
-                "it is none of :local, http://HOST:PORT, https://HOST:PORT and kubernetes://NAMESPACE[:CONTEXT][@CONFIG]"
+                "it is none of :local, mesh, http://HOST:PORT, https://HOST:PORT and kubernetes://NAMESPACE[:CONTEXT][@CONFIG]"
             )
         }
     }

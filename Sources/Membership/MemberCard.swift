@@ -23,7 +23,7 @@ package struct MemberCard: Hashable, Sendable {
     package var version = ""
     /// Takes no new work.
     package var isDraining = false
-    /// Keeps the mesh's ledger with others, and has a vote.
+    /// Keeps the mesh's ledger with others, and has a vote; or it speaks to an etcd of the user's for all.
     package var isVoter = false
     /// Its public key, with what binds it to the name (see `RecordSigner`).
     package var key: [UInt8]

@@ -14,7 +14,10 @@ extension BuildMachine {
         var chain: [StageIndex] = []
         var current: StageIndex? = index
         var root = ContentRoot.scratch
-        while let stage = current {
+        while let place = current {
+            // A published stage is what its maker made, on what that stands on: all names below are equal.
+            let isPublished = images[place.image].stages[place.number].publicity == .published
+            let stage = isPublished ? maker(of: place) ?? place : place
             if let known = self.root(of: stage) {
                 root = known
                 break
@@ -47,6 +50,15 @@ extension BuildMachine {
         }
     }
 
+    /// The publications of `stages`, and of the images whose names `image` is given; each once.
+    func publications(behind stages: [StageIndex], of image: Int, but parent: StageID?) -> [StageID] {
+        let read = stages.map { images[$0.image].states[$0.number].id }
+        let named = request.images[image].dependencies.map { images[$0].published?.id }
+        var found: [StageID] = []
+        for case let id? in read + named where id != parent && !found.contains(id) { found.append(id) }
+        return found
+    }
+
     /// What `stage` is built on.
     func contentBelow(_ stage: Stage) -> StageContent? {
         guard let parent = stage.parent else { return StageContent(root: .scratch) }
@@ -59,7 +71,7 @@ extension BuildMachine {
     }
 
     /// The inner nil: the stage has no layer. The outer one: nobody knows yet.
-    private func layer(of index: StageIndex) -> LayerName?? {
+    func layer(of index: StageIndex) -> LayerName?? {
         guard images[index.image].stages[index.number].work.changesFiles else { return .some(nil) }
         switch images[index.image].states[index.number].fate {
         case .remembered(let layer): return .some(layer)
@@ -69,7 +81,7 @@ extension BuildMachine {
         }
     }
 
-    /// The vertices after which the contents of `stages` are known.
+    /// The vertices after which the contents of `stages` are known: their publications are not waited for.
     ///
     /// A stage that follows another still waits for what lies below itself: a linked copy has the same digest on
     /// different parents.
@@ -78,17 +90,25 @@ extension BuildMachine {
         var seen: Set<StageIndex> = []
         var open = stages
         while let index = open.popLast() {
-            let state = images[index.image].states[index.number]
+            let (stage, state) = (images[index.image].stages[index.number], images[index.image].states[index.number])
             guard !state.isAtHand, state.id == nil, seen.insert(index).inserted else { continue }
-            if case .made(let run, let publish) = state.fate {
-                if let vertex = publish ?? run { found.insert(vertex) }
-                let stage = images[index.image].stages[index.number]
+            if case .made(let run?, _) = state.fate {
+                found.insert(run)
                 // What lies below a linked copy may have to be made again without it.
-                if publish == nil, stage.work.needsNothingBelow, let parent = stage.parent { open.append(parent) }
-                continue
+                guard stage.work.needsNothingBelow else { continue }
             }
             if case .follows(let maker) = state.fate { open.append(maker) }
-            if let parent = images[index.image].stages[index.number].parent { open.append(parent) }
+            if let parent = stage.parent { open.append(parent) }
+        }
+        return found.sorted()
+    }
+
+    /// The vertices after which `stages` are in the repo.
+    func publications(before stages: [StageIndex]) -> [Scheduler.StageIndex] {
+        var found: Set<Scheduler.StageIndex> = []
+        for index in stages.map({ maker(of: $0) ?? $0 }) {
+            let state = images[index.image].states[index.number]
+            if state.id == nil, case .made(_, let publish?) = state.fate { found.insert(publish) }
         }
         return found.sorted()
     }

@@ -61,6 +61,7 @@ extension BuildMachine {
 extension BuildMachine {
     /// The rest of its shard is not begun: the scheduler gives it to somebody again, or to nobody.
     mutating func jobFailed(_ job: Job, _ message: String, _ end: JobEnd) -> [Effect] {
+        let end = outdated.contains(job) ? .stopped : end
         guard drop(job) else { return [] }
         let title = title(of: job.vertex)
         switch end {
@@ -107,6 +108,7 @@ extension BuildMachine {
     /// False when the job has had its end.
     mutating func drop(_ job: Job) -> Bool {
         guard running.remove(job) != nil else { return false }
+        outdated.remove(job)
         // A copy of it may go on.
         if !running.contains(where: { $0.vertex == job.vertex }) { places.remove(user: job.vertex) }
         if let next = upNext.removeValue(forKey: job) { _ = drop(next) }

@@ -78,7 +78,7 @@ extension BuildMachine {
         return PublishOrder(
             stage: .whole(of: image), title: wholeTitle(image), digest: whole.digest, content: content,
             labels: labels(image, whole.digest, whole.rule, parent: nil), parent: nil,
-            holders: places.holders(of: [content]))
+            sources: publications(behind: [], of: image, but: nil), holders: places.holders(of: [content]))
     }
 
     private func stagedOrder(_ index: StageIndex) -> PublishOrder? {
@@ -90,6 +90,7 @@ extension BuildMachine {
         return PublishOrder(
             stage: index, title: stage.title, digest: digest, content: content,
             labels: labels(index.image, digest, stage.rule, parent: parent), parent: parent,
+            sources: publications(behind: stage.sources, of: index.image, but: parent),
             holders: places.holders(of: [content]))
     }
 
@@ -113,6 +114,7 @@ extension BuildMachine {
     // MARK: Results
 
     mutating func ran(_ job: Job, _ result: StageResult) -> [Effect] {
+        guard !outdated.contains(job) else { return jobFailed(job, "", .stopped) }
         guard case .run(let index) = vertices[job.vertex], running.remove(job) != nil else { return [] }
         noteLayers(of: job, index, result)
         forgetMisses(below: index)
@@ -163,7 +165,9 @@ extension BuildMachine {
             images[index.image].isNew = true
             effects += done(index.image, published, [record])
         } else {
-            effects += take(index, published, record)
+            // The layer may have been made again while this one was being published.
+            let made = [images[index.image].states[index.number].result?.layer].compactMap { $0 }
+            effects += take(index, published, record, isAsMade: outcome.layers == made)
         }
         for follower in followers.removeValue(forKey: index) ?? [] {
             images[follower.image].underWay -= 1
@@ -179,10 +183,11 @@ extension BuildMachine {
     private func record(of index: StageIndex, _ outcome: PublishOutcome) -> StageRecord {
         let states = index.isWhole ? images[index.image].states : [images[index.image].states[index.number]]
         let results = states.compactMap(\.result)
+        let nodes = outcome.isAdopted ? [] : Set(states.compactMap(\.node)).subtracting([""])
         return StageRecord(
             name: title(of: index).keyword, facts: outcome.published.facts,
             pulledFrom: results.lazy.compactMap(\.pulledFrom).first ?? outcome.pulledFrom,
-            isRebuilt: !outcome.isAdopted, nodes: Set(states.compactMap(\.node)).sorted(),
+            isRebuilt: !outcome.isAdopted, nodes: nodes.sorted(),
             duration: results.reduce(outcome.duration) { $0 + $1.duration })
     }
 
@@ -194,7 +199,9 @@ extension BuildMachine {
     mutating func supply(_ job: Job, _ isUnderWay: Bool) -> [Effect] {
         guard running.contains(job) else { return [] }
         // Should the node die that made them, they are not lost.
-        if !isUnderWay, case .run(let index) = vertices[job.vertex] { noteGround(of: index, at: job.node) }
+        if !isUnderWay, !outdated.contains(job), case .run(let index) = vertices[job.vertex] {
+            noteGround(of: index, at: job.node)
+        }
         return schedule(.supply(Self.build, job.node, job.attempt, isUnderWay: isUnderWay))
     }
 

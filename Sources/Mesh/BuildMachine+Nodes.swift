@@ -36,7 +36,7 @@ extension BuildMachine {
             let reason = "\(title(of: stage)) needs what was on node \(name) only"
             return effects + planAgain(reason) + schedule(.nodeLeft(node, .lost))
         }
-        for (index, vertex) in loss.gone { effects.append(makeAgain(index, vertex, name)) }
+        for (index, vertex) in loss.gone { effects += makeAgain(index, vertex, "was on node \(name) only") }
         return effects + schedule(.lost(Self.build, loss.gone.map(\.vertex), with: node))
     }
 
@@ -70,6 +70,7 @@ extension BuildMachine {
         case .made(_?, _) where state.id == nil && state.result != nil:
             if let layer = state.result?.layer, layers.contains(layer.diffID) { return true }
         case .follows(let maker): if shaken.contains(maker) { return true }
+        case .made(nil, _) where state.id == nil: break
         case .unknown: break
         default: return false
         }
@@ -91,13 +92,6 @@ extension BuildMachine {
             }
         default: break
         }
-    }
-
-    private mutating func makeAgain(_ index: StageIndex, _ vertex: Scheduler.StageIndex, _ name: String) -> Effect {
-        images[index.image].states[index.number].result = nil
-        images[index.image].underWay += 1
-        places.remove(user: vertex)
-        return .report(.warning("\(title(of: index)) was on node \(name) only and is made again"))
     }
 
     /// The stages that images which are not done stand on, and those that they follow.
@@ -148,7 +142,7 @@ extension BuildMachine {
             return report + planAgain("a layer of \(title(of: job.vertex)) is lost") + finished(job, .stopped)
         }
         var effects = report
-        for (index, vertex) in loss.gone { effects.append(makeAgain(index, vertex, "that made it")) }
+        for (index, vertex) in loss.gone { effects += makeAgain(index, vertex, "is nowhere any more") }
         // The job stands on it: it waits for the layer again.
         effects += schedule(.lost(Self.build, loss.gone.map(\.vertex)))
         return effects + finished(job, .stopped)
@@ -182,7 +176,7 @@ extension BuildMachine {
         for layer in contents(of: index).lazy.flatMap(\.layers) { places.add(layer.diffID, alsoAt: node) }
     }
 
-    /// What is published was brought to the coordinator's own disk first: it is lost with no other node.
+    /// What is published is on the coordinator's own disk, or the repo gives it to that: it is lost with no other node.
     mutating func notePublished(_ index: StageIndex, by vertex: Scheduler.StageIndex) {
         guard hasOtherNodes, let last = index.isWhole ? images[index.image].last : index,
             let content = content(of: last)

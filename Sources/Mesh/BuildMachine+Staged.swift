@@ -1,4 +1,4 @@
-// The stages of a staged image: each is looked up by its own name, and published under it.
+// The stages of a staged image: each is looked up by its own name, and published under it, in their order.
 import Digests
 import Planning
 import Reports
@@ -57,18 +57,20 @@ extension BuildMachine {
 
     private func imageName(_ id: StageID) -> String { request.repo + ":" + id.description }
 
-    /// Gives the stage its vertices: one to run it where it changes files, one to publish it.
+    /// Gives the stage its vertices: one to run it where it changes files, as soon as there is something to run it on
+    /// (`BuildRequest.runsAhead`), and one to publish it, after its parent.
     private mutating func make(_ index: StageIndex) -> [Effect] {
         let stage = images[index.image].stages[index.number]
-        let parents = vertices(before: stage.inputs)
         var batch = Scheduler.StageBatch(first: vertices.next)
         var run: Scheduler.StageIndex?
         if stage.work.changesFiles {
-            batch.append(runWork(index), parents: parents)
+            let published = request.runsAhead ? [] : publications(before: stage.inputs)
+            batch.append(
+                runWork(index), parents: vertices(before: stage.inputs) + published, held: ground(below: index).held)
             run = vertices.append(.run(index))
         }
         images[index.image].underWay += batch.count + 1
-        batch.append(publishWork(index), parents: run.map { [$0] } ?? parents)
+        batch.append(publishWork(index), parents: [run].compactMap { $0 } + publications(before: stage.inputs))
         let publish = vertices.append(.publish(index))
         images[index.image].settle(index.number, .made(run: run, publish: publish))
         return schedule(.stagesAdded(Self.build, batch))
@@ -83,12 +85,20 @@ extension BuildMachine {
     }
 
     /// A stage was published: what waited for its name goes on.
-    mutating func take(_ index: StageIndex, _ published: PublishedStage, _ record: StageRecord) -> [Effect] {
+    ///
+    /// - Parameter isAsMade: its files are those that stages on top of it were made on meanwhile.
+    mutating func take(
+        _ index: StageIndex, _ published: PublishedStage, _ record: StageRecord, isAsMade: Bool = true
+    ) -> [Effect] {
         images[index.image].isNew = true
+        // What is named by it is placed by where its layer is now.
+        grounds[index.image] = nil
         images[index.image].states[index.number].published = published
         images[index.image].states[index.number].record = record
         images[index.image].chosen(index.number, imageName: published.facts.name)
-        return settle(index.image) + finishIfDone(index.image)
+        // Before anything is begun on the new files.
+        let effects = isAsMade ? [] : makeAgain(above: index)
+        return effects + settle(index.image) + finishIfDone(index.image)
     }
 
     /// A staged image is done when its last stage is in the repo, and all below it are known to be there.

@@ -84,7 +84,9 @@ extension BuildMachine {
             return
         }
         makers[digest] = index
-        batch.append(runWork(index), parents: vertices(before: images[index.image].stages[index.number].inputs))
+        batch.append(
+            runWork(index), parents: vertices(before: images[index.image].stages[index.number].inputs),
+            held: ground(below: index).held)
         images[index.image].states[index.number].fate = .made(run: vertices.append(.run(index)), publish: nil)
         images[index.image].underWay += 1
     }

@@ -11,7 +11,8 @@ package import Stages
 /// An image is opened when the images that it depends on are done, because their names are its arguments. An unstaged
 /// image is looked up under one name first, and only taken apart into steps when nobody has it. Every stage is settled
 /// once: reused, followed (the same digest is being built for another image), or made. A digest has one content in a
-/// build, and nothing is made on a publication that was not found to be there.
+/// build, and nothing is made on a publication that was not found to be there. What is built on a stage that is still being
+/// published is built again when other files win than those.
 ///
 /// After `end` nothing is answered any more. After a failure or a stop nothing new is asked for.
 package struct BuildMachine: Sendable {
@@ -109,8 +110,10 @@ package struct BuildMachine: Sendable {
     var homes = StageHomes()
     /// Jobs without an end; what is heard of others comes too late.
     var running: Set<Job> = []
-    /// By image, bytes that a node without any layer of this build likely fetches for each stage; empty while nobody asked.
-    var expectedBytes: [Int: [Int64]] = [:]
+    /// Of these, the ones on files that count no more: whatever comes of them is dropped.
+    var outdated: Set<Job> = []
+    /// By image, what lies below each stage; empty while nobody asked.
+    var grounds: [Int: [StageGround]] = [:]
     /// By the job before it, the next one of a shard: its node goes on with it by itself.
     var upNext: [Job: Job] = [:]
     /// Why the latest try of a vertex came to nothing.

@@ -19,6 +19,9 @@ package struct BuildRequest: Sendable {
     package let tasksLimit: Int?
     /// After a failure go on with everything that does not depend on it.
     package let keepsGoing: Bool
+    /// Stages of staged images run before those below them are published. Only where nodes keep what they made: elsewhere a
+    /// failure, which ends all publications, would cost the stages below it, too.
+    package let runsAhead: Bool
     /// How long stages took in earlier builds: an encoded `DurationBook`; empty when none is known.
     package let durations: [UInt8]
     /// The commit that the files come from; empty outside git.
@@ -31,13 +34,14 @@ package struct BuildRequest: Sendable {
 
     package init(
         project: String, images: [ImageRequest], mode: Mode, tasksLimit: Int?, keepsGoing: Bool = false,
-        durations: [UInt8] = [], commit: String, builder: String, repo: String, beganAt: Int64
+        runsAhead: Bool = true, durations: [UInt8] = [], commit: String, builder: String, repo: String, beganAt: Int64
     ) {
         self.project = project
         self.images = images
         self.mode = mode
         self.tasksLimit = tasksLimit
         self.keepsGoing = keepsGoing
+        self.runsAhead = runsAhead
         self.durations = durations
         self.commit = commit
         self.builder = builder

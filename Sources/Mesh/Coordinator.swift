@@ -42,6 +42,9 @@ package actor Coordinator {
             self.changes = changes
             self.sleep = sleep
         }
+
+        /// Somebody else builds, too.
+        package var hasOthers: Bool { first.contains { $0.id != BuildMachine.ownNode && $0.capacity.run > 0 } }
     }
 
     /// Between two looks at what waits or takes too long.

@@ -52,8 +52,8 @@ extension BuildMachine {
         // A node that goes on by itself saves a round trip; it also keeps its slot, which a long stage should not.
         let isChained = hasOtherNodes && stage.publicity == .step && expected <= Self.chainedMax
         return Scheduler.StageWork(
-            slot: .run, expected: expected, bytes: bytesBelow(index), home: home(of: index), chainable: isChained,
-            movable: !stage.work.hasSecrets)
+            slot: .run, expected: expected, bytes: ground(below: index).bytes, home: home(of: index),
+            chainable: isChained, movable: !stage.work.hasSecrets)
     }
 
     /// Nanoseconds that a stage may take for its node to go on with it without being asked.

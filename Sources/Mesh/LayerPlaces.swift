@@ -32,6 +32,8 @@ struct LayerPlaces: Sendable {
     /// Whoever had the layer gives it no more.
     mutating func forget(_ layer: BlobDigest) { nodes[layer] = nil }
 
+    func nodes(with layer: BlobDigest) -> Set<Scheduler.NodeID> { nodes[layer] ?? [] }
+
     func isUsed(_ layer: BlobDigest) -> Bool { users[layer]?.isEmpty == false }
 
     /// The node is gone. Answers the layers that are now nowhere.

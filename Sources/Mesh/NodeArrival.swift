@@ -3,7 +3,7 @@ package import Digests
 package import Scheduling
 package import Stages
 
-/// A node that takes work from now on; said again, its capacity changed.
+/// A node that takes work from now on; said again, its capacity changed, or what others have it do.
 package struct NodeArrival: Sendable {
     package let id: Scheduler.NodeID
     /// As people know it; empty for the coordinator's own process.

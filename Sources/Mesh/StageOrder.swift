@@ -69,12 +69,14 @@ package struct PublishOrder: Sendable {
     package let labels: [String: String]
     /// The stage that it is built on; the new one is never older.
     package let parent: StageID?
+    /// Other publications that it is made of: those that it copies from, and images that its arguments name.
+    package let sources: [StageID]
     /// By diff id, the nodes that have a layer which no repo has.
     package let holders: [BlobDigest: [Scheduler.NodeID]]
 
     package init(
         stage: StageIndex, title: StageTitle, digest: StageDigest, content: StageContent, labels: [String: String],
-        parent: StageID?, holders: [BlobDigest: [Scheduler.NodeID]] = [:]
+        parent: StageID?, sources: [StageID] = [], holders: [BlobDigest: [Scheduler.NodeID]] = [:]
     ) {
         self.stage = stage
         self.title = title
@@ -82,6 +84,7 @@ package struct PublishOrder: Sendable {
         self.content = content
         self.labels = labels
         self.parent = parent
+        self.sources = sources
         self.holders = holders
     }
 }

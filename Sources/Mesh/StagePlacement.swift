@@ -36,27 +36,46 @@ extension BuildMachine {
     /// Of a layer that was never made: nobody knows before it is.
     private static let likelyLayerBytes: Int64 = 16 << 20
 
-    /// Bytes of the layers that a stage looks at and that no registry has.
-    mutating func bytesBelow(_ index: StageIndex) -> Int64 {
-        guard hasOtherNodes else { return 0 }
-        if let known = expectedBytes[index.image] { return known[index.number] }
-        var below = [Int64](repeating: 0, count: images[index.image].stages.count)
+    /// The layers that a stage looks at, but for those that a registry had before this build.
+    mutating func ground(below index: StageIndex) -> StageGround {
+        guard hasOtherNodes else { return StageGround() }
+        if let known = grounds[index.image] { return known[index.number] }
+        var below = [StageGround](repeating: StageGround(), count: images[index.image].stages.count)
         for (number, stage) in images[index.image].stages.enumerated() {
-            below[number] = stage.inputs.reduce(0) { sum, input in
-                sum.addingWithoutOverflow(below[input.number]).addingWithoutOverflow(layerBytes(input))
+            for input in stage.inputs {
+                below[number].add(below[input.number])
+                below[number].add(layerGround(input))
             }
         }
-        expectedBytes[index.image] = below
+        grounds[index.image] = below
         return below[index.number]
     }
 
-    private mutating func layerBytes(_ index: StageIndex) -> Int64 {
-        guard images[index.image].stages[index.number].work.changesFiles else { return 0 }
-        switch images[index.image].states[index.number].fate {
-        case .remembered(let layer): return layer?.byteCount ?? 0
-        case .reused, .given: return 0
-        case .unknown, .made, .follows:
-            return durations.known(DurationKey.bytes(runKey(index))) ?? Self.likelyLayerBytes
+    private mutating func layerGround(_ index: StageIndex) -> StageGround {
+        if let known = layer(of: index) {
+            guard let layer = known else { return StageGround() }
+            return StageGround(bytes: layer.byteCount, at: places.nodes(with: layer.diffID))
         }
+        switch images[index.image].states[index.number].fate {
+        case .reused, .given: return StageGround()
+        case .unknown, .remembered, .made, .follows:
+            return StageGround(bytes: durations.known(DurationKey.bytes(runKey(index))) ?? Self.likelyLayerBytes)
+        }
+    }
+}
+
+/// Layers together: how much they are, and how much of that each node has.
+struct StageGround: Sendable {
+    private(set) var bytes: Int64
+    private(set) var held: [Scheduler.NodeID: Int64]
+
+    init(bytes: Int64 = 0, at nodes: Set<Scheduler.NodeID> = []) {
+        self.bytes = bytes
+        held = Dictionary(uniqueKeysWithValues: nodes.map { ($0, bytes) })
+    }
+
+    mutating func add(_ other: StageGround) {
+        bytes = bytes.addingWithoutOverflow(other.bytes)
+        held.merge(other.held) { $0.addingWithoutOverflow($1) }
     }
 }

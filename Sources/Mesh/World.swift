@@ -29,13 +29,18 @@ package struct PublishOutcome: Sendable {
     package let published: PublishedStage
     /// Somebody else's publication was chosen.
     package let isAdopted: Bool
+    /// Those of the order's content; nil when the publication has other files than that.
+    package let layers: [LayerName]?
     /// What it was built on was fetched from there; nil when the node had it, or needed none of it.
     package let pulledFrom: BaseSource?
     package let duration: Duration
 
-    package init(published: PublishedStage, isAdopted: Bool, pulledFrom: BaseSource?, duration: Duration) {
+    package init(
+        published: PublishedStage, isAdopted: Bool, layers: [LayerName]?, pulledFrom: BaseSource?, duration: Duration
+    ) {
         self.published = published
         self.isAdopted = isAdopted
+        self.layers = layers
         self.pulledFrom = pulledFrom
         self.duration = duration
     }
@@ -45,7 +50,7 @@ package struct PublishOutcome: Sendable {
 package protocol StageRepo: Sendable {
     /// All tags, once per build.
     func tags() async throws -> [String]
-    /// Nil when the stage is not there any more or can't be used; it is marked as rejected then.
+    /// Nil when the stage is not there any more or can't be used; it is marked as cleaned or rejected then.
     func describe(_ id: StageID) async throws -> PublishedStage?
     func publish(_ order: PublishOrder) async throws -> PublishOutcome
     /// Tags that keep werf's cleanup from deleting what was built.

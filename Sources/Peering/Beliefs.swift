@@ -59,5 +59,6 @@ package struct AskedBeliefs: Beliefs {
         return answer?.value?.holders.first?.nodes ?? []
     }
 
+    /// Nodes are not told: none takes a client's word against another node.
     package func note(_ name: HeldName, wasAt node: String, _ wasThere: Bool) {}
 }

@@ -1,12 +1,12 @@
 // The first of several nodes that answers: one that says nothing holds up nobody.
 
-/// How long one is asked alone before the next one is asked, too.
+/// How long one is asked alone before the next one is asked, too, where nobody says otherwise.
 private let aloneTime = Duration.milliseconds(300)
 
 /// Asks `items` in their order, each a little after the one before, or as soon as that one failed. The first answer counts;
 /// `failures`, in the order of `items`, is what they said when there is none.
 package func firstAnswer<Item: Sendable, Value: Sendable>(
-    of items: [Item], _ ask: @escaping @Sendable (Item) async throws -> Value
+    of items: [Item], alone: Duration? = nil, _ ask: @escaping @Sendable (Item) async throws -> Value
 ) async throws -> (value: Value?, failures: [any Error]) {
     try await withThrowingTaskGroup(of: AnswerNews<Value>.self) { group in
         var (next, failures) = (0, [Int: any Error]())
@@ -18,7 +18,7 @@ package func firstAnswer<Item: Sendable, Value: Sendable>(
                 do { return .answer(try await ask(item)) } catch { return .failure(number, error) }
             }
             group.addTask {
-                try? await Task.sleep(for: aloneTime)
+                try? await Task.sleep(for: alone ?? aloneTime)
                 return .isTime(number)
             }
         }

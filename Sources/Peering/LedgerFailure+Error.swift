@@ -68,6 +68,7 @@ extension LedgerRecord.State {
             switch state {
             case .won: .won
             case .tagged: .tagged
+            case .cleaned: .cleaned
             case .rejected: .rejected
             }
     }
@@ -79,6 +80,7 @@ extension Publication.State {
             switch state {
             case .won: .won
             case .tagged: .tagged
+            case .cleaned: .cleaned
             case .rejected: .rejected
             }
     }

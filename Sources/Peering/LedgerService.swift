@@ -3,6 +3,7 @@ import Digests
 package import Ledgers
 package import Mesh
 import Stages
+package import Transport
 
 /// Who proposes, and for which class, is taken from the link's certificate and never from the proposal (design 5.8).
 package struct LedgerService: Sendable {
@@ -17,8 +18,12 @@ package struct LedgerService: Sendable {
         /// Makes the ledger where there is none, with its epoch's key and those of its predecessors; gives the epoch that it
         /// has then.
         package let initialise: @Sendable (_ keys: [String]) async throws -> String
+        /// All names of a repo that builds call by several, for rights.
+        package let names: @Sendable (_ repo: String) -> [String]
         package let mayPublish: @Sendable (_ class: String, _ repo: String) -> Bool
         package let administration: Administration
+        /// Where callers without a right are noted.
+        package let refusals: Refusals
         /// Hears what became of each proposal.
         package let proposed: @Sendable (ProposalEnd) -> Void
         /// Unix milliseconds.
@@ -27,15 +32,18 @@ package struct LedgerService: Sendable {
         package init(
             voters: @escaping @Sendable () -> [LedgerVoter], ledger: @escaping @Sendable () async throws -> MeshLedger,
             initialise: @escaping @Sendable (_ keys: [String]) async throws -> String,
+            names: @escaping @Sendable (_ repo: String) -> [String] = { [$0] },
             mayPublish: @escaping @Sendable (_ class: String, _ repo: String) -> Bool,
-            administration: Administration, proposed: @escaping @Sendable (ProposalEnd) -> Void,
+            administration: Administration, refusals: Refusals, proposed: @escaping @Sendable (ProposalEnd) -> Void,
             now: @escaping @Sendable () -> Int64
         ) {
             self.voters = voters
             self.ledger = ledger
             self.initialise = initialise
+            self.names = names
             self.mayPublish = mayPublish
             self.administration = administration
+            self.refusals = refusals
             self.proposed = proposed
             self.now = now
         }
@@ -63,10 +71,11 @@ package struct LedgerService: Sendable {
         }
         switch query.question {
         case .voters, .initialise, .status, .admit, .dismiss, .join, .restore, .succeed, .keys, .epoch:
+            if !query.repo.isEmpty { try await ledger.requireMajority() }
             return .epoch(ledger.epochKnown)
         case .repos: return .repos(try await repos(of: ledger, for: peer))
-        case .publications(let digest, let isAgreed):
-            let list = try await repo(query, ledger).publications(of: digest, isAgreed ? .agreed : .known)
+        case .publications(let digest):
+            let list = try await repo(query, ledger).publications(of: digest)
             return .records(try LedgerRecords(list.publications, version: list.version))
         case .page(let place):
             let cursor = place.map { LedgerCursor(last: $0.last, version: .init($0.version)) }
@@ -81,6 +90,10 @@ package struct LedgerService: Sendable {
             // Whoever gives up more than what had no tag has seen the tag.
             let seen = state == .rejected && !unlessTagged ? Publication.State.tagged : .won
             return .marked(.init(try await repo(query, ledger).mark(id, manifest, seen: seen, as: .init(state))))
+        case .forget(let stages):
+            try requireRight(query, peer)
+            try await repo(query, ledger).forget(stages)
+            return .forgotten
         }
     }
 
@@ -88,21 +101,35 @@ package struct LedgerService: Sendable {
         guard !query.repo.isEmpty, query.repo.utf8.allSatisfy({ (0x21...0x7E).contains($0) }) else {
             throw LedgerError.refused("no repo is named")
         }
-        return ledger.repo(RepoID(name: query.repo))
+        return ledger.repo(named: query.repo)
+    }
+
+    /// For who lacks a right: the node's log and numbers have it, too.
+    func refusal(of peer: PeerIdentity, _ reason: String) -> LedgerError {
+        world.refusals.note(.rights, of: peer.name, reason)
+        return .refused(reason)
+    }
+
+    /// A right that the config gives under one of the repo's names is one to the repo.
+    private func mayPublish(_ buildClass: String, _ repo: String) -> Bool {
+        world.names(repo).contains { world.mayPublish(buildClass, $0) }
     }
 
     /// Records name layers, and who can name a layer gets it from any node.
     private func mayRead(_ repo: String, _ peer: PeerIdentity) -> Bool {
-        world.administration.isAllowed(peer) || peer.classes.contains { world.mayPublish($0, repo) }
+        world.administration.isAllowed(peer) || peer.classes.contains { mayPublish($0, repo) }
     }
 
     private func requireReader(_ query: LedgerQuery, _ peer: PeerIdentity) throws {
         switch query.question {
         case .publications, .page: break
+        // Of a build that has yet to publish: it hears now what it would hear then.
+        case .epoch where !query.repo.isEmpty: return try requireRight(query, peer)
         default: return
         }
         guard !mayRead(query.repo, peer) else { return }
-        throw LedgerError.refused(
+        throw refusal(
+            of: peer,
             "\(peer.name) may not publish to \(query.repo), nor read its records: its certificate has "
                 + (peer.classes.isEmpty ? "no class" : peer.classes.joined(separator: ", "))
                 + ", and `classes` of the voters' configs says which may")
@@ -112,7 +139,8 @@ package struct LedgerService: Sendable {
     private func repos(of ledger: MeshLedger, for peer: PeerIdentity) async throws -> [String] {
         let names = try await ledger.repos()
         guard names.allSatisfy({ mayRead($0, peer) }) else {
-            throw LedgerError.refused(
+            throw refusal(
+                of: peer,
                 "\(peer.name) may not publish to every repo of the ledger, so only `administrators` of the voters' configs may "
                     + "list them: name a repo")
         }
@@ -121,12 +149,14 @@ package struct LedgerService: Sendable {
 
     private func requireRight(_ query: LedgerQuery, _ peer: PeerIdentity) throws {
         guard peer.classes.contains(query.buildClass) else {
-            throw LedgerError.refused(
+            throw refusal(
+                of: peer,
                 "the certificate of \(peer.name) has no class `\(query.buildClass)`: it has "
                     + (peer.classes.isEmpty ? "none" : peer.classes.joined(separator: ", ")))
         }
-        guard world.mayPublish(query.buildClass, query.repo) else {
-            throw LedgerError.refused(
+        guard mayPublish(query.buildClass, query.repo) else {
+            throw refusal(
+                of: peer,
                 "builds of class `\(query.buildClass)` may not publish to \(query.repo): `classes` of the voters' configs "
                     + "says which may")
         }

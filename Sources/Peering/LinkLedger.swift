@@ -4,7 +4,7 @@ package import Ledgers
 import Mesh
 import Synchronization
 
-package final class LinkLedger: Ledger {
+package final class LinkLedger: ListedLedger {
     private let voters: LedgerVoters
     private let repo: String
     private let buildClass: String
@@ -36,6 +36,11 @@ package final class LinkLedger: Ledger {
 
     package func epoch() async throws -> String? { try await knownEpoch() }
 
+    /// Throws where this build could publish nothing now.
+    package func requireReady() async throws {
+        _ = try await voters.heard(LedgerQuery(.epoch, repo: repo, buildClass: buildClass))
+    }
+
     private func knownEpoch() async throws -> String {
         let known = known.withLock { $0 }
         guard !known.isConfirmed else { return known.epoch }
@@ -58,8 +63,8 @@ package final class LinkLedger: Ledger {
         return EpochKey.prove(keys, epoch)
     }
 
-    package func publications(of digest: StageDigest, _ freshness: Freshness) async throws -> PublicationList {
-        let answer = try await ask(.publications(digest, isAgreed: freshness == .agreed))
+    package func publications(of digest: StageDigest) async throws -> PublicationList {
+        let answer = try await ask(.publications(digest))
         guard case .records(let records) = answer else { throw Self.nonsense }
         return try records.list()
     }
@@ -94,6 +99,14 @@ package final class LinkLedger: Ledger {
         let list = try records.list()
         let next = records.next.map { LedgerCursor(last: $0.last, version: .init($0.version)) }
         return LedgerPage(publications: list.publications, version: list.version, next: next)
+    }
+
+    package func forget(_ stages: [StageID]) async throws {
+        do {
+            guard case .forgotten = try await ask(.forget(stages)) else { throw Self.nonsense }
+        } catch LedgerError.refused {
+            // Voters of older releases can't read the question: they forget nothing.
+        }
     }
 
     private func ask(_ question: LedgerQuery.Question, isRepeatable: Bool = true) async throws -> LedgerAnswer {

@@ -2,6 +2,7 @@
 import Logging
 package import Mesh
 import Synchronization
+import Transport
 
 extension NodeHost {
     package func drain(_ reason: String, for peer: PeerIdentity) async throws {
@@ -25,7 +26,7 @@ extension NodeHost {
 
     private func requireRight(_ peer: PeerIdentity) throws {
         guard surroundings.mayAdminister(peer) else {
-            logger.warning("who is no administrator wants to drain this node", metadata: ["peer": "\(peer.name)"])
+            surroundings.refusals.note(.rights, of: peer.name, "it wants to drain this node, and is no administrator")
             throw CallError.refused(
                 peer: facts.name,
                 reason: "\(peer.name) is none of `administrators` in the config of \(facts.name), which may say that")

@@ -6,6 +6,7 @@ package import Mesh
 import Reports
 import Stages
 import Synchronization
+import Transport
 
 extension NodeHost {
     @concurrent package func perform(_ shard: ShippedOrder, events: EventQueue) async -> ShardOutcome {
@@ -36,6 +37,8 @@ extension NodeHost {
         guard let call = IncomingCall.current, call.peer.classes.contains(order.buildClass),
             let policy = surroundings.policy(order.buildClass)
         else {
+            let caller = IncomingCall.current?.peer.name ?? facts.name
+            surroundings.refusals.note(.rights, of: caller, "an order of class `\(order.buildClass)`")
             return .refused(reason: "\(facts.name) does not build for you as class `\(order.buildClass)`")
         }
         if let problem = order.nameProblem {

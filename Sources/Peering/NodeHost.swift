@@ -10,6 +10,7 @@ import Reports
 package import Stages
 import Synchronization
 import SystemPackage
+package import Transport
 
 package final class NodeHost: NodeServices {
     /// What does not change while a node runs.
@@ -25,10 +26,12 @@ package final class NodeHost: NodeServices {
         /// Bytes of the disk that are left free: with less the node takes no stage.
         package let reserveBytes: Int64
         package let classSlots: [ClassSlots]
+        package let locksAddress: String
 
         package init(
             name: String, version: String, zone: String, peerAddress: String, registryAddress: String, slots: Int,
-            transfers: Int, memoryBytes: Int64?, reserveBytes: Int64, classSlots: [ClassSlots] = []
+            transfers: Int, memoryBytes: Int64?, reserveBytes: Int64, classSlots: [ClassSlots] = [],
+            locksAddress: String = ""
         ) {
             self.name = name
             self.version = version
@@ -40,6 +43,7 @@ package final class NodeHost: NodeServices {
             self.memoryBytes = memoryBytes
             self.reserveBytes = reserveBytes
             self.classSlots = classSlots
+            self.locksAddress = locksAddress
         }
     }
 
@@ -54,6 +58,8 @@ package final class NodeHost: NodeServices {
         package let draining: @Sendable (Bool) -> Void
         /// Who may say that.
         package let mayAdminister: @Sendable (PeerIdentity) -> Bool
+        /// Where callers without a right are noted.
+        package let refusals: Refusals
         /// Bytes of memory that are kept for one stage of a class.
         package let share: @Sendable (String) -> Int64
         /// What stages of a class of builds may; nil for one that may build nothing here.
@@ -75,7 +81,7 @@ package final class NodeHost: NodeServices {
             availability: AvailabilityKeeper,
             certificate: @escaping @Sendable (CertificateQuery, PeerIdentity) -> CertificateAnswer,
             draining: @escaping @Sendable (Bool) -> Void,
-            mayAdminister: @escaping @Sendable (PeerIdentity) -> Bool,
+            mayAdminister: @escaping @Sendable (PeerIdentity) -> Bool, refusals: Refusals,
             share: @escaping @Sendable (String) -> Int64,
             policy: @escaping @Sendable (String) -> StepPolicy?,
             scope: @escaping @Sendable (String) -> StepScope, verdicts: StepVerdicts, claims: ClaimKeeper? = nil,
@@ -87,6 +93,7 @@ package final class NodeHost: NodeServices {
             self.certificate = certificate
             self.draining = draining
             self.mayAdminister = mayAdminister
+            self.refusals = refusals
             self.share = share
             self.policy = policy
             self.scope = scope
@@ -138,7 +145,7 @@ package final class NodeHost: NodeServices {
             registryAddress: facts.registryAddress, slots: facts.slots, transfers: facts.transfers,
             memoryBytes: facts.memoryBytes, isDraining: isDraining.withLock { $0 }, isFull: room < facts.reserveBytes,
             running: counts.running, waiting: counts.waiting, ledger: surroundings.ledgerWord(),
-            classSlots: facts.classSlots)
+            classSlots: facts.classSlots, locksAddress: facts.locksAddress)
     }
 
     package func members() async -> MemberRows { MemberRows(rows: await surroundings.rows()) }

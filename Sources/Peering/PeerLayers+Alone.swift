@@ -8,7 +8,7 @@ extension PeerLayers {
     /// Between two looks at whether somebody else fetches the blob.
     private static let aloneInterval = Duration.milliseconds(100)
 
-    /// False when the holder does not have it; nil when the rest is to be fetched in parts.
+    /// False when the holder does not give it; nil when the rest is to be fetched in parts.
     func fetchAlone(
         _ digest: BlobDigest, _ parts: BlobParts, from holder: Holder,
         _ report: @escaping @Sendable (BuildEvent) -> Void
@@ -35,6 +35,6 @@ extension PeerLayers {
 
     /// Whether other nodes fetch the blob; nil when the holder does not say.
     private func others(who digest: BlobDigest, _ parts: BlobParts, _ holder: Holder) async -> Bool? {
-        await answer(of: holder, digest, parts)?.nodes.contains { $0 != links.system.name }
+        await answer(of: holder, digest, parts)?.nodes.contains { $0 != ownName }
     }
 }

@@ -22,7 +22,7 @@ extension PeerLayers {
 
     /// Fetches a blob, with what an earlier try left: a big one in parts from all holders and from those who fetch it, too,
     /// if there are several; otherwise in order from the first, which is also asked alone for what the others did not give.
-    /// False when that does not have it; throws when its link broke.
+    /// False when that does not give it; throws `NotThere` when it does not have it, and when its link broke.
     func fetch(
         _ digest: BlobDigest, size: Int64, from holders: [Holder], isWhole: Bool = false,
         _ report: @escaping @Sendable (BuildEvent) -> Void
@@ -52,15 +52,17 @@ extension PeerLayers {
     func fetchInOrder(
         _ digest: BlobDigest, size: Int64, from holder: Holder, _ report: @escaping @Sendable (BuildEvent) -> Void
     ) async throws -> Bool {
-        let opened = try await opened(digest, size) {
-            try self.store.blobs.partial(digest, size: size).map(PeerPartial.init)
+        var patience = PartialPatience()
+        let isHere: Bool? = try await inTurn(digest, size) {
+            let free = try store.blobs.partial(digest, size: size, after: &patience)
+            guard let box = free.map(PeerPartial.init) else { return nil }
+            if box.partial.offset < size {
+                guard try await fetchRest(digest, size: size, from: holder, into: box, report) else { return false }
+            }
+            try box.partial.finish()
+            return true
         }
-        guard let box = opened else { return true }
-        if box.partial.offset < size {
-            guard try await fetchRest(digest, size: size, from: holder, into: box, report) else { return false }
-        }
-        try box.partial.finish()
-        return true
+        return isHere ?? true
     }
 
     private func fetchRest(
@@ -71,6 +73,7 @@ extension PeerLayers {
         var head = HTTPRequest.peer(.get, PeerPath.blob(digest))
         if box.partial.offset > 0 { head.headerFields[.range] = "bytes=\(box.partial.offset)-" }
         let (answer, body) = try await connection.exchange(head, pace: PeerPatience.bytes)
+        guard answer.status != .notFound else { throw NotThere() }
         guard answer.status == .ok || answer.status == .partialContent else { return false }
         let transfer = Transfer(.pull, subject: holder.name, blob: digest)
         let start = box.partial.offset
@@ -82,14 +85,26 @@ extension PeerLayers {
         return true
     }
 
-    /// What was received of the blob, which nobody else writes; nil when the blob is here, perhaps because another process
-    /// fetched it meanwhile.
-    func opened<Opened>(_ digest: BlobDigest, _ size: Int64, _ open: () throws -> Opened?) async throws -> Opened? {
-        while true {
-            if store.blobs.size(digest) == size { return nil }
-            if let opened = try open() { return opened }
-            try await Task.sleep(for: .milliseconds(100))
+    /// Between two looks at what another has of a blob.
+    private static let otherInterval = Duration.milliseconds(100)
+
+    /// Runs `fetch` in a turn, and again when it gives nil: another process or task has what was received of the blob. That is
+    /// awaited without a turn, so that one who is stopped keeps nobody else's blobs away. Nil when the blob is here, perhaps
+    /// because the other fetched it.
+    func inTurn<End: Sendable>(
+        _ digest: BlobDigest, _ size: Int64, _ fetch: () async throws -> End?
+    ) async throws -> End? {
+        while store.blobs.size(digest) != size {
+            // What comes to this process in parts has an end, however seldom one is written.
+            if arriving.answer(digest) == nil {
+                guard let end = try await turns.run("", fetch) else {
+                    throw NodeTrouble("\(SlotQueue.waitersMax) layers wait to be fetched")
+                }
+                if let end { return end }
+            }
+            try await Task.sleep(for: Self.otherInterval)
         }
+        return nil
     }
 }
 

@@ -104,5 +104,6 @@ extension PeerLayers {
         }
     }
 
-    private struct NotThere: Error {}
+    /// The holder does not have the blob, or not that part of it.
+    struct NotThere: Error {}
 }

@@ -18,7 +18,7 @@ extension PeerLayers {
 
     enum PartsEnd {
         case whole
-        /// Nobody says what the parts are: it is fetched in order.
+        /// Nobody says what the parts are, or another has what was received and gets nothing more: it is fetched in order.
         case unknown
         /// Nobody gives the rest; `cutOff`: the link to one who may have it broke.
         case left(cutOff: (any Error)?)
@@ -30,10 +30,24 @@ extension PeerLayers {
         _ digest: BlobDigest, _ parts: BlobParts, from holders: [Holder],
         _ report: @escaping @Sendable (BuildEvent) -> Void
     ) async throws -> PartsEnd {
-        guard let claim = try await claim(of: digest, size: parts.size, from: holders) else { return .unknown }
-        let opened = try await opened(digest, parts.size) { try self.store.blobs.scattered(digest, parts) }
-        guard let blob = opened else { return .whole }
-        var lines = ClaimedDigests(claim.lines, count: parts.count)
+        var patience = PartialPatience()
+        let end: PartsEnd? = try await inTurn(digest, parts.size) {
+            guard let claim = try await claim(of: digest, size: parts.size, from: holders) else { return .unknown }
+            guard let blob = try store.blobs.scattered(digest, parts) else {
+                return store.blobs.isStill(digest, after: &patience) ? .unknown : nil
+            }
+            return try await fill(blob, as: claim, from: holders, report)
+        }
+        return end ?? .whole
+    }
+
+    private typealias Claim = (holder: Holder, lines: Body)
+
+    private func fill(
+        _ blob: ScatteredBlob, as claim: Claim, from holders: [Holder],
+        _ report: @escaping @Sendable (BuildEvent) -> Void
+    ) async throws -> PartsEnd {
+        var lines = ClaimedDigests(claim.lines, count: blob.parts.count)
         let known = try await check(blob, &lines)
         let fetch = PartsFetch(blob, claimer: claim.holder, name: links.system.name)
         for digest in known { fetch.learn(digest) }
@@ -44,12 +58,13 @@ extension PeerLayers {
         do {
             try await withTaskExecutorPreference(threads) { try blob.finish() }
         } catch StoreError.corrupt {
-            logger.info("parts don't make the blob", metadata: ["blob": "\(digest)", "peer": "\(claim.holder.name)"])
+            logger.info(
+                "parts don't make the blob", metadata: ["blob": "\(blob.digest)", "peer": "\(claim.holder.name)"])
             return .wrong(claimer: claim.holder)
         }
-        cut.drop(digest)
+        cut.drop(blob.digest)
         for holder in fetch.doubtedHolders {
-            distrust.note(.wrongBytes, of: holder.name, "a part of \(digest) was wrong")
+            distrust.note(.wrongBytes, of: holder.name, "a part of \(blob.digest) was wrong")
         }
         return .whole
     }
@@ -57,9 +72,7 @@ extension PeerLayers {
     // MARK: What the parts are
 
     /// The first holder that says what the parts are; nil when none of them knows how.
-    private func claim(
-        of digest: BlobDigest, size: Int64, from holders: [Holder]
-    ) async throws -> (holder: Holder, lines: Body)? {
+    private func claim(of digest: BlobDigest, size: Int64, from holders: [Holder]) async throws -> Claim? {
         let time = PeerPatience.questionTimeMax + .seconds(size / PeerPatience.hashedBytesPerSecondMin)
         for holder in holders {
             do {

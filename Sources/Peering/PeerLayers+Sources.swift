@@ -41,7 +41,7 @@ extension PeerLayers {
             }
             func meet(_ names: [String], by holder: Holder) {
                 let (known, distrusted) = (nodes(), distrust.peers)
-                for name in fetch.meet(names, own: links.system.name) {
+                for name in fetch.meet(names, own: ownName) {
                     guard let fetcher = known.first(where: { $0.name == name }), !holders.contains(fetcher),
                         !distrusted.contains(name)
                     else {

@@ -18,7 +18,7 @@ package final class PeerLayers: LayersElsewhere {
     package typealias Holder = NodePlace
 
     private struct State {
-        /// By diff id, names of nodes that are said to have the layer.
+        /// By diff id, names of nodes that have the layer, as the build says for which they made or fetched it.
         var hints: [BlobDigest: [String]] = [:]
         var fetchedBytes: Int64 = 0
     }
@@ -38,15 +38,19 @@ package final class PeerLayers: LayersElsewhere {
     /// What is fetched in parts, for others who fetch it.
     package let arriving = ArrivingBlobs()
     let cut = CutParts()
+    /// Of fetches that bytes come to.
+    let turns: Admission
     private let state = Mutex(State())
 
     /// - Parameters:
     ///   - nodes: those that live, nearest first.
     ///   - beliefs: which of them hold what, as gossip has it.
     ///   - distrust: who gave wrong bytes, here or to others of this process.
+    ///   - atOnce: layers that are fetched side by side. Nobody bounds what is given: to who asks, a node that lets him wait
+    ///     is a slow one.
     package init(
         store: Store, links: PeerLinks, threads: BlockingThreads, nodes: @escaping @Sendable () -> [Holder],
-        beliefs: any Beliefs, distrust: Distrust, logger: Logger
+        beliefs: any Beliefs, distrust: Distrust, atOnce: Int = .max, logger: Logger
     ) {
         self.store = store
         self.links = links
@@ -55,7 +59,11 @@ package final class PeerLayers: LayersElsewhere {
         self.beliefs = beliefs
         self.distrust = distrust
         self.logger = logger
+        turns = Admission(slots: atOnce)
     }
+
+    /// As holders know who fetches here.
+    var ownName: String { PeerIdentity.certified(links.system.name) }
 
     package var fetchedBytes: Int64 { state.withLock { $0.fetchedBytes } }
 
@@ -72,7 +80,7 @@ package final class PeerLayers: LayersElsewhere {
     package func bring(
         _ layer: LayerName, report: @escaping @Sendable (BuildEvent) -> Void
     ) async throws -> Bool {
-        try await ask(await holders(of: layer.diffID)) { holder, isDoubted in
+        try await ask(await holders(of: layer.diffID), for: HeldName(layer: layer.diffID)) { holder, isDoubted in
             try await fetch(layer, from: holder, isDoubted: isDoubted, report)
         }
     }
@@ -82,19 +90,25 @@ package final class PeerLayers: LayersElsewhere {
     private enum Attempt {
         case fetched
         case missed
+        /// The holder does not have what it said to have.
+        case absent
         /// What came is kept, and the holder may have the rest.
         case cutOff
     }
 
     /// Asks one after the other, and at last those again whose link broke meanwhile: this host may have been away itself.
-    private func ask(_ holders: [Holder], _ fetch: Fetch) async throws -> Bool {
+    /// That somebody has `name` counts as true when the bytes have come.
+    private func ask(_ holders: [Holder], for name: HeldName, _ fetch: Fetch) async throws -> Bool {
         var open = holders
         for _ in 0...PeerLinks.returnsMax {
             var lost: [Holder] = []
             for holder in open {
                 switch try await attempt(holder, fetch) {
-                case .fetched: return true
+                case .fetched:
+                    beliefs.note(name, wasAt: holder.name, true)
+                    return true
                 case .missed: break
+                case .absent: beliefs.note(name, wasAt: holder.name, false)
                 case .cutOff: lost.append(holder)
                 }
             }
@@ -126,6 +140,7 @@ package final class PeerLayers: LayersElsewhere {
             }
         } catch  where !(error is CancellationError) {
             try distrustOrThrow(holder, error)
+            if error is NotThere { return .absent }
             if Self.isLostLink(error) { return .cutOff }
         }
         // A dial that failed says nothing of a link, and one that came back may have missed an answer.
@@ -151,10 +166,22 @@ package final class PeerLayers: LayersElsewhere {
     package func bring(
         blob: Descriptor, of diffID: BlobDigest, report: @escaping @Sendable (BuildEvent) -> Void
     ) async throws -> Bool {
-        try await ask(await holders(of: diffID)) { holder, isDoubted in
+        try await ask(await holders(of: diffID), for: HeldName(blob: blob.digest)) { holder, isDoubted in
             let sources = isDoubted ? [holder] : await sources(of: blob.digest, size: blob.size, beside: holder)
             return try await fetch(blob.digest, size: blob.size, from: sources, isWhole: isDoubted, report)
         }
+    }
+
+    package func blob(of layer: BlobDigest) async throws -> Descriptor? {
+        // Nobody sees whether it holds the layer: gossip is not enough, nor the word of who gave wrong bytes.
+        let believed = Set(state.withLock { $0.hints[layer] ?? [] }).subtracting(distrust.peers)
+        for holder in nodes() where believed.contains(holder.name) {
+            do {
+                guard let found = try await blob(of: layer, at: holder, isDoubted: false) else { continue }
+                return Descriptor(mediaType: .dockerLayerGzip, digest: found.blob, size: found.byteCount)
+            } catch is LinkLost { continue }
+        }
+        return nil
     }
 
     /// Those who are said to have it, then others that live; whoever is distrusted comes last.
@@ -169,7 +196,7 @@ package final class PeerLayers: LayersElsewhere {
             let (_, desk) = try await links.node(at: holder.address)
             let answer = try await desk.layerBlobs(LayerQuery(diffIDs: [diffID], isDoubted: isDoubted))
             let blob = answer.blobs.first { $0.diffID == diffID }
-            beliefs.note(HeldName(layer: diffID), wasAt: holder.name, blob != nil)
+            if blob == nil { beliefs.note(HeldName(layer: diffID), wasAt: holder.name, false) }
             return blob
         } catch is CancellationError {
             throw CancellationError()

@@ -24,6 +24,7 @@ package final class PeerLinks: NodeLinks {
     struct Linked: Sendable {
         let name: String
         let connection: PeerConnection
+        let time: PeerTime?
         let madeAt = ContinuousClock.now
     }
 
@@ -31,6 +32,7 @@ package final class PeerLinks: NodeLinks {
         let address: PeerAddress
         let link: BodyLink
         let connection: PeerConnection
+        let time: PeerTime?
         let isReady: @Sendable (LinkEnd?) -> Void
     }
 
@@ -79,7 +81,9 @@ package final class PeerLinks: NodeLinks {
         let (name, connection) = (dialled.link.peer.name, dialled.connection)
         // Known before anybody is told of it, and forgotten after its end: nobody finds a link that is no more.
         let end = await system.serve(dialled.link) { _ in
-            state.withLock { $0.calls[dialled.address] = Linked(name: name, connection: connection) }
+            state.withLock {
+                $0.calls[dialled.address] = Linked(name: name, connection: connection, time: dialled.time)
+            }
             dialled.isReady(nil)
             closeIfDenied(connection)
         }
@@ -139,12 +143,14 @@ package final class PeerLinks: NodeLinks {
         do {
             let (connection, peer) = try await connect(address, since: failed)
             let outgoing = Body()
+            let asked = ContinuousClock.now
             let (head, incoming) = try await connection.exchange(.peer(.post, PeerPath.calls), body: outgoing)
             guard head.status == .ok else {
                 throw NodeTrouble("\(address) refused: \(await Self.text(of: incoming, head))")
             }
+            let time = PeerTime(head, asked: asked)
             let link = BodyLink(peer: peer, incoming: incoming, outgoing: outgoing)
-            if let end = await greet(link, at: address, over: connection) {
+            if let end = await greet(link, at: address, over: connection, time) {
                 connection.close()
                 throw NodeTrouble("no link to \(address): \(end)")
             }
@@ -160,10 +166,11 @@ package final class PeerLinks: NodeLinks {
 
     /// Nil when both have said hello.
     private func greet(
-        _ link: BodyLink, at address: PeerAddress, over connection: PeerConnection
+        _ link: BodyLink, at address: PeerAddress, over connection: PeerConnection, _ time: PeerTime?
     ) async -> LinkEnd? {
         let once = OnceAnswer<LinkEnd?>()
-        let yielded = dialler.yield(Dialled(address: address, link: link, connection: connection) { once.give($0) })
+        let yielded = dialler.yield(
+            Dialled(address: address, link: link, connection: connection, time: time) { once.give($0) })
         if case .terminated = yielded { return .left("this side has ended") }
         return await once.value(ifCancelled: .left("it was cancelled"))
     }

@@ -51,7 +51,7 @@ package struct TagListing: Sendable {
     /// Digests of which a stage was published, or was until it was rejected.
     var digests: some Sequence<StageDigest> { published.keys }
 
-    func isRejected(_ id: StageID) -> Bool { rejected[id.digest]?.contains(id.timestamp) ?? false }
+    package func isRejected(_ id: StageID) -> Bool { rejected[id.digest]?.contains(id.timestamp) ?? false }
 
     /// werf's rule for stages without git mappings: the oldest (werf.md 3.2).
     package func choice(of digest: StageDigest, notBefore parent: Int64 = 0) -> StageID? {

@@ -7,17 +7,21 @@ import Planning
 import Stages
 
 extension Agreement {
-    /// Milliseconds that this host's clock may be off the registry's (design 5.7).
+    /// Milliseconds that this host's clock may be off half of the others (design 5.7).
     private static let clockOffsetMax: Int64 = 2_000
 
     /// Everybody chooses the oldest stage: one that bears a wrong time would displace others, or never be chosen.
     func requireRightClock() async throws {
-        let offset = try await tags.clockOffset()
+        let offsets = try await tags.clockOffsets()
+        let offset = ClockOffset.median(Array(offsets.values))
         guard abs(offset) > Self.clockOffsetMax else { return }
+        let others = offsets.sorted { $0.key < $1.key }.map {
+            "\($0.key): \($0.value > 0 ? "+" : "")\($0.value / 1_000) s"
+        }
         throw PublishingError(
-            "this host's clock is at least \(abs(offset) / 1_000) s \(offset > 0 ? "ahead of" : "behind") that of "
-                + "\(tags.registry): stages are chosen by the time of their publication, so nothing is published. "
-                + "Set the clock that is wrong (NTP) and build again")
+            "this host's clock is \(offset > 0 ? "ahead of" : "behind") at least half of those that it is compared with "
+                + "(\(others.joined(separator: ", "))): stages are chosen by the time of their publication, so nothing is "
+                + "published. Set the clock that is wrong (NTP) and build again")
     }
 
     static func stageID(_ order: PublishOrder, _ timestamp: Int64) throws -> StageID {
@@ -44,10 +48,10 @@ extension Agreement {
         case .won: break
         case .lost: return nil
         case .parentChanged(let parent):
-            try await giveUp(parent)
+            if try await isGivenUp(parent) { throw RejectedParent(parent: parent, child: order.title) }
             throw PublishingError(
-                "the stage \(order.title) was not published: \(parent), which it was built on, was rejected meanwhile. "
-                    + "Build again")
+                "the stage \(order.title) was not published: the ledger has another manifest than this host of \(parent), "
+                    + "which it was built on. Build again")
         }
         guard try await putTag(publication, manifest) else { return nil }
         let added = order.content.layers.last?.byteCount
@@ -62,43 +66,70 @@ extension Agreement {
             try await ledger.mark(publication, as: .rejected)
             return false
         }
-        try await tags.put(manifest, at: id)
+        try await makeTag(id, manifest)
         let stored = try await tags.tagged(id)
         guard stored == manifest.digest else {
             throw PublishingError(
                 "the tag \(tags.name):\(id) holds \(stored?.description ?? "nothing") and not what was pushed, "
                     + "\(manifest.digest)")
         }
-        guard try await ledger.mark(publication, as: .tagged) != .tagged else { return true }
-        // Given up before it had its tag: nobody may choose it by that.
-        try await putRejected(id)
+        let state = try await ledger.mark(publication, as: .tagged)
+        guard state != .tagged else { return true }
+        // Given up before it had its tag: nobody may choose it by that. One that was taken for cleaned away is found by it.
+        if state == .rejected { try await putRejected(id) }
         return false
     }
 
-    /// What the stage was built on, as this host knows it: the ledger compares, and is not asked before.
-    private func parents(_ order: PublishOrder) async throws -> [Publication.Parent] {
-        guard let parent = order.parent else { return [] }
-        return [Publication.Parent(id: parent, manifest: try await tags.summary(parent).manifestDigest)]
+    /// A registry may fail when it has done what it was asked: what the tag holds counts then.
+    func makeTag(_ id: StageID, _ manifest: EncodedDocument) async throws {
+        do {
+            try await tags.put(manifest, at: id)
+        } catch {
+            guard let found = try? await tags.tagged(id), found == manifest.digest else { throw error }
+        }
     }
 
-    /// The repo may have had the parent before there was a ledger: it is recorded then.
+    /// What the stage was made of, as this host knows it: the ledger compares, and is not asked before. That which it was
+    /// built on comes first; more than a record takes are not compared.
+    private func parents(_ order: PublishOrder) async throws -> [Publication.Parent] {
+        var parents: [Publication.Parent] = []
+        for id in ((order.parent.map { [$0] } ?? []) + order.sources).prefix(PublicationLimits.parentsMax) {
+            parents.append(Publication.Parent(id: id, manifest: try await tags.summary(id).manifestDigest))
+        }
+        return parents
+    }
+
+    /// The repo may have had parents before there was a ledger, or have them again: they are recorded then, one after the
+    /// other.
     private func propose(
         _ publication: Publication, on version: PublicationList.Version
     ) async throws -> Proposed {
-        let proposed = try await ledger.append(publication, on: version, clock: clock)
-        guard case .parentChanged(let parent) = proposed else { return proposed }
-        let list = try await ledger.publications(of: parent.digest, .agreed)
-        guard list.find(parent) == nil else { return proposed }
-        // Who is faster here records the same.
-        try await importTag(parent, list.version)
+        for _ in publication.parents {
+            let proposed = try await ledger.append(publication, on: version, clock: clock)
+            guard case .parentChanged(let parent) = proposed else { return proposed }
+            let list = try await ledger.publications(of: parent.digest)
+            guard let known = list.find(parent) else {
+                try await importTag(parent, list.version)
+                continue
+            }
+            // Who is faster here records the same.
+            let found = Publication.Parent(id: parent, manifest: known.manifest)
+            if known.state.isUsable, publication.parents.contains(found) { continue }
+            guard try await bringBack(known, list.version) != nil else { return proposed }
+        }
         return try await ledger.append(publication, on: version, clock: clock)
     }
 
-    /// Who plans looks at tags alone, and would build on it again.
-    private func giveUp(_ parent: StageID) async throws {
-        guard let known = try await ledger.publications(of: parent.digest, .agreed).find(parent) else { return }
-        if known.state == .rejected { return try await putRejected(parent) }
-        guard let found = try await tags.tagged(parent), found != known.manifest else { return }
+    /// Whether nobody may build on it any more. Its tags say so from then on: who plans looks at them alone.
+    private func isGivenUp(_ parent: StageID) async throws -> Bool {
+        guard let known = try await ledger.publications(of: parent.digest).find(parent) else { return false }
+        if known.state == .rejected {
+            try await putRejected(parent)
+            return true
+        }
+        guard let found = try await tags.tagged(parent) else { return known.state == .cleaned }
+        guard found != known.manifest else { return false }
         try await reject(parent, reason: Self.otherManifest(found, known))
+        return true
     }
 }

@@ -3,19 +3,24 @@ import Digests
 import Images
 import Ledgers
 import Planning
+import Registry
 import Reports
 
 extension Agreement {
     /// A publication without its tag is another builder's, who may be at it: for 5 s it is left to that one.
     private static let lookInterval = Duration.milliseconds(250)
     private static let looksMax = 20
+    /// For all parts of one publication to come here and to the repo: others wait for the stage's lock meanwhile.
+    private static let partsTimeMax = Duration.seconds(180)
+
+    private struct PartsMissing: Error {}
 
     /// The digest's publications once none of them is under way: one that was cut short, by a crash perhaps, is finished
     /// with the same stage id where its parts can be had, and rejected otherwise. Time is counted here, not by its stamp.
     func finishInterrupted(of digest: StageDigest) async throws -> PublicationList {
         var looks = 0
         while true {
-            let list = try await ledger.publications(of: digest, .agreed)
+            let list = try await ledger.publications(of: digest)
             let open = list.publications.filter { $0.state == .won }
             guard !open.isEmpty else { return list }
             if try await ledger.epoch() == nil || looks >= Self.looksMax {
@@ -39,19 +44,45 @@ extension Agreement {
 
     private func finish(_ publication: Publication) async throws -> Bool {
         if let found = try await tags.tagged(publication.id) { return found == publication.manifest }
-        guard let manifest = try await tags.completed(publication) else { return false }
-        try await tags.put(manifest, at: publication.id)
+        guard let manifest = try await completed(publication) else { return false }
+        try await makeTag(publication.id, manifest)
         report(.detail("finished the publication \(publication.id), which was cut short"))
         return true
     }
 
+    /// A part that does not come in time is nowhere to be had.
+    private func completed(_ publication: Publication) async throws -> EncodedDocument? {
+        do {
+            return try await Deadline.within(Self.partsTimeMax, clock: clock, otherwise: PartsMissing()) {
+                try await tags.completed(publication)
+            }
+        } catch is PartsMissing { return nil }
+    }
+
     func reject(_ id: StageID, reason: String) async throws {
+        let known = try await ledger.publications(of: id.digest).find(id)
+        if reason == RejectedParent.reason, let known, try await isBack(known) { return }
+        if try await isGone(id) {
+            report(.detail("stage \(id) of \(tags.name) was cleaned away"))
+            if let known { try await ledger.mark(known, as: .cleaned) }
+            return
+        }
         tellRejected(id, reason: reason)
         // In the ledger first: nobody builds on it from then on.
-        if let known = try await ledger.publications(of: id.digest, .agreed).find(id) {
-            try await ledger.mark(known, as: .rejected)
-        }
+        if let known { try await ledger.mark(known, as: .rejected) }
         try await putRejected(id)
+    }
+
+    /// What lacks everything was cleaned away, and may come back whole. A tag that is listed and holds nothing does not.
+    private func isGone(_ id: StageID) async throws -> Bool {
+        guard try await tags.tagged(id) == nil else { return false }
+        return try await !tags.listed().contains(id)
+    }
+
+    /// A parent that was only cleaned away while a stage was made on it may have come back since: it is as good as before.
+    private func isBack(_ parent: Publication) async throws -> Bool {
+        guard parent.state != .rejected else { return false }
+        return try await tags.tagged(parent.id) == parent.manifest
     }
 
     static func otherManifest(_ found: BlobDigest, _ known: Publication) -> String {

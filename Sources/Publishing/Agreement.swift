@@ -23,6 +23,8 @@ struct Agreement: Sendable {
 
     /// Rounds of "somebody was faster": each means that another builder published meanwhile.
     private static let roundsMax = 16
+    /// Records of one digest that were cleaned away and whose tags are asked for once more; of more a listing says it sooner.
+    private static let cleanedMax = 8
 
     /// Under the lock: look again, choose, and only where nobody published record and tag. A lock that was lost on the way
     /// is taken again, and everything is looked at again.
@@ -44,6 +46,7 @@ struct Agreement: Sendable {
     private func decide(
         _ order: PublishOrder, _ manifest: EncodedDocument, _ image: Publication.Image, under held: any HeldLock
     ) async throws -> (PublishedStage, isAdopted: Bool)? {
+        var own: StageID?
         for _ in 0..<Self.roundsMax {
             let list = try await finishInterrupted(of: order.digest)
             let listing = try await listing(of: order.digest, list)
@@ -51,16 +54,17 @@ struct Agreement: Sendable {
             switch try await choose(order, list, listing) {
             case .adopted(let published):
                 try await noteDifference(published, image, order)
-                return (published, true)
+                return (published, published.id != own)
             case .listChanged: continue
             case .nothing: break
             }
             try await requireRightClock()
             guard await held.isHeld() else { return nil }
             if let published = try await record(order, manifest, image, list, listing) {
-                let isSure = await held.isHeld() && !isSharedUnknown
-                if !isSure, let older = try await older(than: published.id, order) { return (older, true) }
-                return (published, false)
+                let isSure = await held.isHeld() && !isSharedUnknown && !tags.hasStrangers(listing)
+                guard !isSure, try await hasOlder(than: published.id, order) else { return (published, false) }
+                // Chosen like any other, and recorded.
+                own = published.id
             }
         }
         throw PublishingError("the stage \(order.title) was published by others \(Self.roundsMax) times in a row")
@@ -81,34 +85,32 @@ struct Agreement: Sendable {
     ) async throws -> PublishedStage? {
         for _ in 0..<Self.roundsMax {
             let list = try await finishInterrupted(of: id.digest)
+            let known = list.find(id)
+            let isThere = try await tags.tagged(id) != nil
+            if let known, known.state == .tagged, !isThere {
+                try await ledger.mark(known, as: .cleaned)
+                continue
+            }
             let listing = try await tags.listed()
             try await requireLedger(listing)
-            if try await tags.tagged(id) != nil {
-                return list.find(id)?.state == .rejected ? nil : try await describe(id)
-            }
+            if isThere { return known?.state == .rejected ? nil : try await describe(id) }
             // Everybody chooses the oldest: this one would take the place of what was published since it was offered.
             let others = list.publications.filter { $0.id != id }
             let rivals = try await candidates(of: id.digest, notBefore: 0, others, listing)
             guard rivals.allSatisfy({ $0 == id || own.contains($0) || list.find($0)?.state == .rejected }) else {
                 return nil
             }
-            if let known = list.find(id) { return try await restore(known, manifest) }
             let image = Publication.Image(
                 manifestBytes: manifest.bytes, config: summary.configDigest, diffIDs: summary.diffIDs)
-            let publication = Publication(id: id, nonce: nonce(), image: image, commits: summary.commits)
+            let publication = Publication(
+                id: id, nonce: known?.nonce ?? nonce(), image: image, commits: summary.commits)
+            // What was cleaned away comes back as it was.
+            if let known, !publication.bringsBack(known) { return nil }
             guard case .won = try await ledger.append(publication, on: list.version, clock: clock) else { continue }
             guard try await putTag(publication, manifest) else { return nil }
             return try tags.remember(id, manifest.digest).published(id, repo: tags.name, isRemote: true, added: nil)
         }
         throw PublishingError("the stage \(id) was published by others \(Self.roundsMax) times in a row")
-    }
-
-    /// A publication whose tag was cleaned away comes back as it was.
-    private func restore(_ known: Publication, _ manifest: EncodedDocument) async throws -> PublishedStage? {
-        guard known.state != .rejected, known.manifest == manifest.digest, try await putTag(known, manifest) else {
-            return nil
-        }
-        return try await describe(known.id)
     }
 
     // MARK: Choice
@@ -125,7 +127,8 @@ struct Agreement: Sendable {
     private func listing(of digest: StageDigest, _ list: PublicationList) async throws -> TagListing {
         if let last = await tags.lastListed(), let epoch = try await ledger.epoch(),
             last.others.contains(Self.ledgerTagPrefix + epoch), last.ahead == nil,
-            last.candidates(of: digest).isEmpty, list.publications.allSatisfy({ $0.state == .rejected })
+            last.candidates(of: digest).isEmpty, !list.publications.contains(where: \.state.isUsable),
+            list.publications.count(where: { $0.state == .cleaned }) <= Self.cleanedMax
         {
             return last
         }
@@ -148,6 +151,11 @@ struct Agreement: Sendable {
                 continue
             }
             if known == nil, case .lost = try await importTag(id, list.version) { return .listChanged }
+            if let known, known.state == .cleaned {
+                // Listings may lag behind.
+                guard let proposed = try await bringBack(known, list.version) else { continue }
+                if case .lost = proposed { return .listChanged }
+            }
             return .adopted(published)
         }
         return .nothing
@@ -158,18 +166,20 @@ struct Agreement: Sendable {
         of digest: StageDigest, notBefore start: Int64, _ known: [Publication], _ listing: TagListing
     ) async throws -> [StageID] {
         var found = listing.candidates(of: digest, notBefore: start)
-        for publication in known where publication.state == .tagged && !listing.contains(publication.id) {
-            if try await tags.tagged(publication.id) == nil {
-                // It was cleaned away: a tag that came back would be chosen beside a newer one.
-                try await ledger.mark(publication, as: .rejected)
-            } else if publication.id.timestamp >= start {
-                found.append(publication.id)
+        // Whoever took one for cleaned away may have missed a tag that stands.
+        let cleaned = known.filter { $0.state == .cleaned }.suffix(Self.cleanedMax)
+        for publication in known.filter({ $0.state == .tagged }) + cleaned where !listing.contains(publication.id) {
+            if try await tags.tagged(publication.id) != nil {
+                if publication.id.timestamp >= start { found.append(publication.id) }
+            } else if publication.state == .tagged {
+                // It was cleaned away: whoever brings it back asks the ledger, and hears of a newer one.
+                try await ledger.mark(publication, as: .cleaned)
             }
         }
         return found.sorted()
     }
 
-    /// Nil when the stage can't be used; it is marked as rejected then.
+    /// Nil when the stage is gone or can't be used; it is marked as cleaned or rejected then.
     func describe(_ id: StageID) async throws -> PublishedStage? {
         do {
             return try await tags.summary(id).published(id, repo: tags.name, isRemote: true, added: nil)
@@ -188,26 +198,24 @@ struct Agreement: Sendable {
         return try await ledger.append(publication, on: version, clock: clock)
     }
 
-    /// Equal digests and other bytes: whoever built later goes on with what was published first, and says so.
+    /// Equal digests and other bytes: whoever built later goes on with what was published first. That accuses nobody: files
+    /// bear the time at which a step wrote them, and theirs are not here to be compared.
     private func noteDifference(
         _ published: PublishedStage, _ image: Publication.Image, _ order: PublishOrder
     ) async throws {
         guard try await tags.summary(published.id).diffIDs != image.diffIDs else { return }
         let theirs = published.facts.manifestDigest?.description ?? published.id.description
         report(
-            .warning(
-                "the stage \(order.title) was published by another build with other contents, which are used: theirs is "
-                    + "\(theirs), this build's \(image.manifest). Its instructions don't give the same files each time")
-        )
+            .detail(
+                "another build published the stage \(order.title) first, and its image is used: \(theirs) instead of "
+                    + "\(image.manifest). Steps that run at different times give different layers; `weft build --verify` says "
+                    + "whether their files differ, too"))
     }
 
-    /// A stage that another host published at the same time: werf and weft alike choose the oldest from now on, so this
-    /// build goes on with it, too (design 5.7).
-    private func older(than id: StageID, _ order: PublishOrder) async throws -> PublishedStage? {
-        let start = order.parent?.timestamp ?? 0
-        guard let first = try await tags.listed().choice(of: order.digest, notBefore: start), first < id else {
-            return nil
-        }
-        return try await describe(first)
+    /// Whether another host published a stage at the same time: werf and weft alike choose the oldest from now on, so this
+    /// build does, too (design 5.7).
+    private func hasOlder(than id: StageID, _ order: PublishOrder) async throws -> Bool {
+        let first = try await tags.listed().choice(of: order.digest, notBefore: order.parent?.timestamp ?? 0)
+        return first.map { $0 < id } ?? false
     }
 }

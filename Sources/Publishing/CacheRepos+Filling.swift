@@ -11,16 +11,17 @@ extension CacheRepos {
     /// Stages that are copied at once.
     private static var stagesAtOnce: Int { 4 }
 
-    /// Brings what this build made or fetched to the repos that lack it, as far as that can be done. Nothing is fetched for
-    /// it: a layer that is not on this disk is left out, and so is the manifest then.
+    /// Brings what this build made or fetched to the repos that lack it, as far as that can be done. Only what it made is
+    /// fetched for that: another layer that is not on this disk is left out, and so is the manifest then.
     package func fill(from images: RegistryImages, _ store: Store) async {
         let stages = takeStages()
         guard !stages.isEmpty, !answering.isEmpty else { return }
+        let supply = LayerSupply(store: store, registry: images.client, published: images)
         _ = try? await mapBounded(stages, atOnce: Self.stagesAtOnce) { [self] id in
-            guard let image = try? await images.stored(id) else { return }
+            guard let image = try? await images.image(of: id) else { return }
             for repository in answering {
                 do {
-                    try await copy(id, image, to: repository, store)
+                    try await copy(id, image, to: repository, store, supply)
                 } catch is StoreError, is CancellationError {
                     // A blob was cleaned away, perhaps: the next build that needs it fetches it, and brings it then.
                     continue
@@ -29,12 +30,20 @@ extension CacheRepos {
         }
     }
 
-    private func copy(_ id: StageID, _ image: StoredImage, to repository: RepositoryName, _ store: Store) async throws {
+    private func copy(
+        _ id: StageID, _ image: BaseImage, to repository: RepositoryName, _ store: Store, _ supply: LayerSupply
+    ) async throws {
         // Whatever a tag holds there, it is not overwritten: blobs are found without it.
         guard try await !hasTag(id, repository) else { return }
         var isWhole = true
         for blob in image.manifest.layers + [image.manifest.config] {
-            guard store.blobs.size(blob.digest) == blob.size else {
+            var isHere = store.blobs.size(blob.digest) == blob.size
+            if !isHere, isMade(blob.digest) {
+                if try await client.blobExists(blob.digest, of: repository) { continue }
+                // That the repo does not give it is no fault of the cache.
+                isHere = (try? await supply.fetch(blob, of: image, report: report)) != nil
+            }
+            guard isHere else {
                 isWhole = false
                 continue
             }

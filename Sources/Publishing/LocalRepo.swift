@@ -3,6 +3,7 @@ package import BlobStore
 package import Building
 package import Digests
 package import Images
+package import Ledgers
 package import Locks
 package import Mesh
 package import Planning
@@ -58,8 +59,11 @@ package struct LocalRepo: AdoptingRepo {
         let (published, isAdopted) = try await locks.holding(project: project, digest: order.digest) { _ in
             try await decide(order, root)
         }
+        let diffIDs = (root?.config.diffIDs ?? []) + order.content.layers.map(\.diffID)
+        let isAsMade = try !isAdopted || images.summary(published.id)?.diffIDs == diffIDs
         return PublishOutcome(
-            published: published, isAdopted: isAdopted, pulledFrom: pulledFrom, duration: start.duration(to: clock.now))
+            published: published, isAdopted: isAdopted, layers: isAsMade ? order.content.layers : nil,
+            pulledFrom: pulledFrom, duration: start.duration(to: clock.now))
     }
 
     /// What is there, or what it now writes.
@@ -141,6 +145,9 @@ package struct LocalRepo: AdoptingRepo {
 
     /// Nobody cleans a local repo by names: there is nothing to write.
     package func keep(_ images: [KeptImage]) async throws {}
+
+    /// No ledger knows of it.
+    package func sweep(_ records: any ListedLedger, after last: StageID?) async throws -> StageID? { nil }
 }
 
 /// The images of a local repo, as bases and for commands that use them.

@@ -1,4 +1,4 @@
-// The blobs of a publication: inherited layers are mounted or fetched, new ones are compressed.
+// The blobs of a publication: inherited layers are mounted or fetched, new ones are compressed; what is there stays there.
 import BlobStore
 import Building
 import Digests
@@ -29,6 +29,16 @@ extension RegistryRepo {
         if let inherited = layer.inherited, let root {
             return (inherited, try await copy(inherited, layer.diffID, of: root, subject))
         }
+        // Nodes may have the layer in different blobs: the manifest names the one that was found. That it holds the layer is
+        // the word of who worked for this build, as is what a step made; whoever unpacks it sees, and has the stage rejected
+        // otherwise. A layer that only others have is fetched, and seen.
+        if let blob = try await supply.blobElsewhere(of: layer.diffID),
+            try await client.blobExists(blob.digest, of: repository)
+        {
+            return (blob, false)
+        }
+        let name = LayerName(diffID: layer.diffID, byteCount: layer.byteCount ?? 0)
+        try await supply.bring([name], report: report)
         let blob = try store.layers.compressed(layer.diffID, cores: Self.compressionCores) {
             try Task.checkCancellation()
         }

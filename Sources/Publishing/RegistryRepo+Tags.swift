@@ -1,5 +1,6 @@
 // A registry's repository and this node's store, as those see them who agree on a stage.
 import BlobStore
+import Building
 import Digests
 import Images
 import Ledgers
@@ -8,8 +9,6 @@ import Planning
 import Registry
 
 extension RegistryRepo: StageTags {
-    var registry: String { repository.registry }
-
     func listed() async throws -> TagListing { try await list().listing }
 
     func list() async throws -> (names: [String], listing: TagListing) {
@@ -20,13 +19,13 @@ extension RegistryRepo: StageTags {
     }
 
     func lastListed() async -> TagListing? {
-        guard !isLockNamed, let listing = await seen.listing, !hasOtherLocks(listing) else { return nil }
+        guard !isLockNamed, let listing = await seen.listing, !hasStrangers(listing) else { return nil }
         return listing
     }
 
     /// Builds publish to it that hold locks at a synchronization server.
-    func hasOtherLocks(_ listing: TagListing) -> Bool {
-        listing.others.contains { $0.utf8.starts(with: ClientID.prefix.utf8) }
+    func hasStrangers(_ listing: TagListing) -> Bool {
+        !isLockNamed && listing.others.contains { $0.utf8.starts(with: ClientID.prefix.utf8) }
     }
 
     func tagged(_ id: StageID) async throws -> BlobDigest? {
@@ -35,8 +34,8 @@ extension RegistryRepo: StageTags {
 
     func put(_ manifest: EncodedDocument, at id: StageID) async throws {
         try await client.putManifest(manifest, at: .tag(id.description), of: repository) { blob in
-            // One that the registry mounted, or had, may lie nowhere here.
-            guard store.blobs.contains(blob.digest) else { return }
+            // One that the registry mounted, or had, may be nowhere else.
+            guard try await bring(blob, of: manifest.digest) else { return }
             try await push(blob.digest, blob.size, subject: id.description, asksFirst: false)
         }
     }
@@ -66,12 +65,23 @@ extension RegistryRepo: StageTags {
 
     func completed(_ publication: Publication) async throws -> EncodedDocument? {
         guard let (manifest, bytes) = try manifest(of: publication) else { return nil }
-        for layer in [manifest.config] + manifest.layers {
-            if try await client.blobExists(layer.digest, of: repository) { continue }
-            guard store.blobs.contains(layer.digest) else { return nil }
-            try await push(layer.digest, layer.size, subject: publication.id.description)
+        // Who has the config made the image, and has its highest layer.
+        let places = [publication.image.diffIDs.last ?? manifest.config.digest] + publication.image.diffIDs
+        for (blob, place) in zip([manifest.config] + manifest.layers, places) {
+            if try await client.blobExists(blob.digest, of: repository) { continue }
+            guard try await supply.recover(blob, near: place, report: report) else { return nil }
+            try await push(blob.digest, blob.size, subject: publication.id.description)
         }
         return EncodedDocument(bytes: bytes, mediaType: manifest.mediaType)
+    }
+
+    /// Makes sure that a blob of an image is here; false when nobody gives it.
+    private func bring(_ blob: Descriptor, of manifest: BlobDigest) async throws -> Bool {
+        if store.blobs.contains(blob.digest) { return true }
+        guard let image = try? StoredImage.read(manifest, from: store.blobs),
+            let place = image.manifest.layers.firstIndex(where: { $0.digest == blob.digest })
+        else { return false }
+        return try await supply.recover(blob, near: image.config.diffIDs[place], report: report)
     }
 
     /// The record has it, or this node's store. Its bytes stay what they are: another program may have written them.
@@ -90,5 +100,9 @@ extension RegistryRepo: StageTags {
         return (manifest, bytes)
     }
 
-    func clockOffset() async throws -> Int64 { try await client.clockReading(of: repository)?.certainOffset ?? 0 }
+    func clockOffsets() async throws -> [String: Int64] {
+        var offsets = nodesClockOffsets()
+        offsets[repository.registry] = try await client.clockReading(of: repository)?.certainOffset
+        return offsets
+    }
 }

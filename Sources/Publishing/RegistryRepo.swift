@@ -10,6 +10,7 @@ import Planning
 package import Registry
 package import Reports
 import Stages
+import Synchronization
 
 package final class RegistryRepo: RejectingRepo {
     let client: RegistryClient
@@ -20,6 +21,9 @@ package final class RegistryRepo: RejectingRepo {
     let store: Store
     let isSharedUnknown: Bool
     let isLockNamed: Bool
+    private let isOfThisHost: Bool
+    /// It was said that others may publish at the same time.
+    private let isWarned = Atomic(false)
     let locks: any PublishLock
     let ledger: any Ledger
     let nonce: @Sendable () -> String
@@ -27,6 +31,8 @@ package final class RegistryRepo: RejectingRepo {
     let platform: Platform
     let cleanup: CleanupTags?
     let now: @Sendable () -> Int64
+    /// Of the host's clock from those of nodes, in milliseconds.
+    let nodesClockOffsets: @Sendable () -> [String: Int64]
     let report: @Sendable (BuildEvent) -> Void
     let seen = SeenTags()
 
@@ -40,10 +46,12 @@ package final class RegistryRepo: RejectingRepo {
         package let isSharedUnknown: Bool
         /// Somebody said where locks are held.
         package let isLockNamed: Bool
+        /// No other host reaches its registry.
+        package let isOfThisHost: Bool
 
         package init(
             client: RegistryClient, repository: RepositoryName, name: String, project: String, store: Store,
-            isSharedUnknown: Bool, isLockNamed: Bool
+            isSharedUnknown: Bool, isLockNamed: Bool, isOfThisHost: Bool
         ) {
             self.client = client
             self.repository = repository
@@ -52,13 +60,15 @@ package final class RegistryRepo: RejectingRepo {
             self.store = store
             self.isSharedUnknown = isSharedUnknown
             self.isLockNamed = isLockNamed
+            self.isOfThisHost = isOfThisHost
         }
     }
 
     package init(
         _ place: Place, locks: any PublishLock, ledger: any Ledger, supply: LayerSupply, platform: Platform,
-        cleanup: CleanupTags?, now: @escaping @Sendable () -> Int64, nonce: @escaping @Sendable () -> String,
-        report: @escaping @Sendable (BuildEvent) -> Void
+        cleanup: CleanupTags?, now: @escaping @Sendable () -> Int64,
+        nodesClockOffsets: @escaping @Sendable () -> [String: Int64],
+        nonce: @escaping @Sendable () -> String, report: @escaping @Sendable (BuildEvent) -> Void
     ) {
         client = place.client
         repository = place.repository
@@ -67,6 +77,7 @@ package final class RegistryRepo: RejectingRepo {
         store = place.store
         isSharedUnknown = place.isSharedUnknown
         isLockNamed = place.isLockNamed
+        isOfThisHost = place.isOfThisHost
         self.locks = locks
         self.ledger = ledger
         self.nonce = nonce
@@ -74,22 +85,33 @@ package final class RegistryRepo: RejectingRepo {
         self.platform = platform
         self.cleanup = cleanup
         self.now = now
+        self.nodesClockOffsets = nodesClockOffsets
         self.report = report
     }
 
     package func tags() async throws -> [String] {
         let (names, listing) = try await list()
-        if !isLockNamed, hasOtherLocks(listing) { noteOtherLocks() }
+        if hasStrangers(listing) { noteOtherLocks() }
         return names
     }
 
     /// Without their locks this build may publish what somebody else is publishing.
     private func noteOtherLocks() {
+        isWarned.store(true, ordering: .relaxed)
         report(
             .warning(
                 "\(name) is published to by builds that hold locks at a synchronization server, and this build does not: "
                     + "name theirs with --synchronization (werf's usual one is https://synchronization.werf.io), or say "
                     + ":local where only this host publishes"))
+    }
+
+    /// Of a build that publishes something: who only uses what is there is in nobody's way.
+    private func noteUnknownBuilders() {
+        guard isSharedUnknown, !isOfThisHost, !isWarned.exchange(true, ordering: .relaxed) else { return }
+        report(
+            .warning(
+                "other hosts may publish to \(name) at the same time, and this build holds its locks on this host: say where "
+                    + "everybody's are with --synchronization, or :local where only this host publishes"))
     }
 
     var images: RegistryImages { RegistryImages(client: client, repository: repository, store: store) }
@@ -106,16 +128,25 @@ package final class RegistryRepo: RejectingRepo {
         try await agreement.reject(id, reason: reason)
     }
 
+    package func sweep(_ records: any ListedLedger, after last: StageID?) async throws -> StageID? {
+        guard let listing = await seen.listing else { return nil }
+        let page = try await agreement.sweep(records, listing, after: last)
+        if page.count > 0 {
+            report(.detail("\(page.count) stages count no more in the ledger: \(name) has lost their tags"))
+        }
+        return page.last
+    }
+
     /// Layers of one image that go up at once: each may hold a connection, and compress on two threads.
     static let layersAtOnce = 4
 
     package func publish(_ order: PublishOrder) async throws -> PublishOutcome {
         let clock = ContinuousClock()
         let start = clock.now
+        noteUnknownBuilders()
         let root = try await supply.image(of: order.content)
         let created = Timestamp.text(milliseconds: now())
         let draft = ImageDraft(order, root: root, platform: platform, created: created)
-        try await supply.bring(order.content.layers, report: report)
         let layers = try await mapBounded(draft.layers, atOnce: Self.layersAtOnce) { [self] in
             try await upload($0, of: root, order)
         }
@@ -131,12 +162,18 @@ package final class RegistryRepo: RejectingRepo {
             let image = Publication.Image(
                 manifestBytes: manifest.bytes, config: config.digest, diffIDs: draft.config.diffIDs)
             let (published, isAdopted) = try await agreement.decide(order, manifest, image)
-            supply.caches?.note(published.facts.id)
+            let isAsMade = try await isAdopted ? summary(published.id).diffIDs == image.diffIDs : true
+            supply.note(order.content.layers, publishedIn: published.facts.id)
+            let made = descriptors.suffix(order.content.layers.count).map(\.digest)
+            supply.caches?.note(published.facts.id, made: made)
             return PublishOutcome(
-                published: published, isAdopted: isAdopted, pulledFrom: pulledFrom,
-                duration: start.duration(to: clock.now))
+                published: published, isAdopted: isAdopted, layers: isAsMade ? order.content.layers : nil,
+                pulledFrom: pulledFrom, duration: start.duration(to: clock.now))
         } catch let error as RegistryError where error.isBroken {
             try await noteLoss(order, root, error)
+            throw error
+        } catch let error as RejectedParent {
+            supply.broken.note(error.parent, reason: RejectedParent.reason)
             throw error
         }
     }

@@ -1,8 +1,14 @@
 // A repo that can be told that one of its stages is of no use.
 package import Digests
+package import Ledgers
 package import Mesh
 
 package protocol RejectingRepo: StageRepo {
-    /// Marks the stage, so that nobody chooses it any more; `reason` is a sentence for people.
+    /// Marks the stage, so that nobody chooses it any more; `reason` is a sentence for people. One that was cleaned away may
+    /// come back.
     func reject(_ id: StageID, reason: String) async throws
+
+    /// Tells the ledger which stages were cleaned away from the repo, and has it forget those that were long ago: of one page of
+    /// records, which follows `last`. Gives the last record of the page; nil when there are no more.
+    func sweep(_ records: any ListedLedger, after last: StageID?) async throws -> StageID?
 }

@@ -4,6 +4,7 @@ import Building
 package import Digests
 package import Images
 import Layers
+package import Ledgers
 package import Mesh
 import Planning
 package import Registry
@@ -80,6 +81,9 @@ package final class RepoWithSecondaries: RejectingRepo {
     package func publish(_ order: PublishOrder) async throws -> PublishOutcome { try await own.publish(order) }
     package func keep(_ images: [KeptImage]) async throws { try await own.keep(images) }
     package func reject(_ id: StageID, reason: String) async throws { try await own.reject(id, reason: reason) }
+    package func sweep(_ records: any ListedLedger, after last: StageID?) async throws -> StageID? {
+        try await own.sweep(records, after: last)
+    }
 }
 
 /// A repo that is only read.

@@ -7,14 +7,14 @@ import Planning
 protocol StageTags: Sendable {
     /// As the user wrote it: the report's and the dependents' name of the repo.
     var name: String { get }
-    /// Host and port, for people.
-    var registry: String { get }
 
     /// All tags, as they are now.
     func listed() async throws -> TagListing
     /// The last listing of this build; nil where there is none yet, and where builders publish to the repo that hold other
     /// locks, and ask no ledger.
     func lastListed() async -> TagListing?
+    /// The repo's tags say that builders publish to it that hold other locks, and ask no ledger.
+    func hasStrangers(_ listing: TagListing) -> Bool
     /// What the tag of `id` holds; nil when there is none.
     func tagged(_ id: StageID) async throws -> BlobDigest?
     /// Makes the tag; the repo has the manifest's blobs.
@@ -31,6 +31,6 @@ protocol StageTags: Sendable {
     /// The manifest of a publication that was cut short, once the repo has all its blobs; nil when a part is nowhere.
     func completed(_ publication: Publication) async throws -> EncodedDocument?
 
-    /// Milliseconds by which this host's clock is off the registry's for certain.
-    func clockOffset() async throws -> Int64
+    /// Milliseconds by which this host's clock is off others for certain, by their names.
+    func clockOffsets() async throws -> [String: Int64]
 }

@@ -1,4 +1,5 @@
 // How far this host's clock is from a registry's, read off the `Date` of its answers.
+import HTTPMessages
 import NIOHTTP1
 import Synchronization
 
@@ -8,13 +9,18 @@ package struct ClockReading: Hashable, Sendable {
     package let most: Int64
 
     /// From one question and its answer: `sent` and `received` by our clock, in unix milliseconds; `date`, in whole
-    /// seconds, was written in between. Nil for an answer that lay in a cache (RFC 9111 §5.1), since its date is old.
+    /// seconds, was written in between.
+    package init(sent: Int64, received: Int64, date: Int64) {
+        least = sent - (date + 1) * 1_000
+        most = received - date * 1_000
+    }
+
+    /// Nil for an answer without a date, and for one that lay in a cache (RFC 9111 §5.1), since its date is old.
     init?(sent: Int64, received: Int64, _ headers: HTTPHeaders) {
         guard !headers.contains(name: "Age"), let date = headers.first(name: "Date").flatMap(HTTPDate.seconds) else {
             return nil
         }
-        least = sent - (date + 1) * 1_000
-        most = received - date * 1_000
+        self.init(sent: sent, received: received, date: date)
     }
 
     /// Milliseconds by which our clock is off for certain; 0 when it may be right.

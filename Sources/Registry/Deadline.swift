@@ -1,14 +1,15 @@
-// A real-time bound on work that depends on somebody else.
+// A bound on the time of work that depends on somebody else.
 
 package enum Deadline {
     /// The result of `work`, or `error` when it isn't there in time; the work is then cancelled.
     package static func within<Value: Sendable>(
-        _ duration: Duration, otherwise error: any Error, _ work: @escaping @Sendable () async throws -> Value
+        _ duration: Duration, clock: any Clock<Duration> = ContinuousClock(), otherwise error: any Error,
+        _ work: @escaping @Sendable () async throws -> Value
     ) async throws -> Value {
         try await withThrowingTaskGroup(of: Value?.self) { group in
             group.addTask { try await work() }
             group.addTask {
-                try await ContinuousClock().sleep(for: duration)
+                try await clock.sleep(for: duration)
                 return nil
             }
             defer { group.cancelAll() }

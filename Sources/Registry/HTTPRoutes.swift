@@ -14,42 +14,52 @@ final class HTTPRoutes: Sendable {
         let isPatient: Bool
     }
 
-    private let clients: [Route: HTTPClient]
-    private let proxies: ProxySettings
-    private let certificates: CertificatePlaces
-    private let tls: TLSConfiguration
-    /// With the authorities that Docker's folder has for an origin; nil where it has none.
-    private let ownTLS = Mutex<[String: TLSConfiguration?]>([:])
-    private let logger: Logger
-
-    init(_ configuration: RegistryConfiguration) {
-        proxies = configuration.proxies
-        certificates = configuration.certificates
-        logger = configuration.logger
-        let tls = configuration.tls
-        self.tls = tls
+    /// What requests asked for until now: to read the host's certificates takes longer than a build that has nothing to do.
+    private struct Made {
+        var tls: TLSConfiguration?
         var clients: [Route: HTTPClient] = [:]
-        for isPatient in [false, true] {
-            var settings = Self.settings(configuration)
-            settings.tlsConfiguration = tls
-            if isPatient {
-                // That of writing runs on while an answer is awaited.
-                (settings.timeout.read, settings.timeout.write) = (
-                    TimeAmount(configuration.timeouts.commit), TimeAmount(configuration.timeouts.commit)
-                )
-            }
-            clients[Route(proxied: nil, isPatient: isPatient)] = Self.client(settings)
-            for scheme in [WebAddress.Scheme.http, .https] {
-                guard let proxy = configuration.proxies.proxy(of: scheme) else { continue }
-                let proxied = Self.settings(settings, by: proxy, scheme)
-                clients[Route(proxied: scheme, isPatient: isPatient)] = Self.client(proxied)
-            }
-        }
-        self.clients = clients
+        var isClosed = false
     }
 
-    private static func client(_ settings: HTTPClient.Configuration) -> HTTPClient {
-        HTTPClient(eventLoopGroupProvider: .singleton, configuration: settings)
+    private let made = Mutex(Made())
+    private let configuration: RegistryConfiguration
+    private let proxies: ProxySettings
+    /// With the authorities that Docker's folder has for an origin; nil where it has none.
+    private let ownTLS = Mutex<[String: TLSConfiguration?]>([:])
+
+    init(_ configuration: RegistryConfiguration) {
+        self.configuration = configuration
+        proxies = configuration.proxies
+    }
+
+    /// Nil once they are shut down.
+    private func client(_ route: Route) -> HTTPClient? {
+        made.withLock { made in
+            guard !made.isClosed else { return nil }
+            if let client = made.clients[route] { return client }
+            let client = HTTPClient(
+                eventLoopGroupProvider: .singleton, configuration: settings(route, tls(&made)))
+            made.clients[route] = client
+            return client
+        }
+    }
+
+    private func tls(_ made: inout Made) -> TLSConfiguration {
+        let tls = made.tls ?? configuration.tls
+        made.tls = tls
+        return tls
+    }
+
+    private func settings(_ route: Route, _ tls: TLSConfiguration) -> HTTPClient.Configuration {
+        var settings = Self.settings(configuration)
+        settings.tlsConfiguration = tls
+        if route.isPatient {
+            // That of writing runs on while an answer is awaited.
+            let commit = TimeAmount(configuration.timeouts.commit)
+            (settings.timeout.read, settings.timeout.write) = (commit, commit)
+        }
+        guard let scheme = route.proxied, let proxy = proxies.proxy(of: scheme) else { return settings }
+        return Self.settings(settings, by: proxy, scheme)
     }
 
     private static func settings(_ configuration: RegistryConfiguration) -> HTTPClient.Configuration {
@@ -87,8 +97,12 @@ final class HTTPRoutes: Sendable {
     }
 
     func shutdown() async throws {
+        let clients = made.withLock { made in
+            made.isClosed = true
+            return made.clients.values
+        }
         var failure: (any Error)?
-        for client in clients.values {
+        for client in clients {
             do { try await client.shutdown() } catch { failure = error }
         }
         if let failure { throw failure }
@@ -106,7 +120,9 @@ final class HTTPRoutes: Sendable {
         }
         if address.scheme == .https { prepared.tlsConfiguration = tls(for: address) }
         let route = Route(proxied: proxy.map { _ in address.scheme }, isPatient: request.endsUpload)
-        guard let client = clients[route] else { preconditionFailure("no client for \(route)") }
+        guard let client = client(route) else {
+            throw RegistryError(.unusable, asked, reason: "this client was shut down")
+        }
         return client
     }
 
@@ -122,14 +138,14 @@ final class HTTPRoutes: Sendable {
     private func tls(for address: WebAddress) -> TLSConfiguration? {
         let own: TLSConfiguration? = ownTLS.withLock { known in
             if let found = known[address.origin] { return found }
-            let authorities = certificates.ofDocker(address, logger)
-            var made: TLSConfiguration?
+            let authorities = configuration.certificates.ofDocker(address, configuration.logger)
+            var own: TLSConfiguration?
             if !authorities.isEmpty {
-                made = tls
-                made?.additionalTrustRoots.append(.certificates(authorities))
+                own = made.withLock { tls(&$0) }
+                own?.additionalTrustRoots.append(.certificates(authorities))
             }
-            known.updateValue(made, forKey: address.origin)
-            return made
+            known.updateValue(own, forKey: address.origin)
+            return own
         }
         return own
     }

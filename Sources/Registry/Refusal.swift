@@ -59,6 +59,7 @@ struct Refusal {
             case .notFound: "there is none"
             case .broken: asked.isForBlob ? "a part of the image is missing or damaged" : "the image is damaged"
             case .tooLarge: "it is larger than the registry takes"
+            case .refused where status == 405: "it does that for nobody: perhaps it is read-only"
             case .rateLimited: "too many requests"
             default: "the registry refused"
             }

@@ -60,8 +60,8 @@ package struct RegistryError: Error, Sendable, CustomStringConvertible {
     /// The image, tag or repository isn't there (werf's "not found").
     package var isNotFound: Bool { kind == .notFound }
 
-    /// The registry knows us, and does not let us.
-    package var isForbidden: Bool { kind == .forbidden }
+    /// The registry knows us, and does not let us; or it lets nobody, as one that is read-only.
+    package var isForbidden: Bool { kind == .forbidden || status == 405 }
 
     /// The image is there but can't be used as it is (werf's "broken"): it is to be marked and built again.
     package var isBroken: Bool { kind == .broken }

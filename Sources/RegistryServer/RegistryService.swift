@@ -18,20 +18,22 @@ package struct RegistryService: HTTPService {
     private let isOwn: @Sendable (String) -> Bool
     private let threads: any TaskExecutor
     let log: @Sendable (String) -> Void
+    private let refused: @Sendable (RegistryFault, Caller, String) -> Void
 
     /// `upstreams`: registries that this node is a mirror of; a client that says which one it means (`?ns=docker.io`, as
     /// containerd does) gets the repo with that name before its path. `isOwn`: whether a client may mean this registry by
-    /// a name. `threads`: for work that waits for the disk. `log` hears of what is wrong with the node, never of callers'
-    /// mistakes.
+    /// a name. `threads`: for work that waits for the disk. `log` hears of what is wrong with the node, `refused` of what
+    /// callers do wrong.
     package init(
         contents: any RegistryContents, missing: (any MissingContents)? = nil, rights: any RegistryRights,
         limits: RegistryLimits = RegistryLimits(), upstreams: Set<String> = [],
         isOwn: @escaping @Sendable (String) -> Bool = { _ in false }, threads: any TaskExecutor,
         now: @escaping @Sendable () -> ContinuousClock.Instant = { .now },
-        log: @escaping @Sendable (String) -> Void = { _ in }
+        log: @escaping @Sendable (String) -> Void = { _ in },
+        refused: @escaping @Sendable (RegistryFault, Caller, _ words: String) -> Void = { _, _, _ in }
     ) {
         (self.contents, self.rights, self.limits, self.threads) = (contents, rights, limits, threads)
-        (self.upstreams, self.isOwn, self.now, self.log) = (upstreams, isOwn, now, log)
+        (self.upstreams, self.isOwn, self.now, self.log, self.refused) = (upstreams, isOwn, now, log, refused)
         counterBook = CounterBook()
         parts = PullThrough(contents: contents, missing: missing, counters: counterBook)
         uploads = UploadTable(limits)
@@ -56,8 +58,8 @@ package struct RegistryService: HTTPService {
             response = held(await answer(request, route), permit)
         } else {
             counterBook.change { $0.refusedByLimits += 1 }
-            response = .refused(
-                RegistryRefusal(.tooManyRequests, "too many requests at once", fields: [.retryAfter: "1"]))
+            response = refuse(
+                request, RegistryRefusal(.tooManyRequests, "too many requests at once", fields: [.retryAfter: "1"]))
         }
         response.head.headerFields[.apiVersion] = "registry/2.0"
         counterBook.count((try? route.get())?.kind ?? .unknown, status: response.head.status.code)
@@ -76,7 +78,7 @@ package struct RegistryService: HTTPService {
                 route = try route.mirrored(from: name, among: upstreams)
             }
             return try await answer(RegistryRequest(request, route: route, query: query))
-        } catch { return .refused(refusal(error)) }
+        } catch { return refuse(request, refusal(error)) }
     }
 
     private func answer(_ request: RegistryRequest) async throws -> ServedResponse {
@@ -123,6 +125,19 @@ package struct RegistryService: HTTPService {
     }
 
     // MARK: Errors
+
+    /// Bytes of a path in the log.
+    private static let shownBytesMax = 200
+
+    private func refuse(_ request: ServedRequest, _ refusal: RegistryRefusal) -> ServedResponse {
+        // Clients begin without credentials, and learn from the answer which ones to show.
+        let isBeginning = refusal.code == .unauthorized && request.head.headerFields[.authorization] == nil
+        if let fault = refusal.fault, !isBeginning {
+            let path = request.path.prefix(Self.shownBytesMax)
+            refused(fault, request.caller, "\(request.head.method) \(path): \(refusal.message)")
+        }
+        return .refused(refusal)
+    }
 
     private func refusal(_ error: any Error) -> RegistryRefusal {
         switch error {

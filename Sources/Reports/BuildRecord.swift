@@ -59,7 +59,8 @@ package struct StageRecord: Sendable {
     /// What the stage is built on was fetched from there; nil when it was here, or nothing was built.
     package let pulledFrom: BaseSource?
     package let isRebuilt: Bool
-    /// The nodes that made its layers; empty for the host that was asked, and where nothing was made.
+    /// The nodes of a mesh that made its layers, in order. The host that was asked is none of them, and another build's
+    /// publication names nobody.
     package let nodes: [String]
     package let duration: Duration
 

@@ -82,7 +82,7 @@ package enum BuildReport {
     }
 
     private static func stage(_ record: StageRecord) -> GoJSON {
-        .object([
+        var members: [(key: String, value: GoJSON)] = [
             ("Name", .text(record.name)), ("DockerImageName", .text(record.facts.name)),
             ("DockerTag", .text(record.facts.tag)), ("DockerImageID", .text(record.facts.imageID.description)),
             ("DockerImageDigest", .text(record.facts.manifestDigest?.description ?? "")),
@@ -91,7 +91,10 @@ package enum BuildReport {
             ("BaseImagePulled", .bool(record.pulledFrom != nil)),
             ("Rebuilt", .bool(record.isRebuilt)), ("BuildTime", .text(ReadableNumber.seconds(record.duration))),
             ("Commit", .text(record.facts.commit)),
-        ])
+        ]
+        // Not werf's: its readers pass over keys that they don't know, and without a mesh the report is werf's to the byte.
+        if !record.nodes.isEmpty { members.append((key: "Nodes", value: .array(record.nodes.map(GoJSON.text)))) }
+        return .object(members)
     }
 }
 

@@ -26,10 +26,10 @@ struct BuildGraph: Sendable {
         var parentsStart: Int32
         /// The assignment that answers for it, -1 without one; of a failed or skipped stage the stage that is to blame.
         var owner: Int32 = -1
-        /// The node where it ran, -1 while it did not run here.
+        /// The node that has what its children are built on: see `place(of:doneOn:)`. -1 while it is not done.
         var node: Int32 = -1
-        /// The node where its first parent ran, -1 while that is not known: kept here, because the child is looked at
-        /// anyhow when its parent is done, and the parent would not be when the child is placed.
+        /// That node of its first parent, -1 while it is not known: kept here, because the child is looked at anyhow when
+        /// its parent is done, and the parent would not be when the child is placed.
         var parentNode: Int32 = -1
         /// The node that it must run on, -1 for any.
         var bound: Int32 = -1
@@ -48,6 +48,8 @@ struct BuildGraph: Sendable {
 
     private(set) var stages: [Stage] = []
     private(set) var works: [Scheduler.StageWork] = []
+    /// By stage, of its `bytes` those that nodes had before. Few stages have an entry.
+    private(set) var held: [Int32: [Scheduler.NodeID: Int64]] = [:]
     private(set) var counts = Scheduler.Progress()
     /// Edge `e` goes from `parents[e]` to `edges[e].child`; the edges of one parent are linked through `next`.
     private(set) var parents: [Scheduler.StageIndex] = []
@@ -93,6 +95,7 @@ struct BuildGraph: Sendable {
             stages.append(stage)
         }
         if first > 0 { parents += batch.parents }
+        if !batch.held.isEmpty { held.merge(batch.held) { $1 } }
         counts.waiting += batch.count
     }
 
@@ -116,10 +119,16 @@ struct BuildGraph: Sendable {
     mutating func setNode(_ stage: Int, _ node: Int32) { stages[stage].node = node }
     mutating func changePending(_ stage: Int, by difference: Int32) { stages[stage].pending += difference }
 
-    /// One parent less to wait for: the one at `edge`, done on `node`.
-    mutating func noteParentDone(_ stage: Int, edge: Int32, on node: Int) {
+    /// Where the bytes are that a stage's children are built on. A transfer makes none: what it brought to its own node
+    /// stays where it was made.
+    func place(of stage: Int, doneOn node: Int32) -> Int32 {
+        stages[stage].slot == .transfer && stages[stage].parentNode >= 0 ? stages[stage].parentNode : node
+    }
+
+    /// One parent less to wait for: the one at `edge`, whose bytes are at `node`.
+    mutating func noteParentDone(_ stage: Int, edge: Int32, at node: Int32) {
         stages[stage].pending -= 1
-        if edge == stages[stage].parentsStart { stages[stage].parentNode = Int32(node) }
+        if edge == stages[stage].parentsStart { stages[stage].parentNode = node }
     }
 
     /// Answers whether the rank grew.

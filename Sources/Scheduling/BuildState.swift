@@ -113,12 +113,13 @@ struct BuildState: Sendable {
     mutating func complete(_ stage: Int, on node: Int, nodes: NodeBits) {
         graph.setPhase(stage, .done)
         graph.setOwner(stage, -1)
-        graph.setNode(stage, Int32(node))
+        let place = graph.place(of: stage, doneOn: Int32(node))
+        graph.setNode(stage, place)
         if !setbacks.isEmpty { setbacks[Int32(stage)] = nil }
         var edge = graph.stages[stage].firstEdge
         while edge >= 0 {
             let child = Int(graph.edges[Int(edge)].child)
-            graph.noteParentDone(child, edge: edge, on: node)
+            graph.noteParentDone(child, edge: edge, at: place)
             let record = graph.stages[child]
             if record.pending == 0, record.phase == .waiting, stopping == nil { enqueue(child, nodes: nodes) }
             edge = graph.edges[Int(edge)].next

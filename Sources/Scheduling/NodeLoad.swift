@@ -8,6 +8,9 @@ struct NodeLoad: Sendable {
     var capacity = Scheduler.NodeCapacity(run: 0, transfer: 0)
     var runUsed = 0
     var transferUsed = 0
+    /// Shards of class `run` that it has from others, as far as was heard. It takes more all the same, being fair to all,
+    /// but another node may begin sooner.
+    var runByOthers = 0
     /// Bytes of memory that its shards are expected to need.
     var memoryUsed: Int64 = 0
     /// Nanoseconds that its shards are expected to take.
@@ -24,6 +27,8 @@ struct NodeLoad: Sendable {
     var isIdle: Bool { runUsed == 0 && transferUsed == 0 }
 
     func used(_ slot: Scheduler.SlotClass) -> Int { slot == .run ? runUsed : transferUsed }
+
+    func byOthers(_ slot: Scheduler.SlotClass) -> Int { slot == .run ? runByOthers : 0 }
 
     /// Shards that may be assigned to it at once.
     func limit(_ slot: Scheduler.SlotClass) -> Int {

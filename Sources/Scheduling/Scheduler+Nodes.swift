@@ -12,9 +12,15 @@ extension Scheduler {
     mutating func join(_ id: NodeID, _ capacity: NodeCapacity) {
         let node = slot(of: id)
         nodes[node].capacity = capacity
+        nodes[node].runByOthers = capacity.busy > 0 ? max(capacity.busy - ownRuns(at: node), 0) : 0
         nodes[node].presence = .present
         presentNodes.set(node, to: true)
         refresh(node)
+    }
+
+    /// Shards that the node counts, too: not those whose inputs are on their way.
+    private func ownRuns(at node: Int) -> Int {
+        shards.rows.count { $0.isHeld && $0.node == node && $0.slot == .run && !$0.awaitsSupply }
     }
 
     mutating func drain(_ id: NodeID, _ effects: inout [Effect]) {

@@ -9,19 +9,29 @@ extension Scheduler {
         let parentNode = Int(builds[build].graph.stages[stage].parentNode)
         let home = work.home.flatMap { nodeSlots[$0] } ?? -1
         let avoided = builds[build].setbacks.isEmpty ? -1 : builds[build].setbacks[Int32(stage)]?.node ?? -1
+        let fetchTime = PlacementCost.time(toFetch: work.bytes)
         var best: PlacementCost?
-        func consider(_ node: Int) {
+        func consider(_ node: Int, after time: Int64) {
             guard nodes[node].fits(memory) else { return }
-            let cost = cost(of: work, on: node, parentNode: parentNode, home: home, avoided: avoided)
+            let cost = cost(of: work.slot, after: time, on: node, home: home, avoided: avoided)
             if let known = best, known <= cost { return }
             best = cost
         }
-        for node in [parentNode, home] where openNodes[index].contains(node) && !full.contains(node) { consider(node) }
+        for node in [parentNode, home] where openNodes[index].contains(node) && !full.contains(node) {
+            consider(node, after: node == parentNode ? 0 : fetchTime)
+        }
+        if !builds[build].graph.held.isEmpty {
+            for (id, bytes) in builds[build].graph.held[Int32(stage)] ?? [:] {
+                guard let node = nodeSlots[id], openNodes[index].contains(node), !full.contains(node) else { continue }
+                consider(node, after: PlacementCost.time(toFetch: work.bytes - bytes))
+            }
+        }
+        // Of those above some may come again, as if they had nothing: the least cost counts.
         let first = nextOpenNode(from: nodeCursors[index], index, full)
         var next = first
         var seen = 0
         while let node = next, seen < PlacementCost.candidatesMax || best == nil {
-            consider(node)
+            consider(node, after: fetchTime)
             seen += 1
             next = nextOpenNode(from: node + 1, index, full)
             if next == first { break }
@@ -34,11 +44,19 @@ extension Scheduler {
         openNodes[index].first(from: node, notIn: full) ?? openNodes[index].first(from: 0, notIn: full)
     }
 
-    private func cost(of work: StageWork, on node: Int, parentNode: Int, home: Int, avoided: Int) -> PlacementCost {
+    /// - Parameter fetchTime: nanoseconds until the node has what the stage is built on.
+    private func cost(
+        of slot: SlotClass, after fetchTime: Int64, on node: Int, home: Int, avoided: Int
+    ) -> PlacementCost {
         let load = nodes[node]
-        let (used, slots) = (load.used(work.slot), max(load.slots(work.slot), 1))
-        var time = node == parentNode ? 0 : work.bytes.clampedProduct(PlacementCost.nanosecondsPerByte)
-        if used >= slots { time = time.clampedSum(load.backlog / Int64(slots)) }
+        let (others, slots) = (load.byOthers(slot), max(load.slots(slot), 1))
+        let used = load.used(slot) + others
+        var time = fetchTime
+        if used >= slots {
+            time = time.clampedSum(load.backlog / Int64(slots))
+            // Nobody says how long the work of others takes. After this time another node would get the shard.
+            if others > 0 { time = time.clampedSum(Scheduler.waitMax) }
+        }
         if node == avoided { time = .max }
         return PlacementCost(time: time, load: used * 1000 / slots, home: node == home ? 0 : 1, node: node)
     }

@@ -100,6 +100,6 @@ extension Scheduler {
 
 extension NodeLoad {
     func idleSlots(_ slot: Scheduler.SlotClass) -> Int {
-        presence == .present && reserved == nil ? max(slots(slot) - used(slot), 0) : 0
+        presence == .present && reserved == nil ? max(slots(slot) - used(slot) - byOthers(slot), 0) : 0
     }
 }

@@ -8,7 +8,7 @@
 /// back while a slot that may take it is free. The same events give the same effects, on any machine.
 ///
 /// A build of V stages and E edges costs O(V + E) steps and O(log V) for each place in a queue; one assignment looks at
-/// `PlacementCost.candidatesMax` nodes and at every build that wants a slot.
+/// `PlacementCost.candidatesMax` nodes, at those that have some of its bytes, and at every build that wants a slot.
 ///
 /// Events that name what is unknown or over (a build, node, stage or attempt) change nothing: they come late or twice.
 package struct Scheduler: Sendable {

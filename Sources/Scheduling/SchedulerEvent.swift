@@ -2,7 +2,7 @@
 
 extension Scheduler {
     package enum Event: Sendable {
-        /// A node takes work from now on; said again, its capacity changes.
+        /// A node takes work from now on; said again, its capacity changes, or what others have it do.
         case nodeJoined(NodeID, NodeCapacity)
         case nodeLeft(NodeID, Departure)
 
@@ -56,12 +56,15 @@ extension Scheduler {
         package var queued: Int
         /// Bytes of memory for stages; nil: not limited.
         package var memory: Int64?
+        /// Shards of class `run` that run or wait there now, whoever gave them; 0 where nobody else does.
+        package var busy: Int
 
-        package init(run: Int, transfer: Int, queued: Int = 0, memory: Int64? = nil) {
+        package init(run: Int, transfer: Int, queued: Int = 0, memory: Int64? = nil, busy: Int = 0) {
             self.run = run
             self.transfer = transfer
             self.queued = queued
             self.memory = memory
+            self.busy = busy
         }
     }
 

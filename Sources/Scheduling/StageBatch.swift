@@ -8,7 +8,7 @@ extension Scheduler {
         /// Nanoseconds that are likely to pass after it until the build's end, in stages that the scheduler will only hear
         /// of later; 0: unknown. Counts for its rank, as if such a stage waited for it already.
         package var after: Int64
-        /// Bytes to fetch when it runs elsewhere than its first parent did.
+        /// Bytes to fetch when it runs elsewhere than its first parent did. A transfer ran where its own first parent did.
         package var bytes: Int64
         /// Bytes of memory that it is likely to need; 0: unknown.
         package var memory: Int64
@@ -39,7 +39,7 @@ extension Scheduler {
 
     package enum Place: Sendable, Hashable {
         case anywhere
-        /// Where its first parent ran, while that node is there; otherwise anywhere.
+        /// Where its first parent ran, as for `bytes`, while that node is there; otherwise anywhere.
         case withParent
         /// On this node only; waits until the node is there.
         case node(NodeID)
@@ -53,6 +53,8 @@ extension Scheduler {
         /// Stage `first + i` has `parents[ends[i - 1]..<ends[i]]`.
         private(set) var parents: [StageIndex] = []
         private(set) var ends: [Int32] = []
+        /// By stage, of its `bytes` those that nodes had before.
+        private(set) var held: [Int32: [NodeID: Int64]] = [:]
 
         package init(first: StageIndex = StageIndex(0)) { self.first = first }
 
@@ -66,8 +68,12 @@ extension Scheduler {
         }
 
         /// Adds a stage and answers its index. Parents are stages with lower indices, finished or not, each named once.
+        ///
+        /// - Parameter bytes: of `work.bytes` those that nodes have already, wherever its parents run.
         @discardableResult
-        package mutating func append(_ work: StageWork, parents newParents: ArraySlice<StageIndex>) -> StageIndex {
+        package mutating func append(
+            _ work: StageWork, parents newParents: ArraySlice<StageIndex>, held bytes: [NodeID: Int64] = [:]
+        ) -> StageIndex {
             let index = StageIndex(first.raw + Int32(works.count))
             for parent in newParents {
                 precondition(parent.raw >= 0 && parent < index, "a stage's parents are added before it")
@@ -75,12 +81,15 @@ extension Scheduler {
             }
             works.append(work)
             ends.append(Int32(parents.count))
+            if !bytes.isEmpty { held[index.raw] = bytes }
             return index
         }
 
         @discardableResult
-        package mutating func append(_ work: StageWork, parents newParents: [StageIndex] = []) -> StageIndex {
-            append(work, parents: newParents[...])
+        package mutating func append(
+            _ work: StageWork, parents newParents: [StageIndex] = [], held bytes: [NodeID: Int64] = [:]
+        ) -> StageIndex {
+            append(work, parents: newParents[...], held: bytes)
         }
     }
 }

@@ -143,8 +143,8 @@ struct AcceptedConnection {
             tls, peer: nil, watch: watch,
             chooseProtocol: { secure, _ in try choose(secure, channel, watch, tls.settings.protocols) },
             handshakeFailed: { failure in
-                serving.counters.failedHandshakes.add(1, ordering: .relaxed)
                 serving.refusals.note(.init(failure), of: address, "\(failure)")
+                serving.counters.failedHandshakes.add(1, ordering: .relaxed)
             })
         try channel.pipeline.syncOperations.addHandler(secure)
     }

@@ -16,6 +16,8 @@ package final class Refusals: Sendable {
         case denied = "denied"
         /// A client asked for what only nodes may.
         case role = "role"
+        /// Wrong credentials, or some that do not give the right.
+        case rights = "rights"
         /// A path or name that nothing here can have.
         case name = "name"
         /// A body that is not what was said of it: another length, other bytes, more than is taken.
@@ -28,7 +30,7 @@ package final class Refusals: Sendable {
         case slowness = "slow"
         /// No sign of life.
         case silence = "silent"
-        /// One connection too many.
+        /// One connection or request too many.
         case crowd = "crowd"
 
         /// By the name of a limit that was exceeded.

@@ -1,4 +1,5 @@
 // A service at work: one task for each request, which ends when its caller gives up or its deadline passes.
+import Glibc
 import HTTPMessages
 import HTTPTypes
 import Logging
@@ -62,7 +63,7 @@ final class Answering: Sendable {
         _ request: ServedRequest, _ service: any HTTPService, _ reply: @Sendable (HTTPResponse, OutgoingBody) -> Void
     ) async {
         let response = await service.answer(request)
-        let head = response.headWithLength
+        let head = response.sentHead
         guard request.head.method != .head else { return reply(head, .none) }
         switch response.body {
         case .none: reply(head, .none)
@@ -82,8 +83,9 @@ final class Answering: Sendable {
 }
 
 extension ServedResponse {
-    /// The head with a content-length where the body's length is known and the service said none.
-    fileprivate var headWithLength: HTTPResponse {
+    /// The head with the time, by which callers see how far clocks are apart, and with a content-length where the body's
+    /// length is known; what the service said itself stays.
+    fileprivate var sentHead: HTTPResponse {
         let length: Int64? =
             switch body {
             case .none: 0
@@ -96,6 +98,7 @@ extension ServedResponse {
         if let length, mayHaveBody, head.headerFields[.contentLength] == nil {
             head.headerFields[.contentLength] = String(length)
         }
+        if head.headerFields[.date] == nil { head.headerFields[.date] = HTTPDate.text(Int64(time(nil))) }
         return head
     }
 }

@@ -2,6 +2,7 @@
 import ArgumentParser
 import Glibc
 import Sandbox
+import TLS
 
 @main
 enum Main {
@@ -10,6 +11,7 @@ enum Main {
         unsafe setlocale(LC_CTYPE, "C.UTF-8")
         // A reader that goes away is an error of `write`, and no reason to die in the middle; children have it as it was.
         signal(SIGPIPE, SIG_IGN)
+        OpenSSLLibrary.staysUntilTheEnd()
         let arguments = Array(CommandLine.arguments.dropFirst())
         if Self.mounts(arguments) {
             do {

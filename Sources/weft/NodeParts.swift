@@ -30,7 +30,7 @@ struct NodeParts {
     let logger: Logger
     private let hasFromStage: Bool
     private let others: OtherRepos
-    private let lockPlace: LockPlace
+    let lockPlace: LockPlace
     private let networks: BuildNetworks
     /// Nil: each image's own.
     private let backendNetwork: BackendNetwork?
@@ -169,13 +169,23 @@ struct NodeParts {
             caches: others.caches)
     }
 
+    /// Copies images out of the repo.
+    func export(of project: Project, from supply: LayerSupply) throws -> ImageExport {
+        ImageExport(store: store, client: client, supply: supply, images: try ownStages(project), report: report)
+    }
+
     /// With the stages of secondary repos.
     ///
-    /// - Parameter ledger: the mesh's; nil for this host's own.
+    /// - Parameters:
+    ///   - ledger: the mesh's; nil for this host's own.
+    ///   - clockOffsets: of this host's clock from those of the mesh's nodes, in milliseconds.
+    ///   - lockServers: where the mesh's voters serve locks.
     func repo(
-        _ opened: OpenedProject, _ supply: LayerSupply, ledger: (any Ledger)? = nil
+        _ opened: OpenedProject, _ supply: LayerSupply, ledger: (any Ledger)? = nil,
+        clockOffsets: @escaping @Sendable () -> [String: Int64] = { [:] },
+        lockServers: @escaping @Sendable () async throws -> [String] = { [] }
     ) throws -> any RejectingRepo {
-        others.beside(try ownRepo(opened, supply, ledger), self)
+        others.beside(try ownRepo(opened, supply, ledger, clockOffsets, lockServers), self)
     }
 
     /// What this build published and fetched is copied to the cache repos.
@@ -190,34 +200,31 @@ struct NodeParts {
     }
 
     private func ownRepo(
-        _ opened: OpenedProject, _ supply: LayerSupply, _ ledger: (any Ledger)?
+        _ opened: OpenedProject, _ supply: LayerSupply, _ ledger: (any Ledger)?,
+        _ clockOffsets: @escaping @Sendable () -> [String: Int64],
+        _ lockServers: @escaping @Sendable () async throws -> [String]
     ) throws -> any AdoptingRepo {
         guard !isLocal else {
             return LocalRepo(
                 store: store, project: opened.project.name, locks: try lockPlace.files(), supply: supply,
                 platform: Self.platform, now: Self.now, report: report)
         }
+        let repository = try repository()
         let place = RegistryRepo.Place(
-            client: client, repository: try repository(), name: flags.repo, project: opened.project.name, store: store,
-            isSharedUnknown: !lockPlace.isNamed && ledger == nil, isLockNamed: lockPlace.isNamed)
-        if place.isSharedUnknown {
-            report(
-                .detail(
-                    "locks of \(flags.repo) are held on this host only: where other hosts publish to it, an older "
-                        + "stage of theirs is adopted; --synchronization names their locks, or :local where there are none"
-                ))
-        }
+            client: client, repository: repository, name: flags.repo, project: opened.project.name, store: store,
+            isSharedUnknown: !lockPlace.isNamed && ledger == nil, isLockNamed: lockPlace.isNamed,
+            isOfThisHost: Endpoint(registry: repository.registry)?.isLoopback == true)
         let meta = opened.project.meta
         let keepsCommits = !opened.isDevelopment && !meta.gitHistoryBasedCleanupDisabled && !opened.commit.isEmpty
         let markers = MarkerImages(
             client: client, repository: place.repository, project: place.project, platform: Self.platform, now: Self.now
         )
         return RegistryRepo(
-            place, locks: try lockPlace.locks(markers, report: report),
+            place, locks: try lockPlace.locks(markers, voters: lockServers, report: report),
             ledger: try ledger ?? FileLedger(root: store.root, repo: RepoID(name: place.repository.description)),
             supply: supply, platform: Self.platform,
             cleanup: meta.cleanupDisabled ? nil : CleanupTags(commit: keepsCommits ? opened.commit : nil),
-            now: Self.now, nonce: { UUID().uuidString.lowercased() }, report: report)
+            now: Self.now, nodesClockOffsets: clockOffsets, nonce: { UUID().uuidString.lowercased() }, report: report)
     }
 
     /// Everything that reads the project for a build of `images`.

@@ -13,7 +13,7 @@ struct Weft: AsyncParsableCommand {
               weft build                               every image, on this host
               weft build --repo localhost:5000/shop    the same, into a registry
               weft build backend 'report/*'            some images, and what they need
-              weft run backend -- /app/server --help   a program in an image
+              weft run backend -- --help               an image's program, with arguments
               weft export backend --output oci:./b     an image for other tools
               weft explain plan                        what would be built
               weft explain backend/RUN3                why a stage is rebuilt
@@ -24,9 +24,9 @@ struct Weft: AsyncParsableCommand {
               weft host cleanup --budget 20GiB         room on this host's disk
               weft synchronization --host 0.0.0.0      locks for werf's builds
 
-            Every flag can be set in the environment: --repo is WERF_REPO.
-            Completions for a shell: weft --generate-completion-script bash
-            (or zsh, fish).
+            Flags of werf can be set in the environment: --repo is WERF_REPO.
+
+            Completions for a shell: weft --generate-completion-script bash (or zsh, fish).
             """,
         version: version,
         subcommands: [

@@ -1,9 +1,10 @@
 // Files of keys and certificates: modes, nothing overwritten, nothing left behind.
-import Authority
 import Foundation
 import Glibc
 import SystemPackage
 import Testing
+
+@testable import Authority
 
 @Suite struct `Files of an authority` {
     private static func mode(_ path: FilePath) throws -> Int {
@@ -75,6 +76,49 @@ import Testing
         }
         let error = AuthorityError.openKey(path: "k", mode: 0o100644)
         #expect(error.description.contains("(mode 0644). Run `chmod 600 k`"))
+    }
+
+    @Test(.enabled(if: geteuid() == 0)) func `stay their owner's when root renews them`() throws {
+        let mesh = try TestMesh()
+        let old = try mesh.issue("a", .client).peer
+        for name in ["a.pem", "a.key"] { try #require(unsafe chown(mesh.path(name), 1_234, 1_235) == 0) }
+        try #require(unsafe chmod(mesh.path("a.key"), 0o640) == 0)
+        let key = NodeKey()
+        try PeerFiles(folder: mesh.folder, name: "a").renew(
+            mesh.authority.issue(old.subject, to: key.publicKey, seconds: 60, now: realTime), key: key)
+        for name in ["a.pem", "a.key", "a.key.lock"] {
+            var status = stat()
+            let code = unsafe stat(mesh.path(name), &status)
+            try #require(code == 0)
+            #expect(status.st_uid == 1_234 && status.st_gid == 1_235, "\(name)")
+        }
+        #expect(try Self.mode(mesh.folder.appending("a.key")) == 0o640)
+    }
+
+    /// Builds that have a node's key by its group.
+    @Test(.enabled(if: geteuid() != 0)) func `are left as they are by who may only read them`() throws {
+        let mesh = try TestMesh()
+        try mesh.issue("a", .node)
+        let next = mesh.folder.appending("a.key.next")
+        try CertificateFiles.write(NodeKey().pem(), to: next, isSecret: true, replaces: false)
+        try #require(unsafe chmod(mesh.folder.string, 0o500) == 0)
+        defer { _ = unsafe chmod(mesh.folder.string, 0o700) }
+        try PeerFiles(folder: mesh.folder, name: "a").settle()
+        #expect(CertificateFiles.exists(next))
+    }
+
+    /// As a stopped one does.
+    @Test func `that another process keeps locked are not waited for without end`() throws {
+        let mesh = try TestMesh()
+        let path = mesh.folder.appending("a.key.lock")
+        let holder = try FileDescriptor.open(
+            path, .readWrite, options: [.create, .closeOnExec], permissions: [.ownerRead, .ownerWrite])
+        defer { try? holder.close() }
+        try #require(flock(holder.rawValue, LOCK_EX) == 0)
+        #expect(throws: AuthorityError.locked(path: path.string)) {
+            try CertificateFiles.locked(by: path, ownedAs: path, triesMax: 2) { Issue.record("nobody let go of it") }
+        }
+        #expect(AuthorityError.locked(path: "a.lock").description.contains("`fuser a.lock` says which one it is"))
     }
 
     @Test func `of two authorities do not fit together`() throws {

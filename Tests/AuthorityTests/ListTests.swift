@@ -27,6 +27,28 @@ import Testing
         ) { try DenyList("name b\n\(line)\n", file: "f") }
     }
 
+    @Test func `denies a serial number with all that were renewed from the same certificate`() throws {
+        let mesh = try TestMesh(now: testDay)
+        let first = try mesh.issue("a", .node, now: testDay).peer
+        func next(after old: CertifiedPeer?) throws -> CertifiedPeer {
+            try mesh.authority.issue(
+                first.subject, to: NodeKey().publicKey, after: old, seconds: 60, now: testDay
+            ).peer
+        }
+        let second = try next(after: first)
+        let lineage = [first, second, try next(after: second), try next(after: first)]
+        #expect(Set(lineage.map(\.serial)).count == lineage.count)
+        for denied in lineage {
+            let line = try DenyList.line(for: denied.serial, reason: "stolen")
+            let list = try DenyList(line)
+            for peer in lineage {
+                #expect(list.isDenied(peer) == "stolen")
+                #expect(DenyList.text(line, without: peer.serial) == "")
+            }
+            #expect(try list.isDenied(next(after: nil)) == nil)
+        }
+    }
+
     @Test func `writes lines that it reads`() throws {
         let mesh = try TestMesh(now: testDay)
         let peer = try mesh.issue("a", .node, now: testDay).peer

@@ -13,12 +13,15 @@ import Testing
         peer = try mesh.issue("a", .node, classes: ["ci"], addresses: ["10.0.0.1"], days: 30, now: testDay).peer
     }
 
+    /// - Parameter other: who asks, by its own key; nil: `a`.
     private func decide(
         _ subject: CertificateSubject, key: NodeKey = NodeKey(), from other: CertifiedPeer? = nil,
         denied: String = "", now: Int64 = testDay
     ) throws -> RenewalRule.Decision {
-        let request = try CertificateRequest(der: CertificateRequest(subject, key: key).der)
-        return RenewalRule.decide(request, from: other ?? peer, denied: try DenyList(denied), now: now)
+        let (old, made) = (other ?? peer, try CertificateRequest(subject, key: key))
+        let proof = try made.proof(by: NodeKey(file: mesh.folder.appending("\(old.name).key")))
+        return RenewalRule.decide(
+            try CertificateRequest(der: made.der), from: old, proof: proof, denied: try DenyList(denied), now: now)
     }
 
     @Test func `for the same names, rights and addresses is granted`() throws {
@@ -68,11 +71,25 @@ import Testing
         let client = try mesh.issue("ci", .client, now: testDay).peer
         #expect(
             try decide(client.subject, from: client)
-                == .refuse("`ci` is a client; clients get certificates from `weft ca issue client`"))
+                == .refuse("`ci` is a client that no `tls.renews` names where the authority's key is"))
         let key = try NodeKey(file: mesh.folder.appending("a.key"))
         #expect(
             try decide(peer.subject, key: key)
                 == .refuse("the key is the old one; a new certificate comes with a new key"))
+    }
+
+    /// Certificates are known to all: results and records bear them.
+    @Test func `by who has the certificate and not its key is refused`() throws {
+        let own = try NodeKey(file: mesh.folder.appending("a.key"))
+        let (request, other) = try (
+            CertificateRequest(peer.subject, key: NodeKey()), CertificateRequest(peer.subject, key: NodeKey())
+        )
+        let proofs = try [[], request.proof(by: NodeKey()), other.proof(by: own), own.sign(request.der)]
+        for proof in proofs {
+            #expect(
+                RenewalRule.decide(request, from: peer, proof: proof, denied: DenyList(), now: testDay)
+                    == .refuse("who asks does not have the key of that certificate of `a`"))
+        }
     }
 
     @Test func `asks with a request that openssl believes`() throws {

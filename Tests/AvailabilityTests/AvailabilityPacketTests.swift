@@ -53,6 +53,12 @@ import Testing
         #expect(mesh.nodes[1].count(of: mesh.name(0)) == 3, "anybody may pass on what the owner signed")
     }
 
+    @Test func `that are already read say the same as their bytes`() throws {
+        var mesh = PlayedMesh(3)
+        mesh.tell(1, .delivered(.batches([try batch()]), from: mesh.name(2)))
+        #expect(mesh.nodes[1].count(of: mesh.name(0)) == 3)
+    }
+
     @Test func `are within their limits`() throws {
         let many = (0...AvailabilityLimits.batchNamesMax).map { UInt64($0) }
         let large = AvailabilityPacket.batches([try batch(many)]).encoded()

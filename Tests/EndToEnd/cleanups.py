@@ -1,10 +1,15 @@
-"""`weft host cleanup`: what builds and images need stays, whatever else goes comes again."""
-import json, os, subprocess, time
+"""`weft host cleanup`, and a node's own: what builds and images need stays, whatever else goes comes again."""
+import glob, json, os, subprocess, time
+from mesh_world import SLOTS, Mesh
 from services import wait_until
-from world import SHELL, busybox, finish, image, werf
+from world import SHELL, busybox, finish, image, long, werf
 
 STEPS = SHELL + 'RUN echo one > /one\nRUN echo two > /two\n'
 HOURS = 3600
+# A node looks at its store every minute.
+CLEANING_SECONDS_MAX = 180
+# Two of these fit into the smallest store that a node's config may ask for, and three do not.
+HOLLOW_BYTES = 400 << 20
 
 
 def project(world, dockerfile=STEPS):
@@ -20,11 +25,11 @@ def clean(world, *arguments):
     return json.loads(run.stdout)
 
 
-def age(world):
+def age(store):
     """As if nobody had used anything for a day."""
     then = time.time() - 24 * HOURS
     for kind in ('blobs/sha256', 'layers', 'steps', 'partial', 'repos'):
-        for folder, _, files in os.walk(os.path.join(world.store, kind)):
+        for folder, _, files in os.walk(os.path.join(store, kind)):
             for name in files if '/fs' not in folder else ():
                 os.utime(os.path.join(folder, name), (then, then))
 
@@ -40,13 +45,13 @@ def test_images_stay_and_steps_of_older_ones_go(world):
     ours.write({'Dockerfile': STEPS.replace('two', 'three')})
     ours.commit()
     world.build(ours)
-    age(world)
+    age(world.store)
     said = clean(world, '--budget=0B')
     assert said['shortfall'] > 0 and said['kept']['root'] > 0, said
     assert first <= layers(world), 'the older image is an image, too'
     assert 'three' in world.weft(ours, 'run', 'app', '--', 'cat', '/three').output
     assert 'layer' not in said['freed'], said
-    age(world)
+    age(world.store)
     everything = clean(world, '--budget=0B', '--images', '--dry-run')
     before = layers(world)
     assert everything['freed']['layer']['count'] == len(before), everything
@@ -63,7 +68,7 @@ def test_what_a_running_build_needs_stays(world):
     caches = world.path('store/caches')
     wait_until(lambda: os.path.isdir(caches) and any(
         os.path.exists(f'{caches}/{name}/started') for name in os.listdir(caches)), 'the last step runs')
-    age(world)
+    age(world.store)
     said = clean(world, '--budget=0B', '--images', '--caches')
     assert said['kept'].get('pinned', 0) > 0, said
     run = finish(build)
@@ -78,3 +83,44 @@ def test_a_folder_that_is_no_store_is_left_alone(world):
         text=True, env=world.environment())
     assert run.returncode == 1 and 'is no store' in run.stderr, run
     assert os.listdir(world.path('other')) == []
+
+
+def hollow(world, name, more=''):
+    """An image for which a node makes a big layer that it alone needs: a file with nothing in it, which takes no room here."""
+    dockerfile = (SHELL.replace('FROM scratch', 'FROM scratch AS made') + f'RUN truncate -s {HOLLOW_BYTES} /big; echo {name} > /name\n'
+                  + more + 'FROM scratch\nCOPY --from=made /name /name\n')
+    return world.project({'busybox': busybox(), 'Dockerfile': dockerfile, 'werf.yaml': werf(image('app'))}, folder=name)
+
+
+def big_layers(node):
+    return set(glob.glob(f'{node.store}/layers/*/fs/big'))
+
+
+def test_a_node_keeps_its_store_within_its_size(world):
+    """`capacity.disk`: a build needs more than is left of it, and goes on; what older ones left goes meanwhile."""
+    long()
+    mesh = Mesh(world, 'a', capacity={'slots': SLOTS, 'memory': '1GiB', 'reserve': '1MiB', 'disk': '1GiB'})
+    node, flags = mesh['a'], mesh.flags(work={'here': 'never'})
+    for name in ('one', 'two'):
+        mesh.build(hollow(world, name), mesh=flags)
+    older = big_layers(node)
+    assert len(older) == 2, older
+    # For two hours a node counts on what it told clients of: only until it starts anew.
+    node.kill()
+    node.start()
+    node.wait_up()
+    waiting = ('RUN --mount=type=cache,target=/c touch /c/started; until [ -e /c/go ]; do sleep 0.2; done; '
+               'echo $(stat -c %s /big) bytes are left\n')
+    process = mesh.start_build(hollow(world, 'three', waiting), mesh=flags)
+    started = f'{node.store}/caches/*/started'
+    wait_until(lambda: glob.glob(started) or process.poll() is not None, 'the step that waits', 60)
+    assert process.poll() is None, finish(process)
+    own = big_layers(node) - older
+    assert len(own) == 1 and older < big_layers(node), 'older layers went before their time'
+    age(node.store)
+    wait_until(lambda: not older <= big_layers(node), 'an older layer goes', CLEANING_SECONDS_MAX, pause=0.5)
+    assert own <= big_layers(node), 'the layer below a step that runs is gone'
+    with open(os.path.dirname(glob.glob(started)[0]) + '/go', 'w'):
+        pass
+    run = finish(process)
+    assert run.code == 0 and f'{HOLLOW_BYTES} bytes are left' in run.all, run

@@ -134,6 +134,19 @@ def test_a_command_reads_what_weft_is_given(world):
     assert run.stdout.split()[0] == '100000', run
 
 
+def test_what_a_container_starts(world):
+    """As with `docker run`, and with werf's flags for a shell."""
+    work = world.project({
+        'busybox': busybox(), 'Dockerfile': SHELL + 'ENTRYPOINT ["echo", "own"]\nCMD ["usual"]\n', 'werf.yaml': werf(image('app'))})
+    for arguments, said in (([], 'own usual'), (['--', 'sh', '-c'], 'own sh -c'), (['--entrypoint', 'id', '--', '-u'], '0'),
+                            (['--entrypoint', '', '--', 'id', '-u'], '0')):
+        assert world.weft(work, 'run', 'app', *arguments).output == said + '\n', arguments
+    run = subprocess.run(world.command('run', 'app', '--shell'), cwd=work.folder, input='echo $((40 + 2))\n', capture_output=True,
+                         text=True, env=world.environment(), timeout=60)
+    assert run.stdout == '42\n', run
+    world.fails(work, 'run', 'app', '--shell', '--', 'ls', says='--entrypoint /bin/sh -- -c')
+
+
 def test_flags_of_run(world):
     work = project(world, final=False)
     report, rendered = world.path('report.json'), world.path('rendered.yaml')

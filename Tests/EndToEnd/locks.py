@@ -4,6 +4,7 @@ import lock_clients
 from mesh_ledger import leader, with_ledger
 from mesh_world import CLIENT
 from services import free_port, wait_until
+from world import assert_safe
 
 FLEET = '7f2a9c1e-0b1d-4c55-9a51-6f1f7d0c9e11'
 NAMES = 4
@@ -58,20 +59,20 @@ def assert_one_at_a_time(events):
     for event in sorted(events, key=lambda event: event['at']):
         uuid = event.get('uuid')
         if event['event'] == 'taken':
-            assert uuid not in holders, f'{uuid} was given twice'
+            assert_safe(uuid not in holders, f'{uuid} was given twice')
             holders[uuid] = {'lock': event['lock'], 'from': event['at'], 'sure': event['asked'] + lock_clients.LEASE, 'to': None}
         elif event['event'] == 'kept':
             holders[uuid]['sure'] = event['asked'] + lock_clients.LEASE
             others = [other for other, held in holders.items() if held['lock'] == event['lock'] and holders[uuid]['from'] < held['from'] < event['asked']]
-            assert not others, f'{uuid} was told that it has what {others} got meanwhile'
+            assert_safe(not others, f'{uuid} was told that it has what {others} got meanwhile')
         elif event['event'] == 'lost':
-            assert event['at'] >= holders[uuid]['sure'], f'{event} comes within its lease'
+            assert_safe(event['at'] >= holders[uuid]['sure'], f'{event} comes within its lease')
         elif event['event'] == 'releasing':
             holders[uuid]['to'] = event['at']
     for name in {held['lock'] for held in holders.values()}:
         rows = sorted((held['from'], min(held['to'] or held['sure'], held['sure']), uuid) for uuid, held in holders.items() if held['lock'] == name)
         for (_, end, first), (start, _, second) in zip(rows, rows[1:]):
-            assert end <= start, f'{first} and {second} had {name} at once, for {end - start:.3f} s'
+            assert_safe(end <= start, f'{first} and {second} had {name} at once, for {end - start:.3f} s')
     return holders
 
 
@@ -83,8 +84,8 @@ def assert_all_published(events):
 
 def assert_sleeper_is_told(sleeper, events):
     rows = sleeper.finish()
-    assert [row['event'] for row in rows if row['event'] in ('taken', 'kept', 'lost', 'released')] == ['taken', 'lost'], rows
     assert_one_at_a_time(events + rows)
+    assert [row['event'] for row in rows if row['event'] in ('taken', 'kept', 'lost', 'released')] == ['taken', 'lost'], rows
 
 
 def put_to_sleep(world, addresses, name, prefix=()):
@@ -145,8 +146,8 @@ def test_the_server_of_one_host(world):
     next_one.finish()
     sleeper.process.send_signal(signal.SIGCONT)
     events = many.finish()
-    assert_all_published(events)
     assert_sleeper_is_told(sleeper, events + next_one.events())
+    assert_all_published(events)
     server.process.send_signal(signal.SIGTERM)
     assert server.process.wait(10) == 0, open(server.log).read()
     assert 'has ended' in open(server.log).read()
@@ -184,5 +185,5 @@ def test_locks_of_a_mesh(world):
     next_one.finish()
     sleeper.process.send_signal(signal.SIGCONT)
     events = many.finish()
-    assert_all_published(events)
     assert_sleeper_is_told(sleeper, events + next_one.events())
+    assert_all_published(events)

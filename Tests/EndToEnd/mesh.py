@@ -71,11 +71,10 @@ def module(name):
     return importlib.import_module(name)
 
 
-def described(world, ours, *flags, **options):
+def described(world, ours, *flags, names=(*KINDS, 'stages', 'staged', 'on-top'), **options):
     """What every image holds, by its name."""
     place = world.path(f'export-{world.random.randrange(1 << 30):x}')
     os.makedirs(place)
-    names = [*KINDS, 'stages', 'staged', 'on-top']
     runs = [world.start(ours, 'export', name, f'--output=oci:{place}/{name}', *flags, **options) for name in names]
     for run in map(finish, runs):
         assert run.code == 0, run
@@ -100,6 +99,8 @@ def test_a_build_is_spread_and_the_same(world):
     first = mesh.build(ours)
     by = built_by(first)
     assert set(by) == set('abc'), f'not spread over all nodes: {by} {first}'
+    stages = [stage for each in first.report['Images'].values() for stage in each['Stages']]
+    assert {name for stage in stages for name in stage.get('Nodes', [])} == set('abc'), stages
     over_mesh = described(world, ours, *mesh.flags())
     alone = world.path('store-alone')
     world.build(ours, store=alone)
@@ -281,6 +282,22 @@ def echoes(world, name, count=4, seconds=2):
              for n in range(count)}
     images = [image(f'app-{n}', dockerfile=f'Dockerfile.{n}') for n in range(count)]
     return world.project({**files, 'busybox': busybox(), 'werf.yaml': werf(*images, project=name)}, name=name)
+
+
+def test_a_build_on_a_node_s_own_host(world):
+    """With the node's certificate and in its store, as `weft ca init` leaves them; nobody takes the build for the node."""
+    mesh = Mesh(world, 'ab')
+    world.prefix = mesh.inside('a')
+    flags = {'mesh': [f'--mesh={mesh.tls}/nodes/a/mesh.yaml'], 'store': mesh['a'].store}
+    ours = echoes(world, 'own', seconds=1)
+    process = mesh.start_build(ours, **flags)
+    while process.poll() is None:
+        assert mesh.members('b') == {'a': 'alive', 'b': 'alive'}, mesh.members('b')
+        time.sleep(0.2)
+    run = finish(process)
+    assert run.code == 0 and set(built_by(run)) == set('ab'), run
+    again = mesh.build(ours, **flags)
+    assert steps_run(again) == 0, f'a second build ran stages: {again}'
 
 
 def test_two_builds_with_one_certificate(world):

@@ -95,7 +95,6 @@ def test_a_node_is_paused_for_a_moment(world):
 
 
 def test_a_node_is_cut_off(world):
-    long()
     mesh, ours, run = disturbed(world, lambda mesh: mesh['b'].cut())
     mesh.wait_for_members({'a': 'alive', 'b': 'dead', 'c': 'alive'}, via='a')
     wait_until(lambda: not [words for words in mesh.stages() if MARK in words], 'the stages of the lonely node end', 40)
@@ -104,7 +103,6 @@ def test_a_node_is_cut_off(world):
 
 
 def test_a_node_that_nobody_hears(world):
-    long()
     mesh, ours, run = disturbed(world, lambda mesh: mesh['b'].mute())
     mesh['b'].unmute()
     mesh.wait_for_members({name: 'alive' for name in 'abc'}, seconds=40)
@@ -313,12 +311,9 @@ def test_a_wrong_clock(world):
     """A node an hour ahead builds as the others do."""
     long()
     mesh = Mesh(world, start=False)
-    mesh['a'].start()
     mesh['b'].start(**mesh.clock(3600))
     mesh['c'].start(**mesh.clock(-120))
-    for node in mesh.nodes.values():
-        node.wait_up()
-    mesh.wait_for_members({name: 'alive' for name in 'abc'})
+    mesh.start()
     ours = project(world)
     run = mesh.build(ours)
     assert set(built_by(run)) == set('abc'), built_by(run)

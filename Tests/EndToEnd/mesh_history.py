@@ -3,7 +3,7 @@ import os, re, signal, subprocess, time
 from mesh_faults import small_disk
 from mesh_world import CLIENT, PORT, Mesh, ip
 from services import wait_until
-from world import Missing, long
+from world import Missing, assert_safe, long
 
 FOLDER = os.path.dirname(os.path.abspath(__file__))
 PROPOSERS = os.path.join(FOLDER, '../../.build/debug/LedgerProposers')
@@ -57,6 +57,7 @@ class Proposers:
         for process in self.processes:
             assert process.wait(ANSWER_SECONDS_MAX) == 0, [open(f'{path}.log').read()[-1000:] for path in self.histories]
         answer = subprocess.run([PROPOSERS, 'check', *self.histories], capture_output=True, text=True)
+        assert_safe('no order explains' not in answer.stdout, answer.stdout[-5000:])
         assert answer.returncode == 0, (answer.stdout + answer.stderr)[-5000:]
         return answer.stdout
 
@@ -156,7 +157,7 @@ def told(world, voters, count, hold, has_disks=True):
             proposers.wait_for_answers()
         summary = proposers.check()
     except AssertionError as error:
-        raise AssertionError(f'after {len(story)} faults, the last of them {story[-3:]}: {error}')
+        raise type(error)(f'after {len(story)} faults, the last of them {story[-3:]}: {error}')
     publications = int(re.search(r'(\d+) publications', summary)[1])
     assert publications > 10 * count, summary
     return summary

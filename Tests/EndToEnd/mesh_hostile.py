@@ -1,7 +1,8 @@
 """Who has no business with a node, and what lies: refused, logged, and the node goes on building."""
-import contextlib, hashlib, os, signal, socket, ssl, struct, subprocess, threading, time
+import contextlib, hashlib, json, os, signal, socket, ssl, struct, subprocess, threading, time
 from mesh import GITERMINISM
 from mesh_faults import waits
+from mesh_nodes import REGISTRY
 from mesh_world import CLIENT, PORT, Mesh, built_by, within
 from services import wait_until
 from world import SHELL, Skipped, busybox, image, long, werf
@@ -21,13 +22,14 @@ LINES_MAX = 5
 
 
 @contextlib.contextmanager
-def refused(node, *reasons, what=''):
+def refused(node, *reasons, what='', listener='peers'):
     """What happens within is refused for one of these reasons: the node counts it, and its log says so."""
-    before, place = node.refused(), len(node.log)
+    before, place = node.refused(listener), len(node.log)
     yield
-    wait_until(lambda: any(node.refused()[each] > before[each] for each in reasons), f'{what}: counted as {reasons}', 10)
+    wait_until(lambda: any(node.refused(listener)[each] > before[each] for each in reasons), f'{what}: counted as {reasons}', 10)
     def is_told():
-        return any(f'kind={each} ' in node.log[place:] or node.log.count(f'kind={each} ') >= LINES_MAX for each in reasons)
+        lines = [f'kind={each} listener={listener} ' for each in reasons]
+        return any(line in node.log[place:] or node.log.count(line) >= LINES_MAX for line in lines)
     wait_until(is_told, f'{what}: logged as {reasons}', 5)
 
 
@@ -282,6 +284,75 @@ def test_files_that_lie(world):
     assert_good(mesh)
 
 
+# The registry, for who comes without a mesh
+
+
+def registries(world):
+    """Nodes whose registry everybody reaches; the client may push into the repo `open`."""
+    mesh = Mesh(world, 'ab', start=False)
+    for node in mesh.nodes.values():
+        push = {'repos': ['open'], 'who': [f'client:{CLIENT}']}
+        node.settings = {'registry': {'listen': f'{node.address}:{REGISTRY}', 'push': [push]}}
+    mesh.start()
+    return mesh, f'https://{mesh["a"].address}:{REGISTRY}'
+
+
+def test_paths_of_the_registry(world):
+    mesh, host = registries(world)
+    up, hidden = '../' * 12, '..%2f' * 12
+    names = [
+        '/', '/etc/passwd', '//etc/passwd', '/weft/calls', '/metrics', f'/v2/{up}etc/passwd', f'/v2/{up}etc/passwd/tags/list',
+        f'/v2/{hidden}etc/manifests/passwd', f'/v2/open/manifests/{up}etc/passwd', f'/v2/open/manifests/{hidden}etc%2fpasswd',
+        f'/v2/open/blobs/sha256:{hidden}etc%2fpasswd', f'/v2/open/blobs/uploads/{hidden}etc%2fpasswd', '/v2/open/blobs/sha256:' + '0' * 63,
+        '/v2/open/referrers/%00', '/v2/open/tags/list?n=-1', '/v2/OPEN/tags/list', '/v2/' + 'x' * 5000 + '/tags/list']
+    for name in names:
+        with refused(mesh['a'], 'name', what=name, listener='registry'):
+            status, body = mesh.curl(host + name)
+        assert status in REFUSED and 'root:' not in body, f'GET {name}: {status} {body[:300]}'
+    strangers = {
+        'a wrong password': ['-u', 'ann:wrong', host + '/v2/'], 'a wrong token': ['-H', 'Authorization: Bearer x', host + '/v2/'],
+        'a push elsewhere': ['-X', 'POST', host + '/v2/shop/blobs/uploads/'],
+        'a deletion elsewhere': ['-X', 'DELETE', host + '/v2/shop/manifests/v1']}
+    for what, words in strangers.items():
+        with refused(mesh['a'], 'rights', what=what, listener='registry'):
+            status, said = mesh.curl(*words)
+        assert status in (401, 403), f'{what}: {status} {said}'
+    assert_good(mesh)
+
+
+def test_pushes_that_lie(world):
+    mesh, host = registries(world)
+    good, evil = os.urandom(100_000), os.urandom(100_000)
+    before = blobs(mesh['a'])
+    def push(data, path, *more):
+        place = mesh.world.path('mesh/body')
+        with open(place, 'wb') as file:
+            file.write(data)
+        return mesh.curl('-H', 'Expect:', '--data-binary', '@' + place, *more, host + path)
+    whole = f'/v2/open/blobs/uploads/?digest={digest(good)}'
+    manifest = ['-X', 'PUT', '-H', 'Content-Type: application/vnd.oci.image.manifest.v1+json']
+    layer = {'mediaType': 'application/vnd.oci.image.layer.v1.tar', 'digest': digest(good), 'size': len(good)}
+    absent = {'schemaVersion': 2, 'mediaType': 'application/vnd.oci.image.manifest.v1+json', 'layers': [layer],
+              'config': {**layer, 'mediaType': 'application/vnd.oci.image.config.v1+json'}}
+    cases = {
+        'other bytes': (evil, whole), 'fewer bytes': (good[1:], whole), 'more bytes': (good + b'x', whole), 'no bytes': (b'', whole),
+        'a size that no disk has': (good, whole, '--http1.1', '-H', f'Content-Length: {1 << 62}'),
+        'a manifest that is none': (evil, '/v2/open/manifests/v1', *manifest),
+        'a manifest of what is not there': (json.dumps(absent).encode(), '/v2/open/manifests/v1', *manifest),
+        'a manifest by another name': (b'{}', f'/v2/open/manifests/{digest(good)}', *manifest),
+        'a manifest without an end': (b'[' * (5 << 20), '/v2/open/manifests/v1', *manifest)}
+    for what, words in cases.items():
+        with refused(mesh['a'], 'body', what=what, listener='registry'):
+            status, said = push(*words)
+        assert 400 <= status < 500, f'{what}: {status} {said}'
+        assert blobs(mesh['a']) == before, f'{what}: kept'
+    wait_until(lambda: not leftovers(mesh['a']), f'halves of bodies go: {leftovers(mesh["a"])}', 10)
+    status, said = push(good, whole)
+    assert status == 201, (status, said)
+    assert blobs(mesh['a']) == before | {digest(good)[7:]}
+    assert_good(mesh)
+
+
 # HTTP/2 by hand
 
 
@@ -331,6 +402,50 @@ def endures(made, pieces):
 
 def flood(mesh, pieces):
     return within(mesh.space(CLIENT), lambda: endures(connection(mesh), pieces))
+
+
+# Messages as they were released: whatever a program of somebody else's may send.
+MESSAGES = os.path.join(os.path.dirname(os.path.abspath(__file__)), '../MeshTests/Inputs/messages-1.txt')
+
+
+def varint(number):
+    return bytes([number]) if number < 128 else bytes([number & 127 | 128]) + varint(number >> 7)
+
+
+def item(tag, value):
+    return varint(tag << 3 | 2) + varint(len(value)) + value
+
+
+def call(mesh, target, message, says):
+    """Calls node a as the client, by hand, and waits for an answer with these words."""
+    argument = bytes.fromhex(next(line.split()[1] for line in open(MESSAGES) if line.split()[0] == message))
+    hello = b'\x01\x08\x01\x10\x01' + item(3, b'9') + item(4, CLIENT.encode())
+    nanoseconds = b'\x20' + varint(10**10)
+    request = b'\x02\x08\x01' + item(2, target.encode()) + item(3, b'node') + nanoseconds + item(5, argument)
+    body = b''.join(struct.pack('>I', len(each)) + each for each in (hello, request))
+    head = field(b':method', b'POST') + field(b':scheme', b'https') + field(b':authority', b'a') + field(b':path', b'/weft/calls')
+    def talk():
+        made, heard = connection(mesh), b''
+        made.sendall(frame(HEADERS, 4, 1, head) + frame(DATA, 0, 1, body))
+        while says.encode() not in heard:
+            piece = made.recv(65536)
+            assert piece, f'{target} is answered {heard}'
+            heard += piece
+        made.close()
+    within(mesh.space(CLIENT), talk)
+
+
+def test_calls_without_the_right(world):
+    """For nodes only, for a class that the certificate does not have, and for administrators."""
+    mesh = Mesh(world, 'ab', administrators=['client:boss'])
+    cases = {
+        'node.gossip/1': ('gossip', 'role', 'a client may not call'), 'node.perform/1': ('order', 'rights', 'does not build for you'),
+        'node.ledger/1': ('ledger.dismiss', 'rights', 'none of `administrators`'),
+        'node.drain/1': ('drain', 'rights', 'none of `administrators`')}
+    for target, (message, reason, words) in cases.items():
+        with refused(mesh['a'], reason, what=target):
+            call(mesh, target, message, words)
+    assert_good(mesh)
 
 
 def test_floods_of_frames(world):
@@ -467,7 +582,6 @@ def test_a_host_that_can_give_stages_no_users(world):
 
 
 def test_limits_of_a_class(world):
-    long()
     mesh = Mesh(world, 'ab', classes=[{'name': 'default', 'publish': ['**'], 'time': '4s', 'processes': 60, 'memory': '64MiB'}])
     cases = {
         'time': 'RUN sleep 60', 'processes': 'RUN for n in $(seq 200); do sleep 3 & done; wait',
@@ -554,6 +668,31 @@ def test_certificates_are_renewed(world):
     for node in mesh.nodes.values():
         assert 'wrong signature' not in node.log, f'{node.name} believes somebody no more: {node.log[-2000:]}'
     assert_good(mesh, nodes='abc')
+
+
+def test_a_client_renews_its_certificate(world):
+    """Where the config lets it; others are told in time that theirs ends."""
+    mesh = Mesh(world, 'ab', start=False)
+    place = f'{mesh.tls}/nodes/b/b'
+    mesh['b'].settings = {'tls': {
+        'certificate': place + '.pem', 'key': place + '.key', 'authority': f'{mesh.tls}/authority.pem',
+        'authorityKey': f'{mesh.tls}/authority.key', 'renews': ['client:ann']}}
+    mesh.start()
+    for name in ('ann', 'bob'):
+        # Two thirds of the three hours are over.
+        mesh.ca('issue', 'client', name, '--hours', '3', **mesh.clock(-7500))
+    def key(name):
+        return open(f'{mesh.tls}/clients/{name}/{name}.key').read()
+    old = {name: key(name) for name in ('ann', 'bob')}
+    for name in ('ann', 'bob'):
+        run = mesh.weft('mesh', 'status', mesh=mesh.config(client=name, via='a'))
+        assert run.code == 0, run
+        assert ('weft ca renew bob' in run.errors) == (name == 'bob'), f'{name}: {run}'
+    assert key('ann') != old['ann'] and key('bob') == old['bob']
+    lasts = subprocess.run(['openssl', 'x509', '-checkend', '10000', '-in', f'{mesh.tls}/clients/ann/ann.pem'], stdout=subprocess.DEVNULL)
+    assert lasts.returncode == 0, 'the new certificate does not last as long as the old one did'
+    again = mesh.weft('mesh', 'status', mesh=mesh.config(client='ann'))
+    assert again.code == 0 and not again.errors, again
 
 
 def test_certificates_renew_themselves(world):

@@ -1,13 +1,19 @@
 """Publications agreed on by a mesh's voters: two builds of one stage end with one of them, whoever dies meanwhile."""
-import json, os, signal, time
+import glob, json, os, re, signal, subprocess, time
 from images import push_shell
 from mesh_world import CLIENT, Mesh, built_by
 from services import wait_until
 from two_builds import assert_equal, assert_once
-from world import busybox, finish, image, long, werf
+from world import assert_safe, busybox, finish, image, long, need, werf
 
 OTHER = 'other'
 INIT_SECONDS = 60
+STAGE_TAG = re.compile(r'/manifests/[0-9a-f]{56}-\d{13}$')
+# Of a slow registry: others leave a publication alone for 5 s, and finish it then.
+ANSWER_SECONDS, TAG_SECONDS = 0.2, 8
+# Who shares nothing: two classes that publish, and one that does not.
+CLASSES = {'clients': {CLIENT: 'default', OTHER: 'second'}, 'classes': [
+    {'name': 'default', 'publish': ['**']}, {'name': 'second', 'publish': ['**']}, {'name': 'reader'}]}
 # What each run writes is another.
 STEPS = '''ARG BASE
 FROM $BASE
@@ -31,8 +37,7 @@ def project(world, base, pause=0.2):
 
 def with_ledger(world, names='abc', voters='abc', **settings):
     """A mesh with a ledger that was made, and two clients of classes that share nothing."""
-    mesh = Mesh(world, names, voters=voters, clients={CLIENT: 'default', OTHER: 'second'}, classes=[
-        {'name': 'default', 'publish': ['**']}, {'name': 'second', 'publish': ['**']}, {'name': 'reader'}], **settings)
+    mesh = Mesh(world, names, voters=voters, **CLASSES, **settings)
     made = mesh.weft('mesh', 'ledger', 'init', timeout=INIT_SECONDS + 10)
     assert made.code == 0 and 'is made' in made.output, made
     return mesh
@@ -80,11 +85,11 @@ def test_two_builds_publish_once(world):
     for word in range(3):
         ours.write({'word': f'{word}\n'})
         ours.commit()
-        reports, runs = reports_of(start_both(mesh, ours, repo))
+        reports, runs = reports_of(start_both(mesh, ours, repo, '--log-verbose'))
+        assert_once(registry.tags('shop'))
         assert_equal(reports)
-        assert_once(registry.stages('shop'))
         assert_in_registry(registry, reports[0])
-        assert any('with other contents' in run.all for run in runs), 'no build says that it took the other\'s bytes'
+        assert any('another build published the stage' in run.all for run in runs), 'no build says that it took the other\'s bytes'
     rows = json.loads(mesh.weft('mesh', 'ledger', 'show', repo, '--json').output)
     assert {row['state'] for row in rows} == {'tagged'}, rows
     assert {row['publisher'] for row in rows} <= {CLIENT, OTHER} and {row['class'] for row in rows} <= {'default', 'second'}, rows
@@ -105,8 +110,8 @@ def test_the_leader_is_killed_meanwhile(world):
     killed = leader(mesh)
     mesh[killed].kill()
     reports, _ = reports_of(runs)
+    assert_once(registry.tags('shop'))
     assert_equal(reports)
-    assert_once(registry.stages('shop'))
     assert_in_registry(registry, reports[0])
     wait_until(lambda: leader(mesh) not in (None, killed), 'another leader')
     # It comes back, and has what it missed.
@@ -122,10 +127,12 @@ def test_without_a_majority_publishing_waits(world):
     for name in 'ab':
         mesh[name].kill()
     store = world.path('store-kept')
-    failed = world.fails(
-        ours, 'build', 'plain', *mesh.flags(via='cd'), *repo, '--publish-timeout=4s', says=['publishing waits', 'can\'t be asked', '4 s'],
-        store=store)
-    assert 'Building stage plain/RUN5' in failed.all, f'nothing was built meanwhile: {failed}'
+    # Of the staged image each stage is published, and none waits for the one before to be.
+    for name, seconds in (('plain', 4), ('app', 10)):
+        failed = world.fails(
+            ours, 'build', name, *mesh.flags(via='cd'), *repo, f'--publish-timeout={seconds}s', store=store,
+            says=['nothing can be published', 'publishing waits', 'can\'t be asked', f'{seconds} s'])
+        assert f'Building stage {name}/RUN5' in failed.all, f'nothing was built meanwhile: {failed}'
     assert not registry.stages('shop'), registry.stages('shop')
     # What was built is kept: the next build only publishes, as soon as there is a majority again.
     process = mesh.start_build(ours, 'plain', *repo, mesh=mesh.flags(via='cd'), store=store)
@@ -135,7 +142,8 @@ def test_without_a_majority_publishing_waits(world):
     run = finish(process)
     assert run.code == 0 and 'publishing goes on' in run.all, run
     assert sum(built_by(run).values()) == 0, f'stages were built again: {run}'
-    assert_once(registry.stages('shop'))
+    mesh.build(ours, 'app', *repo, mesh=mesh.flags(via='cd'), store=store)
+    assert_once(registry.tags('shop'))
 
 
 def test_who_may_not_publish_is_refused(world):
@@ -145,7 +153,8 @@ def test_who_may_not_publish_is_refused(world):
     repo = [f'--repo={registry.host}/shop', '--insecure-registry']
     mesh.ca('issue', 'client', 'guest=reader')
     reader = mesh.flags(client='guest', **{'class': 'reader'})
-    world.fails(ours, 'build', 'plain', *reader, *repo, says=['may not publish', 'reader'])
+    world.fails(ours, 'build', 'plain', *reader, *repo, says=['may not publish', 'reader', '--secondary-repo'])
+    mesh.build(ours, 'plain', f'--secondary-repo={repo[0][7:]}', repo[1], mesh=reader, store=world.path('store-own'))
     assert not registry.stages('shop'), registry.stages('shop')
     # Another class's name in the config is none in the certificate.
     world.fails(ours, 'build', 'plain', *mesh.flags(client='guest'), *repo, says='has reader')
@@ -156,6 +165,43 @@ def test_who_may_not_publish_is_refused(world):
     for place in ([], [f'{registry.host}/shop']):
         shown = mesh.weft('mesh', 'ledger', 'show', *place, mesh=mesh.config(client='guest', **{'class': 'reader'}))
         assert shown.code == 1 and 'may not publish' in shown.all, shown
+
+
+def refuse_stages(method, path):
+    """The registry takes blobs and other tags, and no tag of a stage."""
+    return (403, False) if method == 'PUT' and STAGE_TAG.search(path) else None
+
+
+def test_what_a_registry_lost_comes_from_a_node(world):
+    """A publication is recorded and has no tag, and the registry forgets what no tag names: a node still has it."""
+    mesh = with_ledger(world)
+    registry = mesh.registry()
+    ours = project(world, push_shell(registry, busybox()))
+    relay = mesh.relay(registry, refuse_stages)
+    repo = [f'--repo={relay.host}/shop', '--insecure-registry']
+    world.fails(ours, 'build', 'plain', *mesh.flags(), *repo, says='HTTP 403', store=mesh['a'].store)
+    path, manifest = relay.failed[-1]
+    relay.fault = lambda method, path: None
+    manifest = json.loads(manifest)
+    for blob in (manifest['config'], manifest['layers'][-1]):
+        registry.lose_blob(blob['digest'])
+    image = mesh.build(ours, 'plain', *repo, store=world.path('store-other')).report['Images']['plain']
+    assert path.endswith(image['DockerTag']), f'{path} was given up for {image["DockerTag"]}: {registry.tags("shop")}'
+    for blob in (manifest['config'], *manifest['layers']):
+        registry.blob('shop', blob['digest'])
+
+
+def test_a_slow_registry(world):
+    """It takes so long to make a tag that another build takes the publication for cut short, and makes the same tag."""
+    mesh = with_ledger(world)
+    registry = mesh.registry()
+    ours = project(world, push_shell(registry, busybox()))
+    relay = mesh.relay(registry, lambda method, path: time.sleep(
+        TAG_SECONDS if method == 'PUT' and STAGE_TAG.search(path) else ANSWER_SECONDS))
+    reports, _ = reports_of(start_both(mesh, ours, f'{relay.host}/shop', 'plain'))
+    assert_once(registry.tags('shop'))
+    assert_equal(reports)
+    assert_in_registry(registry, reports[0])
 
 
 def test_a_repo_has_one_ledger(world):
@@ -175,6 +221,99 @@ def test_a_repo_has_one_ledger(world):
     ours.write({'word': 'second\n'})
     ours.commit()
     world.fails(ours, 'build', *repo, says=['published to by a mesh', '--mesh'], store=world.path('store-alone'))
+
+
+def test_what_was_cleaned_away_counts_no_more_until_it_is_back(world):
+    mesh = with_ledger(world)
+    registry = mesh.registry()
+    ours = project(world, push_shell(registry, busybox()))
+    repo = [f'--repo={registry.host}/shop', '--insecure-registry']
+    def states():
+        rows = json.loads(mesh.weft('mesh', 'ledger', 'show', repo[0][7:], '--json').output)
+        return [row['state'] for name in (gone, kept) for row in rows if row['stage'] == name]
+    team = f'{registry.host}/team'
+    gone = mesh.build(ours, 'plain', f'--repo={team}', repo[1], store=world.path('store-team')).report['Images']['plain']['DockerTag']
+    with_team = [*repo, f'--secondary-repo={team}']
+    assert mesh.build(ours, 'plain', *with_team).report['Images']['plain']['DockerTag'] == gone
+    registry.delete_manifest('shop', registry.manifest('shop', gone)[1])
+    ours.write({'word': 'second\n'})
+    ours.commit()
+    kept = mesh.build(ours, 'plain', *repo).report['Images']['plain']['DockerTag']
+    assert states() == ['tagged', 'tagged'], 'who has just begun to build looks an hour later'
+    swept = glob.glob(f'{world.store}/ledgers/*/swept/*')
+    assert len(swept) == 1, swept
+    os.utime(swept[0], (0, 0))
+    mesh.build(ours, 'plain', *repo)
+    assert states() == ['cleaned', 'tagged'], states()
+    ours.write({'word': 'first\n'})
+    ours.commit()
+    back = mesh.build(ours, 'plain', *with_team).report['Images']['plain']
+    assert (back['DockerTag'], back['Rebuilt']) == (gone, False), back
+    assert states() == ['tagged', 'tagged'], states()
+    registry.manifest('shop', gone)
+
+
+def test_two_names_of_a_repo_are_one(world):
+    """Each client calls the registry by another name; most voters' configs list both, and one was forgotten."""
+    mesh = Mesh(world, 'abc', voters='abc', start=False, **CLASSES)
+    registry = mesh.registry()
+    hosts = [registry.host, mesh.relay(registry, lambda method, path: None).host]
+    for node in [mesh['a'], mesh['b']]:
+        ledger = node.ledger(f'{mesh.tls}/nodes/{node.name}')['ledger']
+        node.settings = {**node.settings, 'ledger': {**ledger, 'repos': [{'name': hosts[0], 'aliases': hosts[1:]}]}}
+    mesh.start()
+    made = mesh.weft('mesh', 'ledger', 'init', timeout=INIT_SECONDS + 10)
+    assert made.code == 0 and 'is made' in made.output, made
+    ours = project(world, push_shell(registry, busybox()))
+    repos = [f'{host}/shop' for host in hosts]
+    flags = [[f'--repo={repo}', '--insecure-registry'] for repo in repos]
+    mesh.build(ours, 'plain', *flags[0])
+    ours.write({'word': 'second\n'})
+    ours.commit()
+    runs = []
+    for number, client in enumerate(clients(mesh)):
+        path = world.path(f'named-{number}.json')
+        runs.append((path, mesh.start_build(
+            ours, 'plain', *flags[number], '--save-build-report', f'--build-report-path={path}', mesh=client,
+            store=world.path(f'store-{number}'), home=world.path(f'home-{number}'))))
+    reports, _ = reports_of(runs)
+    tags = [report['Images']['plain']['DockerTag'] for report in reports]
+    assert_safe(tags[0] == tags[1], f'published twice: {tags}')
+    for repo in repos:
+        stages = [row['stage'] for row in json.loads(mesh.weft('mesh', 'ledger', 'show', repo, '--json').output)]
+        assert tags[0] in stages and len({stage.split('-')[0] for stage in stages}) == len(stages) == 2, (repo, stages)
+
+
+def foreign_etcd(mesh, name):
+    """An etcd of the user's on a node's host; its address. It ends with the mesh."""
+    own, peers = 'http://127.0.0.1:2379', 'http://127.0.0.1:2380'
+    with open(mesh.world.path('etcd.log'), 'ab') as log:
+        subprocess.Popen(
+            [*mesh.inside(name), need('etcd'), '--data-dir', mesh.world.path('etcd'), '--listen-client-urls', own,
+             '--advertise-client-urls', own, '--listen-peer-urls', peers, '--initial-advertise-peer-urls', peers,
+             '--initial-cluster', f'default={peers}'], stdin=subprocess.DEVNULL, stdout=log, stderr=log, env=mesh.environment())
+    return own
+
+
+def test_the_ledger_is_in_an_etcd_of_the_user(world):
+    """One node speaks to it for all: the other's config says nothing of a ledger."""
+    mesh = Mesh(world, 'ab', start=False, **CLASSES)
+    mesh['a'].settings = {**mesh['a'].settings, 'ledger': {'etcd': [foreign_etcd(mesh, 'a')], 'prefix': 'shop/'}}
+    mesh.start()
+    made = mesh.weft('mesh', 'ledger', 'init', timeout=INIT_SECONDS + 10)
+    assert made.code == 0 and 'is made' in made.output, made
+    registry = mesh.registry()
+    ours = project(world, push_shell(registry, busybox()))
+    repo = f'{registry.host}/shop'
+    reports, _ = reports_of(start_both(mesh, ours, repo))
+    assert_equal(reports)
+    ours.write({'word': 'second\n'})
+    ours.commit()
+    late = mesh.build(
+        ours, 'plain', f'--repo={repo}', '--insecure-registry', mesh=mesh.flags(via='b')).report['Images']['plain']['DockerTag']
+    assert_once(registry.tags('shop'))
+    rows = {row['stage']: row['state'] for row in json.loads(mesh.weft('mesh', 'ledger', 'show', repo, '--json').output)}
+    assert late in rows and set(rows.values()) == {'tagged'}, (late, rows)
 
 
 def test_a_ledger_that_was_not_made(world):

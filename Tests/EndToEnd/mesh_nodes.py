@@ -1,6 +1,7 @@
 """What an operator does with nodes: certificates, draining, zones, memory, numbers, logs, and the commands that scripts read."""
 import json, os, re, signal, ssl, subprocess
 from mesh_faults import wait_for_stage, waits
+from mesh_ledger import INIT_SECONDS
 from mesh_world import CLIENT, NET, PORT, Mesh, built_by, holders, ip, within
 from services import wait_until
 from world import SHELL, busybox, finish, image, werf
@@ -52,6 +53,43 @@ def listening(mesh):
                          'metrics': {'listen': f'{node.address}:{METRICS}'}}
     mesh.start()
     return mesh
+
+
+def start_as_written(node):
+    """With the config of `weft ca`; only the store is the test's own, and its disk may be small."""
+    path = f'{node.mesh.tls}/nodes/{node.name}/node.yaml'
+    written = open(path).read()
+    changed = written.replace('\nstore: /var/lib/weft\n', f'\nstore: {node.store}\n\ncapacity: {{reserve: 1MiB}}\n')
+    assert changed != written, written
+    with open(path, 'w') as file:
+        file.write(changed)
+    node.launch(path)
+    node.wait_up()
+
+
+def test_a_mesh_as_weft_ca_writes_it(world):
+    """Configs of nodes and clients are used as they are: builds are published, and one node more takes work."""
+    mesh = Mesh(world, start=False, voters='abc', clients={CLIENT: 'default', 'ci': 'default'})
+    administrator, builder = (f'{mesh.tls}/clients/{name}/mesh.yaml' for name in (CLIENT, 'ci'))
+    for node in mesh.nodes.values():
+        start_as_written(node)
+    mesh.wait_for_members({name: 'alive' for name in 'abc'})
+    made = mesh.weft('mesh', 'ledger', 'init', mesh=administrator, timeout=INIT_SECONDS + 10)
+    assert made.code == 0 and 'is made' in made.output, made
+    repo = f'{mesh.registry().host}/shop'
+    flags = [f'--repo={repo}', '--insecure-registry']
+    run = mesh.build(waits(world, 3, 0), *flags, mesh=[f'--mesh={builder}'])
+    assert set(built_by(run)) & set('abc'), f'no node built: {run}'
+    shown = mesh.weft('mesh', 'ledger', 'show', repo, '--json', mesh=administrator)
+    published = {row['stage'] for row in json.loads(shown.output)}
+    assert {value['DockerTag'] for value in run.report['Images'].values()} <= published, f'not all images are in the ledger: {shown}'
+    start_as_written(mesh.add('d'))
+    mesh.wait_for_members({name: 'alive' for name in 'abcd'})
+    for name in 'abc':
+        drained = mesh.weft('mesh', 'drain', name, mesh=administrator)
+        assert drained.code == 0, drained
+    run = mesh.build(waits(world, 3, 1, name='more'), *flags, mesh=[f'--mesh={builder}'])
+    assert 'd' in built_by(run), f'the new node got no work: {run}'
 
 
 def test_a_renewed_certificate_is_shown(world):
@@ -155,6 +193,31 @@ def test_stages_share_a_node_s_memory(world):
         running += 1 if word == 'begins' else -1
         most = max(most, running)
     assert most == 2, f'{most} ran at once: {run}'
+
+
+def translators(node):
+    """Processes behind the networks of stages: those that run, and those to come."""
+    found = set()
+    for number in ip('netns', 'pids', node.space).split():
+        try:
+            if open(f'/proc/{number}/comm').read().strip() == 'slirp4netns':
+                found.add(number)
+        except OSError:
+            pass
+    return found
+
+
+def test_stages_find_their_networks_ready(world):
+    """One for each slot, before anybody builds; what was taken is made up for."""
+    slots = 5
+    mesh = Mesh(world, 'a', capacity={'slots': slots, 'memory': '1GiB', 'reserve': '1MiB'})
+    wait_until(lambda: len(translators(mesh['a'])) == slots, 'a network for each slot')
+    ready = translators(mesh['a'])
+    mesh.build(waits(world, slots, 2), mesh=mesh.flags(work={'here': 'never'}))
+    def are_others():
+        found = translators(mesh['a'])
+        return len(found) == slots and not ready & found
+    wait_until(are_others, 'the stages took all that were ready, and as many others are')
 
 
 def test_a_silent_node_holds_nobody_up(world):

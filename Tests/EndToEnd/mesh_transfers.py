@@ -180,6 +180,38 @@ def test_nodes_that_fetch_a_big_layer_give_it_to_each_other(world):
     assert len(sums) == 1 and '-' in sums.pop(), sums
 
 
+def test_what_the_repo_has_does_not_come_to_the_client(world):
+    """A client without a store publishes on top of layers that were made for another one. Who needs their bytes gets them."""
+    mesh = Mesh(world, 'a')
+    registry, near = mesh.registry(), mesh.registry()
+    flags = [f'--repo={registry.host}/shop', '--insecure-registry']
+    made = f'RUN head -c {BIG_BYTES} /dev/urandom > /big\n'
+    ours = many(world, {}, 1, made)
+
+    def publish(number, *more):
+        """The tag, and the bytes that came to the client."""
+        ours.write({'Dockerfile.0': SHELL + made + f'RUN echo {number} > /number\n'})
+        ours.commit()
+        start = mesh.traffic()[0]
+        run = mesh.build(ours, *flags, *more, store=world.path(f'store-{number}'))
+        return run.report['Images']['app-0']['DockerTag'], mesh.traffic()[0] - start
+
+    tag, came = publish(1)
+    assert came > BIG_BYTES, f'{came} bytes came of a layer that the repo lacked'
+    big = max(registry.manifest('shop', tag)[0]['layers'], key=lambda layer: layer['size'])['digest']
+    tag, came = publish(2)
+    assert came < BIG_BYTES / 2, f'{came} bytes came of what the repo had'
+    assert big in [layer['digest'] for layer in registry.manifest('shop', tag)[0]['layers']]
+    registry.lose_blob(big)
+    tag, _ = publish(3)
+    for layer in registry.manifest('shop', tag)[0]['layers']:
+        assert len(registry.blob('shop', layer['digest'])) == layer['size'], f'{tag} names {layer}'
+    tag, _ = publish(4, f'--cache-repo={near.host}/near')
+    assert near.manifest('near', tag) == registry.manifest('shop', tag), 'the cache repo lacks what was made'
+    said = world.weft(ours, 'run', 'app-0', *flags, '--', 'sh', '-c', 'cat /number; wc -c < /big', store=world.path('store-4'))
+    assert said.output.split() == ['4', str(BIG_BYTES)], said
+
+
 def test_a_disk_is_too_small_for_what_comes(world):
     """A node that has no space for files of a context is passed over."""
     long()

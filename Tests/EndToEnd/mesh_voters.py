@@ -1,14 +1,24 @@
 """Voters come and go while builds publish, and nothing that was published is lost."""
-import json, os, shutil
+import base64, http.client, json, os, shutil, ssl
 from full_disk import disk
 from images import push_shell
-from mesh_ledger import OTHER, leader, project, with_ledger
+from mesh_ledger import CLASSES, OTHER, leader, project, with_ledger
+from mesh_nodes import METRICS, numbers
+from mesh_world import Mesh, within
 from services import wait_until
-from world import busybox, finish
+from world import busybox, finish, long
 
 CHANGE_SECONDS = 60
 # What etcd begins with, and a disk on which there is room for a reserve.
 DISK_MIB = 800
+# The smallest that a config may have, and how much of it is filled before voters warn.
+QUOTA_MIB = 64
+SHORT_MIB = 53
+ETCD_PORT = 5096
+# Greater pieces leave holes in etcd's file: it would be full before its content is.
+PIECE_KIB = 64
+# Voters make room one after the other, and each but once in a minute.
+ROOM_SECONDS = 180
 
 
 def voters(mesh):
@@ -90,6 +100,21 @@ def test_one_whose_data_is_gone_is_replaced(world):
     assert before and published(mesh, repo) == before
 
 
+def test_another_node_takes_the_place_of_one_whose_host_is_gone(world):
+    mesh = with_ledger(world, names='abcd')
+    registry = mesh.registry()
+    ours = project(world, push_shell(registry, busybox()))
+    flags = [f'--repo={registry.host}/shop', '--insecure-registry']
+    mesh['a'].kill()
+    change(mesh, 'replace', 'a', 'd', '--dir', mesh.tls)
+    found = voters(mesh)
+    assert set(found) == set('bcd') and {row['state'] for row in found.values()} == {'leader', 'voter'}, found
+    # It has a vote: without it nothing could be agreed on.
+    mesh['b'].kill()
+    wait_until(lambda: leader(mesh) in ('c', 'd'), 'a leader by d\'s vote')
+    mesh.build(ours, 'plain', *flags, mesh=mesh.flags(via='cd'))
+
+
 def test_who_is_no_administrator_changes_no_voters(world):
     mesh = with_ledger(world, names='abcd')
     run = mesh.weft('mesh', 'voter', 'remove', 'a', mesh=mesh.config(OTHER, **{'class': 'second'}))
@@ -137,6 +162,32 @@ def test_all_lose_their_data_and_a_copy_brings_it_back(world):
     assert refused.code == 1 and 'the ledger is there' in refused.all, refused
 
 
+def test_one_has_data_and_no_majority_and_all_begin_anew(world):
+    mesh = with_ledger(world)
+    registry = mesh.registry()
+    ours = project(world, push_shell(registry, busybox()))
+    repo = f'{registry.host}/shop'
+    flags = ['plain', f'--repo={repo}', '--insecure-registry']
+    mesh.build(ours, *flags)
+    copy = world.path('ledger.copy')
+    assert mesh.weft('mesh', 'ledger', 'save', copy).code == 0
+    before = published(mesh, repo)
+    for name in 'ab':
+        mesh[name].kill()
+        shutil.rmtree(f'{mesh[name].store}/ledger/etcd')
+        mesh[name].start()
+    wait_until(lambda: [mesh.status().get(name, {}).get('ledger') for name in 'abc'] == ['lost', 'lost', 'no quorum'], 'two that lost all', 30)
+    refused = mesh.weft('mesh', 'ledger', 'restore', copy, timeout=CHANGE_SECONDS)
+    assert refused.code == 1 and 'c may still have' in refused.all and '--discard' in refused.all, refused
+    restored = mesh.weft('mesh', 'ledger', 'restore', copy, '--discard', timeout=CHANGE_SECONDS)
+    assert restored.code == 0 and 'c begin the ledger anew' in restored.all, restored
+    assert published(mesh, repo) == before
+    ours.write({'word': 'after\n'})
+    ours.commit()
+    mesh.build(ours, *flags)
+    assert before < published(mesh, repo)
+
+
 def test_a_full_disk_stops_no_voter_for_good(world):
     mesh = with_ledger(world)
     node, place = mesh['a'], f'{mesh["a"].store}/ledger'
@@ -155,6 +206,79 @@ def test_a_full_disk_stops_no_voter_for_good(world):
     mesh['b'].kill()
     wait_until(lambda: leader(mesh) in ('a', 'c'), 'a leader by a\'s vote')
     assert voters(mesh)['a']['state'] in ('leader', 'voter')
+
+
+def write_history(mesh, name, mebibytes):
+    """Writes one key of the voters' etcd again and again; what it says when it takes no more."""
+    folder = f'{mesh.tls}/nodes/{name}'
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+    context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
+    context.load_cert_chain(f'{folder}/ledger.pem', f'{folder}/ledger.key')
+    key, value = (base64.b64encode(data).decode() for data in (b'filler', os.urandom(PIECE_KIB << 10)))
+    def write():
+        connection = http.client.HTTPSConnection('127.0.0.1', ETCD_PORT, context=context, timeout=CHANGE_SECONDS)
+        for _ in range((mebibytes << 10) // PIECE_KIB):
+            connection.request('POST', '/v3/kv/put', json.dumps({'key': key, 'value': value}))
+            answer = connection.getresponse()
+            text = answer.read().decode()
+            if answer.status != 200:
+                return text
+    return within(mesh.space(name), write)
+
+
+def filled_up(world, names):
+    """The ledger's database is as small as can be, and its history fills it: voters say so, throw it away, and go on."""
+    mesh = Mesh(world, names, voters=names, start=False, **CLASSES)
+    for node in mesh.nodes.values():
+        ledger = node.ledger(f'{mesh.tls}/nodes/{node.name}')['ledger']
+        node.settings = {**node.settings, 'ledger': {**ledger, 'quota': f'{QUOTA_MIB}MiB'},
+                         'metrics': {'listen': f'{node.address}:{METRICS}'}}
+    mesh.start()
+    made = mesh.weft('mesh', 'ledger', 'init', timeout=CHANGE_SECONDS + 10)
+    assert made.code == 0, made
+    registry = mesh.registry()
+    ours = project(world, push_shell(registry, busybox()))
+    repo = f'{registry.host}/shop'
+    flags = ['plain', f'--repo={repo}', '--insecure-registry']
+    mesh.build(ours, *flags)
+    before = published(mesh, repo)
+    quiet = mesh.weft('mesh', 'status')
+    assert quiet.code == 0 and 'ledger.quota' not in quiet.all, quiet
+    # Nearly full: all goes on, and all say so.
+    refusal = write_history(mesh, names[0], SHORT_MIB)
+    assert refusal is None, refusal
+    wait_until(lambda: all('fill more than 80 % of its quota' in node.log for node in mesh.nodes.values()), 'a warning of each voter')
+    warned = mesh.weft('mesh', 'status')
+    assert warned.code == 0 and 'raise `ledger.quota`' in warned.errors, warned
+    found = numbers(mesh, names[0])
+    assert found['weft_ledger_quota_bytes'] == QUOTA_MIB << 20, found
+    assert 0.8 * (QUOTA_MIB << 20) < found['weft_ledger_database_used_bytes'] <= found['weft_ledger_database_bytes'], found
+    assert (found['weft_ledger_alarms'], found['weft_ledger_open'], found['weft_ledger_voters']) == (0, 1, len(names)), found
+    # Full.
+    refusal = write_history(mesh, names[0], QUOTA_MIB)
+    assert refusal and 'space exceeded' in refusal, refusal
+    wait_until(lambda: numbers(mesh, names[0])['weft_ledger_alarms'] > 0, 'an alarm among the numbers')
+    wait_until(lambda: 'takes publications again' in mesh[names[0]].log, 'room in the database', ROOM_SECONDS)
+    assert 'has the alarm NOSPACE' in mesh[names[0]].log
+    assert mesh[names[0]].log.count('fill more than 80 % of its quota') == 1, 'it is said more than once'
+    ours.write({'word': 'second\n'})
+    ours.commit()
+    mesh.build(ours, *flags)
+    assert before < published(mesh, repo)
+    def has_room(name):
+        found = numbers(mesh, name)
+        return found['weft_ledger_alarms'] == 0 and found['weft_ledger_database_bytes'] < (QUOTA_MIB << 20) / 2
+    wait_until(lambda: all(has_room(name) for name in names), 'room on each voter', ROOM_SECONDS, pause=1)
+    assert 'ledger.quota' not in mesh.weft('mesh', 'status').all
+
+
+def test_a_full_ledger_makes_room(world):
+    filled_up(world, 'a')
+
+
+def test_three_full_voters_make_room(world):
+    long()
+    filled_up(world, 'abc')
 
 
 def test_a_ledger_that_is_made_anew_takes_over_no_repo(world):

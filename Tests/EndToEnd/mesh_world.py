@@ -1,6 +1,6 @@
 """A mesh on one host: each node, and the client, in a network namespace of its own, joined by a bridge in another one."""
 import ctypes, glob, json, os, re, signal, subprocess, threading, time
-from services import Registry, wait_until
+from services import Registry, Relay, wait_until
 from world import Missing, Skipped, finish, need
 
 NET = '10.89.0'
@@ -102,19 +102,23 @@ class Node:
         path = self.mesh.world.path(f'mesh/{self.name}.yaml')
         with open(path, 'w') as file:
             json.dump(config, file, indent=1)
+        self.launch(path, **environment)
+
+    def launch(self, config, **environment):
+        """Starts it with a config file that is there."""
         # What it says from now on; before that stands what earlier processes of this node said.
         self.log_start = len(self.log)
         with open(self.log_path, 'ab') as log:
             self.process = subprocess.Popen(
-                [*self.mesh.inside(self.name), self.mesh.world.program, 'node', '--config', path], stdin=subprocess.DEVNULL,
+                [*self.mesh.inside(self.name), self.mesh.world.program, 'node', '--config', config], stdin=subprocess.DEVNULL,
                 stdout=log, stderr=log, cwd=self.mesh.world.folder, env=self.mesh.environment(**environment))
         self.mesh.started.append(self.process.pid)
 
-    def refused(self):
-        """reason → how many the peers listener refused for it, as /metrics has them."""
+    def refused(self, listener='peers'):
+        """reason → how many the listener refused for it, as /metrics has them."""
         page = subprocess.run(
             [*self.mesh.inside(self.name), need('curl'), '-sS', '-m', '10', 'http://127.0.0.1:5070/metrics'], capture_output=True, text=True)
-        rows = re.findall(r'^weft_refused_total{listener="peers",reason="(\w+)"} (\d+)$', page.stdout, re.MULTILINE)
+        rows = re.findall(rf'^weft_refused_total{{listener="{listener}",reason="(\w+)"}} (\d+)$', page.stdout, re.MULTILINE)
         assert rows, f'no refusals on the metrics page of {self.name}: {page}'
         return {reason: int(count) for reason, count in rows}
 
@@ -266,7 +270,8 @@ class Mesh:
 
     def start(self):
         for node in self.nodes.values():
-            node.start()
+            if not node.is_running:
+                node.start()
         for node in self.nodes.values():
             node.wait_up()
         self.wait_for_members({name: 'alive' for name in self.nodes})
@@ -351,6 +356,12 @@ class Mesh:
         self.world.services.append(registry)
         registry.start()
         return registry
+
+    def relay(self, registry, fault):
+        """Stands before a registry of `registry()`, and fails as it is told."""
+        relay = within(self.hub, lambda: Relay(registry, fault, f'{NET}.1'))
+        self.world.services.append(relay)
+        return relay
 
     # The end
 

@@ -1,10 +1,11 @@
 """What registries do to a build: passwords, deaths in the middle, lost manifests and blobs, strangers' tags."""
-import base64, http.client, json, os, ssl, subprocess, threading, time
+import base64, glob, http.client, json, os, re, ssl, subprocess, threading, time
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from hostile_bases import Server
 from images import HandMade, entry, folder, push_shell, sha256, shell_layer, tar
-from services import Registry, wait_until
-from world import Missing, SHELL, busybox, finish, image, need, werf
+from services import Registry, Relay, wait_until
+from two_builds import assert_once
+from world import Missing, SHELL, assert_safe, busybox, finish, image, need, werf
 
 DOCKERFILE = '''FROM {base}
 COPY word /word
@@ -81,10 +82,43 @@ def test_a_registry_that_dies_while_it_is_pushed_to(world):
         for layer in manifest['layers']:
             assert sha256(registry.blob('shop', layer['digest'])) == layer['digest'], layer
         after = registry.digests('shop')
-        assert before.items() <= after.items(), 'a tag was overwritten or went away'
+        assert_safe(before.items() <= after.items(), 'a tag was overwritten or went away')
         before = after
-        assert all(len(tags) == 1 for tags in registry.stages('shop').values()), registry.stages('shop')
+        assert_once(registry.tags('shop'))
     assert 0 in endings, 'a registry that was away for a second ends every build'
+
+
+def test_a_registry_that_takes_nothing(world):
+    """What is there is used; what is built is kept, and published when the registry takes it."""
+    registry = world.registry()
+    project = small(world, push_shell(registry, busybox()))
+    repo = f'--repo={registry.host}/shop'
+    first = world.build(project, repo).report['Images']['app']['DockerTag']
+    registry.read_only()
+    before = registry.digests('shop')
+    project.commit('Another commit of the same files')
+    run = world.build(project, repo)
+    assert run.report['Images']['app']['DockerTag'] == first, run
+    assert 'was not written' in run.all, f'nothing is said of the tags that cleanup will miss: {run}'
+    project.write({'word': 'second\n'})
+    project.commit()
+    run = world.fails(project, 'build', repo, says=[registry.host, 'read-only', 'a-step-runs'])
+    assert registry.digests('shop') == before
+    registry.read_only(False)
+    run = world.build(project, repo)
+    assert 'a-step-runs' not in run.all, f'what was built is lost: {run}'
+    assert said(world, project, repo, store=world.path('store-b')) == 'second\n'
+
+
+def test_a_registry_that_fails_when_it_has_done_it(world):
+    """What a tag holds counts, and not what was said when it was made."""
+    registry = world.registry()
+    project = small(world, push_shell(registry, busybox()))
+    stage = re.compile(r'/manifests/[0-9a-f]{56}-\d{13}$')
+    relay = Relay(registry, lambda method, path: (500, True) if method == 'PUT' and stage.search(path) else None)
+    world.services.append(relay)
+    tag = world.build(project, f'--repo={relay.host}/shop').report['Images']['app']['DockerTag']
+    assert relay.failed and registry.stages('shop') == {tag.split('-')[0]: [tag]}, registry.tags('shop')
 
 
 def test_check_built_images(world):
@@ -293,6 +327,34 @@ def test_a_staged_stage_whose_layer_is_lost(world):
                [world.path('store-a'), world.path('store-b')], staged=True)
 
 
+def reject_in_ledger(store, tag):
+    """What a build of the same host leaves that gives a stage up, and dies before it can say so in the repo."""
+    place = glob.glob(f'{store}/publications/*/{tag.split("-")[0]}')[0]
+    head, _, body = open(place, 'rb').read().partition(b'\n')
+    kind, version, count, _ = head.split()
+    body = body.replace(b' tagged ', b' rejected ', 1)
+    with open(place + '.test', 'wb') as file:
+        file.write(b'%s %s %d %s\n%s' % (kind, version, int(count) + 1, sha256(body).encode(), body))
+    os.rename(place + '.test', place)
+
+
+def test_a_stage_that_is_rejected_while_another_is_made_on_it(world):
+    registry = world.registry()
+    project = world.project({
+        'Dockerfile': f'FROM {push_shell(registry, busybox())}\nCOPY word /word\nRUN sleep 4; cat /word > /copy\n',
+        'word': 'first\n', 'werf.yaml': werf(image('app', staged=True))})
+    repo, report = f'--repo={registry.host}/shop', world.path('rejected.json')
+    process = world.start(project, 'build', repo, '--save-build-report', f'--build-report-path={report}')
+    records = f'{world.store}/publications/*/' + '[0-9a-f]' * 56
+    wait_until(lambda: any(b' tagged ' in open(path, 'rb').read() for path in glob.glob(records)), 'the first stage in the ledger')
+    (below,), = registry.stages('shop').values()
+    reject_in_ledger(world.store, below)
+    run = finish(process)
+    assert run.code == 0 and 'building again' in run.all, run
+    assert f'{below}-rejected' in registry.tags('shop') and len(registry.stages('shop')[below.split('-')[0]]) == 2, registry.tags('shop')
+    assert json.load(open(report))['Images']['app']['DockerTag'] in registry.tags('shop')
+
+
 def test_a_final_image_whose_layer_is_lost(world):
     """Nobody needs the layer until it is copied."""
     registry, final = world.registry(), world.registry()
@@ -304,6 +366,22 @@ def test_a_final_image_whose_layer_is_lost(world):
     second = world.build(project, repo, f'--final-repo={final.host}/live', store=world.path('store-b')).report['Images']['app']
     assert second['DockerTag'] != first['DockerTag'] and final.tags('live') == [second['DockerTag']], second
     assert f'{first["DockerTag"]}-rejected' in registry.tags('shop')
+
+
+def test_a_lost_layer_that_only_a_command_after_the_build_needs(world):
+    registry = world.registry()
+    project = small(world, push_shell(registry, busybox()))
+    archive = world.path('app.tar')
+    for command, *more in (['run', '--', 'cat', '/copy'], ['export', f'--output=docker-archive:{archive}']):
+        repo = f'--repo={registry.host}/{command}'
+        tag = world.build(project, repo).report['Images']['app']['DockerTag']
+        manifest, _ = registry.manifest(command, tag)
+        registry.lose_blob(manifest['layers'][-1]['digest'])
+        run = world.weft(project, command, 'app', repo, *more, store=world.path('store-' + command))
+        assert f'{tag}-rejected' in registry.tags(command) and 'building again' in run.all, run
+        assert len(registry.stages(command)[tag.split('-')[0]]) == 2, registry.tags(command)
+        assert command == 'export' or run.output == 'first\n', run
+    assert os.path.getsize(archive) > len(busybox()) // 4, 'layers are missing'
 
 
 def test_strangers_tags_are_left_alone(world):

@@ -1,5 +1,6 @@
-"""Services on free loopback ports: docker-registry, and a client for what is in it."""
-import base64, json, os, socket, subprocess, time, urllib.error, urllib.request
+"""Services on free loopback ports: docker-registry, a client for what is in it, and a relay before it that fails."""
+import base64, json, os, socket, subprocess, threading, time, urllib.error, urllib.request
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
 START_SECONDS_MAX = 20
 MANIFEST_TYPES = ', '.join([
@@ -20,6 +21,16 @@ def wait_until(condition, what, seconds=START_SECONDS_MAX, pause=0.05):
             return
         time.sleep(pause)
     raise AssertionError(f'{what}: not after {seconds} s')
+
+
+def by_stage(tags):
+    """The tags of each stage, by its digest; others are left out."""
+    found = {}
+    for tag in tags:
+        digest, dash, timestamp = tag.rpartition('-')
+        if dash and len(digest) == 56 and timestamp.isdigit():
+            found.setdefault(digest, []).append(tag)
+    return found
 
 
 class Registry:
@@ -56,6 +67,17 @@ class Registry:
             self.process.kill()
             self.process.wait()
             self.process = None
+
+    def read_only(self, is_on=True):
+        """Starts again, and takes nothing, or something again."""
+        path = self.folder + '/config.yml'
+        with open(path) as file:
+            config = json.load(file)
+        config['storage']['maintenance'] = {'readonly': {'enabled': is_on}}
+        with open(path, 'w') as file:
+            json.dump(config, file)
+        self.stop()
+        self.start()
 
     def answers(self):
         try:
@@ -123,9 +145,52 @@ class Registry:
 
     def stages(self, repository):
         """The stages' digests of a repository, with their tags."""
-        found = {}
-        for tag in self.tags(repository):
-            digest, dash, timestamp = tag.rpartition('-')
-            if dash and len(digest) == 56 and timestamp.isdigit():
-                found.setdefault(digest, []).append(tag)
-        return found
+        return by_stage(self.tags(repository))
+
+
+class Relay:
+    """Stands before a registry, and answers what `fault` says in its place: it gets the method and the path of a request, and
+    gives None, or a status and whether the registry does what it was asked all the same. It may take its time, too."""
+
+    def __init__(self, registry, fault=lambda method, path: None, address='127.0.0.1'):
+        relay = self
+        self.fault = fault
+        self.failed = []  # path and body of each request that failed so
+
+        class Handler(BaseHTTPRequestHandler):
+            protocol_version = 'HTTP/1.1'
+
+            def forward(self):
+                body = self.rfile.read(int(self.headers['Content-Length'] or 0))
+                status, is_done = relay.fault(self.command, self.path) or (None, True)
+                headers = {name: ', '.join(self.headers.get_all(name)) for name in self.headers}
+                answer = registry.request(self.command, self.path, body or None, **headers) if is_done else None
+                if status:
+                    relay.failed.append((self.path, body))
+                    answer = status, {}, b''
+                self.give(*answer)
+
+            do_GET = do_HEAD = do_POST = do_PUT = do_PATCH = do_DELETE = forward
+
+            def give(self, status, headers, body):
+                self.send_response_only(status)
+                for name, value in headers.items():
+                    if name.lower() not in ('connection', 'content-length', 'transfer-encoding'):
+                        self.send_header(name, value)
+                if status != 204:
+                    self.send_header('Content-Length', headers.get('Content-Length', len(body)))
+                self.end_headers()
+                self.wfile.write(body)
+
+            def log_message(self, *arguments):
+                pass
+
+        self.server = ThreadingHTTPServer((address, 0), Handler)
+        self.server.handle_error = lambda *arguments: None  # weft hangs up
+        self.server.daemon_threads = True
+        self.host = f'{address}:{self.server.server_address[1]}'
+        threading.Thread(target=self.server.serve_forever, daemon=True).start()
+
+    def stop(self):
+        self.server.shutdown()
+        self.server.server_close()

@@ -2,6 +2,7 @@
 import json, os, subprocess, sys, time, urllib.request
 from images import push_shell
 from mesh_ledger import project as random_project, reports_of, start_both, with_ledger
+from mesh_world import Mesh
 from services import free_port, wait_until
 from two_builds import assert_equal, assert_once, project
 from world import busybox, finish
@@ -61,8 +62,8 @@ def test_two_hosts_publish_each_stage_once(world):
         ours.write({'word': f'round {number}\n'})
         ours.commit()
         reports, _ = ended([start(world, ours, f'{registry.host}/shop', locks.flag, host) for host in range(2)])
+        assert_once(registry.tags('shop'))
         assert_equal(reports)
-        assert_once(registry.stages('shop'))
     taken = [answer['lock'] for answer in locks.answers('acquire') if not answer['err']]
     assert set(registry.stages('shop')) <= {lock.removeprefix('shop.') for lock in taken}, taken
     assert len(locks.answers('release')) == len(taken), 'a lock was not given back'
@@ -109,7 +110,7 @@ def test_a_lock_that_another_host_holds(world):
     ask(locks, 'of-werf', 'release', {'lockHandle': held['lockHandle']})
     _, said = ended([build])
     assert f'Waiting for locked "shop.{digest}"' in said[0], said[0]
-    assert_once(registry.stages('shop'))
+    assert_once(registry.tags('shop'))
 
 
 def ask(locks, space, verb, body):
@@ -125,8 +126,8 @@ def test_with_a_mesh_the_lock_is_taken_besides(world):
     registry, locks = mesh.registry(), LockServer(world).start()
     ours = random_project(world, push_shell(registry, busybox()))
     reports, _ = reports_of(start_both(mesh, ours, f'{registry.host}/shop', locks.flag))
+    assert_once(registry.tags('shop'))
     assert_equal(reports)
-    assert_once(registry.stages('shop'))
     taken = {answer['lock'].removeprefix('shop.') for answer in locks.answers('acquire') if not answer['err']}
     assert set(registry.stages('shop')) <= taken, (registry.stages('shop'), taken)
     # The client's config may say where, for all who use it.
@@ -138,12 +139,25 @@ def test_with_a_mesh_the_lock_is_taken_besides(world):
     world.fails(ours, 'build', f'--repo={registry.host}/other', *wrong, says=['`locks`', 'http://HOST:PORT'])
 
 
+def test_locks_of_the_mesh_are_had_without_a_voter(world):
+    """Clients name the mesh, and no address that could be down."""
+    mesh = with_ledger(world, locks={'listen': '0.0.0.0:55581'})
+    registry = mesh.registry()
+    ours = random_project(world, push_shell(registry, busybox()))
+    mesh['a'].kill()
+    reports, _ = reports_of(start_both(mesh, ours, f'{registry.host}/shop', '--synchronization=mesh'))
+    assert_once(registry.tags('shop'))
+    assert_equal(reports)
+    assert [tag for tag in registry.tags('shop') if tag.startswith('client-id-')], 'no lock was taken'
+
+
 def test_a_wrong_address_is_said(world):
     registry = world.registry()
     ours = project(world, push_shell(registry, busybox()))
     repo = f'--repo={registry.host}/shop'
     world.fails(ours, 'build', repo, '--synchronization=somewhere', says=['--synchronization', 'http://HOST:PORT'])
     world.fails(ours, 'build', '--synchronization=http://localhost:1', says=['--synchronization', '--repo'])
+    world.fails(ours, 'build', repo, '--synchronization=mesh', says=['--synchronization', '--mesh'])
     # A registry is no lock server.
     run = world.fails(ours, 'build', repo, f'--synchronization=http://{registry.host}', says=['--synchronization', '404'])
     assert run.seconds < 60, run
@@ -159,3 +173,16 @@ def test_a_repo_of_others_locks_is_warned_of(world):
     assert 'WARNING' not in world.build(ours, 'plain', repo, '--synchronization=:local').all
     run = world.build(ours, 'plain', repo)
     assert 'WARNING' in run.all and '--synchronization' in run.all, run
+
+
+def test_a_repo_elsewhere_is_warned_of(world):
+    """Who publishes there without a ledger, and was told of no locks; not who only uses what is there."""
+    mesh = Mesh(world, 'a')
+    registry = mesh.registry()
+    ours = project(world, push_shell(registry, busybox()))
+    repo = [f'--repo={registry.host}/shop', '--insecure-registry']
+    # When it happens, and again at the end.
+    run = mesh.build(ours, *repo)
+    assert run.errors.count('other hosts may publish') == 2, run
+    assert 'other hosts may publish' not in mesh.build(ours, *repo).all
+    assert 'other hosts may publish' not in mesh.build(ours, f'--repo={registry.host}/own', repo[1], '--synchronization=:local').all

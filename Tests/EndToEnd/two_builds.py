@@ -1,8 +1,8 @@
 """Several builds at the same time on one host: each stage is published once, and everybody names the same one."""
 import fcntl, json, os, time
 from images import push_shell
-from services import wait_until
-from world import busybox, finish, image, werf
+from services import by_stage, wait_until
+from world import assert_safe, busybox, finish, image, werf
 
 # `app` and `twin` share stages; `late` needs `app`.
 STEPS = '''ARG BASE
@@ -48,10 +48,15 @@ def assert_equal(reports):
     assert all(each == names[0] for each in names), f'the builds name different images: {names}'
 
 
-def assert_once(stages):
+def assert_once(tags):
+    """All tags of a repo. Whoever meets a publication that was cut short may reject it, and publish anew: no test here
+    expects that, but it breaks no rule."""
+    stages = by_stage(tags)
     assert stages, 'nothing was published'
-    twice = {digest: tags for digest, tags in stages.items() if len(tags) > 1}
-    assert not twice, f'published more than once: {twice}'
+    twice = [own for own in stages.values() if len(own) > 1]
+    valid = [[tag for tag in own if f'{tag}-rejected' not in tags] for own in twice]
+    assert_safe(all(len(own) < 2 for own in valid), f'published more than once: {valid}')
+    assert not twice, f'rejected, and published again: {twice}'
 
 
 def rounds(world, stores, count=3):
@@ -61,8 +66,8 @@ def rounds(world, stores, count=3):
         ours.write({'word': f'round {number}\n'})
         ours.commit()
         reports = build_at_once(world, ours, f'{registry.host}/shop', stores)
+        assert_once(registry.tags('shop'))
         assert_equal(reports)
-        assert_once(registry.stages('shop'))
 
 
 def test_one_store(world):
@@ -80,12 +85,9 @@ def test_four_at_once(world):
 def test_one_store_without_a_registry(world):
     registry = world.registry()
     ours = project(world, push_shell(registry, busybox()))
-    assert_equal(build_at_once(world, ours, None, [world.store] * 3))
-    tags = os.listdir(world.store + '/repos/shop/tags')
-    stages = {}
-    for tag in tags:
-        stages.setdefault(tag.split('-')[0], []).append(tag)
-    assert_once(stages)
+    reports = build_at_once(world, ours, None, [world.store] * 3)
+    assert_once([name for _, _, names in os.walk(world.store + '/repos/shop/tags') for name in names])
+    assert_equal(reports)
 
 
 def murmur(text):
@@ -123,7 +125,7 @@ def test_a_lock_held_by_werf_is_waited_for(world):
         wait_until(lambda: os.path.isdir(uploads) and len(os.listdir(uploads)) > 4, 'the layers in the registry')
         time.sleep(2)
         assert process.poll() is None, finish(process)
-        assert digest not in registry.stages('shop'), 'published without the lock'
+        assert_safe(digest not in registry.stages('shop'), 'published without the lock')
     run = finish(process)
     assert run.code == 0, run
-    assert_once(registry.stages('shop'))
+    assert_once(registry.tags('shop'))

@@ -14,10 +14,20 @@ class Skipped(Exception):
     """The host can't do what the test needs."""
 
 
+class Violation(AssertionError):
+    """A rule is broken that holds on the busiest host: a second try that goes well would only hide it."""
+
+
+def assert_safe(is_kept, what):
+    """For such a rule; others are simply asserted."""
+    if not is_kept:
+        raise Violation(what)
+
+
 def long():
     """Begins a test that takes its time: it runs when it is asked for."""
     if not os.environ.get('WEFT_LONG_TESTS'):
-        raise Skipped('long: runs with WEFT_LONG_TESTS=1')
+        raise Skipped('long: runs with WEFT_LONG_TESTS=1, as cluster-config/test --long sets it')
 
 
 def need(*programs):
@@ -75,7 +85,8 @@ class World:
         return registry
 
     def environment(self, **extra):
-        environment = {'PATH': os.environ['PATH'], 'HOME': self.path('user'), 'LANG': 'C.UTF-8', **self.variables}
+        environment = {'PATH': os.environ['PATH'], 'HOME': self.path('user'), 'LANG': 'C.UTF-8',
+                       'WEFT_MESH': 'none', **self.variables}
         environment.update(extra)
         return environment
 

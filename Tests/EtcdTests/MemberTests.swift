@@ -101,9 +101,6 @@ struct `Three members` {
                 // Perhaps it is done when they are back.
                 (error as? EtcdError)?.outcome == .unknown && (error as? EtcdError)?.kind == .noLeader
             }
-            // What one member knows it tells all the same.
-            let known = try await client.get(Get(.one([1]), isSerializable: true))
-            #expect(known.pairs.count == 1)
             try await client.shutdown()
         }
     }

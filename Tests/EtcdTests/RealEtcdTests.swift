@@ -120,6 +120,23 @@ struct `With etcd` {
         }
     }
 
+    /// A defragmentation that follows at once gives back all of its room.
+    @Test func `history that was compacted is gone from the database, too`() async throws {
+        try await withClient { client, cluster in
+            let (endpoint, value) = (cluster.endpoints[0], [UInt8](repeating: 7, count: 1_000))
+            var revision: Int64 = 0
+            for _ in 0..<10 {
+                let puts = (0..<1_000).map { number in
+                    Transaction.Operation.put(key: [UInt8(number >> 8), UInt8(number & 255)], value: value)
+                }
+                revision = try await client.transact(Transaction(then: puts)).revision
+            }
+            #expect(try await client.compact(before: revision))
+            try await client.defragment(endpoint)
+            #expect(try await client.status(of: endpoint).databaseBytes < 4_000_000)
+        }
+    }
+
     @Test func `a member tells how it is`() async throws {
         try await withClient { client, cluster in
             let endpoint = cluster.endpoints[0]

@@ -51,6 +51,16 @@ import Testing
     }
 }
 
+@Suite struct `Releases` {
+    @Test(arguments: [
+        ("3.3.27", false), ("3.4.0", true), ("3.4.23", true), ("3.5.0", false), ("3.5.2", false), ("3.5.3", true),
+        ("3.5.10", true), ("3.6.0-rc.1", true), ("4.0.0", true), ("", true),
+    ])
+    func `that lose what they acknowledged are known`(version: String, isRight: Bool) {
+        #expect(EtcdRelease.isRight(version) == isRight)
+    }
+}
+
 @Suite struct `Endpoints` {
     @Test func `are tried once each, and the one that failed comes last`() {
         var order = EndpointOrder(count: 3)

@@ -29,10 +29,8 @@ import Testing
     @Test func `reads say only what differs from etcd's own choice`() {
         #expect(hex(Transaction(then: [.get(Get(.one(bytes("a"))))]).request) == "12050a030a0161")
         let all = Get(
-            .all(startingWith: []), limit: 9, revision: 5, isKeysOnly: true, isCountOnly: true, isSerializable: true,
-            isDescending: true)
-        #expect(
-            hex(Transaction(then: [.get(all)]).request) == "12140a12" + "0a0100120100180920052802380140014801")
+            .all(startingWith: []), limit: 9, revision: 5, isKeysOnly: true, isCountOnly: true, isDescending: true)
+        #expect(hex(Transaction(then: [.get(all)]).request) == "12120a10" + "0a010012010018092005280240014801")
     }
 
     private static let answer: [UInt8] = {

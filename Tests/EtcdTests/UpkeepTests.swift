@@ -14,6 +14,10 @@ import Testing
         #expect(MemberUpkeep.steps(size: size, used: used, quota: 100, isFull: isFull) == steps)
     }
 
+    @Test func `can't help when most of the quota is in use`() {
+        #expect(MemberUpkeep.isShort(used: 81, quota: 100) && !MemberUpkeep.isShort(used: 80, quota: 100))
+    }
+
     @Test func `lets it write again when there is room`() {
         #expect(MemberUpkeep.mayWrite(size: 80, quota: 100) && !MemberUpkeep.mayWrite(size: 95, quota: 100))
     }

@@ -69,11 +69,11 @@ struct Propose: AsyncParsableCommand {
         while !isOver {
             let digest = StageDigest(of: ["stage \(stages)"])
             stages += 1
-            var list = try await patiently { try await ledger.publications(of: digest, .known) }
+            var list = try await patiently { try await ledger.publications(of: digest) }
             while let known = list, known.publications.count < Self.publicationsOfStage {
                 list = try await patiently {
                     try await publish(after: known, of: digest, to: ledger)
-                    return try await ledger.publications(of: digest, .agreed)
+                    return try await ledger.publications(of: digest)
                 }
                 try await Task.sleep(for: Self.pause)
             }
@@ -81,7 +81,7 @@ struct Propose: AsyncParsableCommand {
         // What was said to be there has to be there in the end.
         for stage in 0..<stages {
             let digest = StageDigest(of: ["stage \(stage)"])
-            while try await patiently({ try await ledger.publications(of: digest, .agreed) }) == nil {}
+            while try await patiently({ try await ledger.publications(of: digest) }) == nil {}
         }
     }
 

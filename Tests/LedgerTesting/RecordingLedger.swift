@@ -24,12 +24,11 @@ package final class RecordingLedger: Ledger {
 
     package func epoch() async throws -> String? { try await ledger.epoch() }
 
-    package func publications(of digest: StageDigest, _ freshness: Freshness) async throws -> PublicationList {
+    package func publications(of digest: StageDigest) async throws -> PublicationList {
         let begin = now()
-        let list = try await ledger.publications(of: digest, freshness)
+        let list = try await ledger.publications(of: digest)
         let entries = remember(list, digest)
-        // What may be stale is no promise.
-        if freshness == .agreed { note(LedgerCall(digest, .read(entries), begin: begin, end: now())) }
+        note(LedgerCall(digest, .read(entries), begin: begin, end: now()))
         return list
     }
 

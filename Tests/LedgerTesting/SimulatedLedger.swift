@@ -1,4 +1,4 @@
-// A ledger in memory that behaves as badly as a real one may: late, silent, stale. Everything is drawn from outside.
+// A ledger in memory that behaves as badly as a real one may: late and silent. Everything is drawn from outside.
 package import Digests
 package import Ledgers
 import Synchronization
@@ -12,8 +12,6 @@ package struct LedgerFaults: Sendable {
     package var unsaid = 0
     /// Of 100 calls: there is no quorum.
     package var down = 0
-    /// Changes that a stale reading may miss.
-    package var staleMax = 0
     /// Longest time that a call takes before, and again after it is done.
     package var delayMax = Duration.zero
 
@@ -22,7 +20,6 @@ package struct LedgerFaults: Sendable {
     package static let many: LedgerFaults = {
         var faults = LedgerFaults()
         (faults.lost, faults.delayed, faults.unsaid, faults.down) = (8, 8, 8, 4)
-        faults.staleMax = 5
         faults.delayMax = .milliseconds(20)
         return faults
     }()
@@ -33,6 +30,14 @@ package final class SimulatedLedger: ListedLedger {
     package enum Change: Hashable, Sendable {
         case recorded(Publication)
         case marked(StageID, Publication.State)
+        case forgotten(StageID)
+
+        fileprivate var stage: StageID {
+            switch self {
+            case .recorded(let publication): publication.id
+            case .marked(let id, _), .forgotten(let id): id
+            }
+        }
     }
 
     fileprivate struct State {
@@ -42,6 +47,8 @@ package final class SimulatedLedger: ListedLedger {
         var records: [StageDigest: [Publication]] = [:]
         /// Of each digest: how long the history was after its last change.
         var changed: [StageDigest: Int64] = [:]
+        /// The last note, and how long the history was then.
+        var quiet: (note: QuietNote, length: Int64)?
         /// Under way, though whoever asked has given up.
         var delayed: [Request] = []
         var isDown = false
@@ -59,6 +66,8 @@ package final class SimulatedLedger: ListedLedger {
 
     fileprivate let state: Mutex<State>
     fileprivate let clock: any Clock<Duration>
+    /// Since it was made.
+    private let elapsed: @Sendable () -> Duration
     private let name: String?
 
     /// - Parameter epoch: nil: as a ledger of one host.
@@ -68,7 +77,13 @@ package final class SimulatedLedger: ListedLedger {
     ) {
         state = Mutex(State(random: random, faults: faults))
         self.clock = clock
+        elapsed = Self.stopwatch(clock)
         name = epoch
+    }
+
+    private static func stopwatch(_ clock: some Clock<Duration>) -> @Sendable () -> Duration {
+        let start = clock.now
+        return { start.duration(to: clock.now) }
     }
 
     package func epoch() async throws -> String? { name }
@@ -99,12 +114,12 @@ package final class SimulatedLedger: ListedLedger {
 
     // MARK: Ledger
 
-    package func publications(of digest: StageDigest, _ freshness: Freshness) async throws -> PublicationList {
+    package func publications(of digest: StageDigest) async throws -> PublicationList {
         try await delay()
         let list = try state.withLock { state in
-            if freshness == .agreed { try state.requireQuorum() }
+            try state.requireQuorum()
             state.applySomeDelayed()
-            return freshness == .agreed ? state.list(digest) : state.staleList(digest)
+            return state.list(digest)
         }
         try await delay()
         return list
@@ -168,15 +183,29 @@ package final class SimulatedLedger: ListedLedger {
             try state.requireQuorum()
             let newest = Int64(state.history.count)
             // It keeps no old states: a listing during which something changed begins anew.
-            guard cursor.map({ $0.version.number == newest }) ?? true else { throw ListingTooOld() }
-            let all = state.records.sorted { $0.key < $1.key }.flatMap(\.value)
-            let start = cursor.flatMap { cursor in all.firstIndex { $0.id == cursor.last } }.map { $0 + 1 } ?? 0
+            guard cursor.map({ [0, newest].contains($0.version.number) }) ?? true else { throw ListingTooOld() }
+            let all = state.records.sorted { $0.key < $1.key }.flatMap { $0.value.sorted { $0.id < $1.id } }
+            let start = cursor.map { cursor in all.count { Self.isListed($0.id, upTo: cursor.last) } } ?? 0
             let found = Array(all[start...].prefix(Self.pageMax))
-            let version = PublicationList.Version(newest)
+            let version = cursor?.version ?? PublicationList.Version(newest)
             let next = found.last.flatMap { last in
                 start + found.count < all.count ? LedgerCursor(last: last.id, version: version) : nil
             }
             return LedgerPage(publications: found, version: version, next: next)
+        }
+    }
+
+    private static func isListed(_ id: StageID, upTo last: StageID) -> Bool {
+        (id.digest, id.timestamp) <= (last.digest, last.timestamp)
+    }
+
+    package func forget(_ stages: [StageID]) async throws {
+        try await delay()
+        let now = elapsed().components.seconds * 1_000
+        try state.withLock { state in
+            try state.requireQuorum()
+            let revision = state.quietRevision(now: now)
+            for stage in stages { state.forget(stage, unchangedSince: revision) }
         }
     }
 }
@@ -198,21 +227,6 @@ extension SimulatedLedger.State {
         PublicationList(records[digest] ?? [], version: .init(Int64(history.count)))
     }
 
-    /// As it was some changes ago.
-    mutating func staleList(_ digest: StageDigest) -> PublicationList {
-        let missed = Int.random(in: 0...max(0, min(faults.staleMax, history.count)), using: &random)
-        var list: [Publication] = []
-        for change in history.dropLast(missed) {
-            switch change {
-            case .recorded(let publication) where publication.id.digest == digest: list.append(publication)
-            case .marked(let id, let next):
-                if let index = list.firstIndex(where: { $0.id == id }) { list[index].state = next }
-            case .recorded: break
-            }
-        }
-        return PublicationList(list, version: .init(Int64(history.count - missed)))
-    }
-
     mutating func apply(_ request: SimulatedLedger.Request) -> SimulatedLedger.Answer {
         switch request {
         case .propose(let publication, let version): .proposed(propose(publication, on: version))
@@ -223,10 +237,16 @@ extension SimulatedLedger.State {
     private mutating func propose(_ publication: Publication, on version: PublicationList.Version) -> Proposed {
         let digest = publication.id.digest
         let list = list(digest)
-        guard (changed[digest] ?? 0) <= version.number, list.find(publication.id) == nil else { return .lost(list) }
+        guard (changed[digest] ?? 0) <= version.number else { return .lost(list) }
+        if let index = list.publications.firstIndex(where: { $0.id == publication.id }) {
+            guard publication.bringsBack(list.publications[index]) else { return .lost(list) }
+            records[digest]?[index].state = publication.state
+            note(.marked(publication.id, publication.state), digest)
+            return .won
+        }
         for parent in publication.parents {
             let found = records[parent.id.digest]?.first { $0.id == parent.id }
-            guard found?.manifest == parent.manifest, found?.state != .rejected else {
+            guard found?.manifest == parent.manifest, found?.state.isUsable == true else {
                 return .parentChanged(parent.id)
             }
         }
@@ -245,6 +265,24 @@ extension SimulatedLedger.State {
         records[id.digest]?[index].state = marked
         note(.marked(id, marked), id.digest)
         return marked
+    }
+
+    mutating func quietRevision(now: Int64) -> Int64 {
+        let length = quiet?.length ?? 0
+        if let next = QuietNote.next(after: quiet?.note, at: length, now: now) {
+            quiet = (note: next, length: Int64(history.count))
+        }
+        return quiet?.note.revision ?? 0
+    }
+
+    mutating func forget(_ id: StageID, unchangedSince revision: Int64) {
+        let length = history.lastIndex { $0.stage == id }.map { Int64($0 + 1) } ?? 0
+        guard let index = records[id.digest]?.firstIndex(where: { $0.id == id }), length <= revision,
+            records[id.digest]?[index].state.isUsable == false
+        else { return }
+        records[id.digest]?.remove(at: index)
+        // As in etcd, a list that was read before is no older for that.
+        history.append(.forgotten(id))
     }
 
     private mutating func note(_ change: SimulatedLedger.Change, _ digest: StageDigest) {

@@ -1,4 +1,4 @@
-// Proposers beside a ledger that is late, silent and stale, or whose leaders are killed: one winner, and nothing is lost.
+// Proposers beside a ledger that is late and silent, or whose leaders are killed: one winner, and nothing is lost.
 import Digests
 import Etcd
 import EtcdTesting
@@ -41,7 +41,7 @@ struct Proposers: Sendable {
         _ number: Int, as proposer: Int, _ told: Told, _ clock: any Clock<Duration>, _ ledger: any Ledger
     ) async throws {
         let digest = Samples.digest("d\(number)")
-        var list = try await Self.patiently(clock) { try await ledger.publications(of: digest, .known) }
+        var list = try await Self.patiently(clock) { try await ledger.publications(of: digest) }
         while list.publications.count < rounds {
             let nonce = "\(proposer)-\(number)-\(list.publications.count)"
             let own = Samples.publication(
@@ -53,7 +53,7 @@ struct Proposers: Sendable {
                 // Nobody else's business: the last word stands.
                 _ = try await Self.patiently(clock) { try await ledger.mark(own, as: .tagged) }
             }
-            list = try await Self.patiently(clock) { try await ledger.publications(of: digest, .agreed) }
+            list = try await Self.patiently(clock) { try await ledger.publications(of: digest) }
         }
     }
 
@@ -147,7 +147,7 @@ struct `Proposers of three voters` {
                 var lists: [[Publication]] = []
                 for number in 0..<proposers.digests {
                     let digest = Samples.digest("d\(number)")
-                    lists.append(try await ledgers[0].publications(of: digest, .agreed).publications)
+                    lists.append(try await ledgers[0].publications(of: digest).publications)
                 }
                 return lists
             }

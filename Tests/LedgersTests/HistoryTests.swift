@@ -69,7 +69,7 @@ import Testing
         #expect(!Self.isRight([Self.call(.read([Self.one]), 0, 1)]))
     }
 
-    /// - Parameter breaking: what stands between the proposers and a ledger that is late, silent and stale.
+    /// - Parameter breaking: what stands between the proposers and a ledger that is late and silent.
     private static func troubles(
         _ seed: UInt64, breaking: @escaping @Sendable (SimulatedLedger) -> any Ledger = { $0 }
     ) throws -> [String] {
@@ -107,12 +107,16 @@ private final class Ticks: Sendable {
     }
 }
 
-/// Every reading may be an old one.
-private struct Stale: Ledger {
-    let ledger: SimulatedLedger
+/// Each reading gives what the one before it found.
+private final class Stale: Ledger {
+    private let ledger: SimulatedLedger
+    private let found = Mutex<[StageDigest: PublicationList]>([:])
 
-    func publications(of digest: StageDigest, _: Freshness) async throws -> PublicationList {
-        try await ledger.publications(of: digest, .known)
+    init(ledger: SimulatedLedger) { self.ledger = ledger }
+
+    func publications(of digest: StageDigest) async throws -> PublicationList {
+        let list = try await ledger.publications(of: digest)
+        return found.withLock { $0.updateValue(list, forKey: digest) } ?? list
     }
     func propose(_ publication: Publication, on version: PublicationList.Version) async throws -> Proposed {
         try await ledger.propose(publication, on: version)

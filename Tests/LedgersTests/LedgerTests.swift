@@ -7,7 +7,7 @@ import Testing
     @Test(arguments: World.all) func `records one publication on one version of a list`(_ world: World) async throws {
         try await world.run { ledger in
             let first = Samples.publication("a", at: 1, nonce: "1")
-            let empty = try await ledger.publications(of: first.id.digest, .agreed)
+            let empty = try await ledger.publications(of: first.id.digest)
             #expect(empty.publications == [])
             #expect(try await ledger.append(first, on: empty.version) == .won)
             // Somebody who chose from the empty list comes too late, and hears why.
@@ -18,18 +18,18 @@ import Testing
             }
             #expect(list.publications == [first])
             #expect(try await ledger.append(second, on: list.version) == .won)
-            let both = try await ledger.publications(of: first.id.digest, .agreed)
+            let both = try await ledger.publications(of: first.id.digest)
             #expect(both.publications == [first, second] && both.greatestTimestamp == 2)
-            #expect(try await ledger.publications(of: Samples.digest("b"), .agreed).publications == [])
+            #expect(try await ledger.publications(of: Samples.digest("b")).publications == [])
         }
     }
 
     @Test(arguments: World.all) func `counts a mark as a change of the list`(_ world: World) async throws {
         try await world.run { ledger in
             let first = Samples.publication("a", at: 1)
-            let empty = try await ledger.publications(of: first.id.digest, .agreed)
+            let empty = try await ledger.publications(of: first.id.digest)
             _ = try await ledger.append(first, on: empty.version)
-            let list = try await ledger.publications(of: first.id.digest, .agreed)
+            let list = try await ledger.publications(of: first.id.digest)
             #expect(try await ledger.mark(first, as: .rejected) == .rejected)
             guard case .lost(let after) = try await ledger.append(Samples.publication("a", at: 2), on: list.version)
             else {
@@ -44,13 +44,13 @@ import Testing
         try await world.run { ledger in
             let one = Samples.publication("a", at: 1)
             await #expect(throws: LedgerError.noSuchPublication(one.id)) { try await ledger.mark(one, as: .tagged) }
-            let empty = try await ledger.publications(of: one.id.digest, .agreed)
+            let empty = try await ledger.publications(of: one.id.digest)
             _ = try await ledger.append(one, on: empty.version)
             #expect(try await ledger.mark(one, as: .won) == .won)
             #expect(try await ledger.mark(one, as: .tagged) == .tagged)
             #expect(try await ledger.mark(one, as: .tagged) == .tagged)
             #expect(try await ledger.mark(one, as: .won) == .tagged)
-            let list = try await ledger.publications(of: one.id.digest, .agreed)
+            let list = try await ledger.publications(of: one.id.digest)
             #expect(list.publications == [one.marked(.tagged)])
             // Who gives it up must have seen that it is published.
             #expect(try await ledger.mark(one, as: .rejected) == .tagged)
@@ -60,30 +60,63 @@ import Testing
         }
     }
 
+    /// Whoever makes its tag again proposes it on the list as it is, like any other: there may be a newer one.
+    @Test(arguments: World.all) func `counts again what was cleaned away when it is proposed`(
+        _ world: World
+    ) async throws {
+        try await world.run { ledger in
+            let one = Samples.publication("a", at: 1, nonce: "1")
+            func list() async throws -> PublicationList {
+                try await ledger.publications(of: one.id.digest)
+            }
+            func wins(_ publication: Publication, on list: PublicationList) async throws -> Bool {
+                try await ledger.append(publication, on: list.version) == .won
+            }
+            let empty = try await list()
+            #expect(try await wins(one, on: empty))
+            #expect(try await ledger.mark(one, as: .cleaned) == .won)
+            try await ledger.mark(one, as: .tagged)
+            let before = try await list()
+            #expect(try await ledger.mark(one.marked(.tagged), as: .cleaned) == .cleaned)
+            #expect(try await ledger.mark(one, as: .tagged) == .cleaned)
+            #expect(try await ledger.mark(one, as: .rejected) == .cleaned)
+            let child = Samples.publication("c", at: 9, parents: [one.asParent])
+            let none = try await ledger.publications(of: child.id.digest)
+            #expect(try await ledger.append(child, on: none.version) == .parentChanged(one.id))
+            let after = try await list()
+            #expect(after.publications == [one.marked(.cleaned)])
+            #expect(try await !wins(one, on: before))
+            #expect(try await !wins(Samples.publication("a", at: 1, content: "b"), on: after))
+            #expect(try await wins(one, on: after))
+            #expect(try await list().publications == [one])
+            #expect(try await wins(child, on: none))
+        }
+    }
+
     @Test(arguments: World.all) func `records no child on a parent that is not as it says`(_ world: World) async throws
     {
         try await world.run { ledger in
             let parent = Samples.publication("p", at: 5)
             func propose(_ parents: [Publication.Parent]) async throws -> Proposed {
                 let child = Samples.publication("c", at: 9, parents: parents)
-                let list = try await ledger.publications(of: child.id.digest, .agreed)
+                let list = try await ledger.publications(of: child.id.digest)
                 return try await ledger.append(child, on: list.version)
             }
             #expect(try await propose([parent.asParent]) == .parentChanged(parent.id))
-            let empty = try await ledger.publications(of: parent.id.digest, .agreed)
+            let empty = try await ledger.publications(of: parent.id.digest)
             _ = try await ledger.append(parent, on: empty.version)
             let other = Publication.Parent(id: parent.id, manifest: BlobDigest(of: [9]))
             #expect(try await propose([other]) == .parentChanged(parent.id))
             let second = Samples.publication("q", at: 6)
             #expect(try await propose([parent.asParent, second.asParent]) == .parentChanged(second.id))
             _ = try await ledger.append(
-                second, on: try await ledger.publications(of: second.id.digest, .agreed).version)
+                second, on: try await ledger.publications(of: second.id.digest).version)
             try await ledger.mark(second, as: .tagged)
             try await ledger.mark(parent, as: .rejected)
             #expect(try await propose([second.asParent, parent.asParent]) == .parentChanged(parent.id))
             // Won and tagged will do.
             let third = Samples.publication("r", at: 7)
-            _ = try await ledger.append(third, on: try await ledger.publications(of: third.id.digest, .agreed).version)
+            _ = try await ledger.append(third, on: try await ledger.publications(of: third.id.digest).version)
             #expect(try await propose([second.asParent, third.asParent]) == .won)
         }
     }
@@ -91,9 +124,9 @@ import Testing
     @Test(arguments: World.all) func `takes what the repo had before`(_ world: World) async throws {
         try await world.run { ledger in
             let found = Samples.publication("a", at: 3, origin: .tag, state: .tagged)
-            let empty = try await ledger.publications(of: found.id.digest, .agreed)
+            let empty = try await ledger.publications(of: found.id.digest)
             #expect(try await ledger.append(found, on: empty.version) == .won)
-            #expect(try await ledger.publications(of: found.id.digest, .agreed).publications == [found])
+            #expect(try await ledger.publications(of: found.id.digest).publications == [found])
         }
     }
 
@@ -103,9 +136,9 @@ import Testing
                 manifestBytes: [1], config: BlobDigest(of: []),
                 diffIDs: Array(repeating: BlobDigest(of: []), count: PublicationLimits.diffIDsMax + 1))
             let large = Publication(id: Samples.id("a", 1), nonce: "n", image: image)
-            let empty = try await ledger.publications(of: large.id.digest, .agreed)
+            let empty = try await ledger.publications(of: large.id.digest)
             await #expect(throws: LedgerError.self) { try await ledger.append(large, on: empty.version) }
-            #expect(try await ledger.publications(of: large.id.digest, .agreed).publications == [])
+            #expect(try await ledger.publications(of: large.id.digest).publications == [])
         }
     }
 
@@ -131,7 +164,7 @@ import Testing
         for number in 0..<digests {
             let own = Samples.publication(
                 "d\(number)", at: Int64(proposer + 1), content: "\(proposer)", nonce: "\(proposer)-\(number)")
-            var list = try await ledger.publications(of: own.id.digest, .known)
+            var list = try await ledger.publications(of: own.id.digest)
             while list.publications.isEmpty {
                 switch try await ledger.append(own, on: list.version) {
                 case .won: list = PublicationList([own], version: list.version)

@@ -10,7 +10,7 @@ import Testing
 @Suite(.timeLimit(.minutes(5))) struct `A listed ledger` {
     private static func record(_ publications: [Publication], in ledger: any Ledger) async throws {
         for publication in publications {
-            let list = try await ledger.publications(of: publication.id.digest, .agreed)
+            let list = try await ledger.publications(of: publication.id.digest)
             #expect(try await ledger.append(publication, on: list.version) == .won)
         }
     }
@@ -38,6 +38,17 @@ import Testing
             #expect(try await Self.all(ledger) == publications)
         }
     }
+
+    @Test(arguments: World.listed) func `is listed from any record on, as it is by then`(_ world: World) async throws {
+        try await world.runListed { ledger in
+            let publications = (0..<5).map { Samples.publication("d\($0)") }.sorted { $0.id.digest < $1.id.digest }
+            try await Self.record(publications, in: ledger)
+            try await ledger.mark(publications[4], as: .tagged)
+            let page = try await ledger.page(after: LedgerCursor(after: publications[2].id))
+            #expect(page.publications.map(\.id) == publications[3...].map(\.id))
+            #expect(page.publications.last?.state == .tagged)
+        }
+    }
 }
 
 @Suite(.enabled(if: RealCluster.isExpected, Comment(rawValue: RealCluster.missing)), .timeLimit(.minutes(5)))
@@ -51,7 +62,7 @@ struct `A ledger in etcd` {
             let publication = Samples.publication("a")
             let unmade = MeshLedger(client, epoch: "one").repo(Self.repo)
             await #expect(throws: LedgerError.notInitialised) {
-                try await unmade.publications(of: publication.id.digest, .agreed)
+                try await unmade.publications(of: publication.id.digest)
             }
             #expect(try await MeshLedger.initialise(client, epoch: "one") == "one")
             #expect(try await MeshLedger.initialise(client, epoch: "two") == "one")
@@ -62,7 +73,7 @@ struct `A ledger in etcd` {
                 group.addTask { await other.run() }
                 let ledger = other.repo(Self.repo)
                 await #expect(throws: refusal) {
-                    try await ledger.publications(of: publication.id.digest, .known)
+                    try await ledger.publications(of: publication.id.digest)
                 }
                 await #expect(throws: refusal) { try await ledger.append(publication, on: .init(0)) }
                 await #expect(throws: refusal) { try await ledger.mark(publication, as: .tagged) }
@@ -78,15 +89,30 @@ struct `A ledger in etcd` {
         }
     }
 
+    /// Who only reads is answered all the same.
+    @Test func `that is full says so before anything is proposed`() async throws {
+        try await RealCluster.run(1, change: { $0.quotaBytes = 1 << 20 }) { cluster in
+            let client = try cluster.client()
+            let ledger = MeshLedger(client, epoch: try await MeshLedger.initialise(client, epoch: "one"))
+            try await ledger.requireMajority()
+            await #expect(throws: EtcdError.self) {
+                for place: UInt8 in 0..<50 { try await client.put([place], [UInt8](repeating: 7, count: 100_000)) }
+            }
+            await #expect(throws: LedgerError.full) { try await ledger.requireMajority() }
+            #expect(try await MeshLedger.epoch(of: client) == "one")
+            try await client.shutdown()
+        }
+    }
+
     @Test func `keeps repos apart`() async throws {
         try await RealCluster.run { cluster in
             try await RealLedger.run(cluster) { mesh, _ in
                 let (one, two) = (mesh.repo(RepoID(name: "one")), mesh.repo(RepoID(name: "two")))
                 let publication = Samples.publication("a")
-                let version = try await one.publications(of: publication.id.digest, .agreed).version
+                let version = try await one.publications(of: publication.id.digest).version
                 let proposed = try await one.append(publication, on: version)
                 #expect(proposed == .won)
-                #expect(try await two.publications(of: publication.id.digest, .agreed).publications == [])
+                #expect(try await two.publications(of: publication.id.digest).publications == [])
                 #expect(try await two.page(after: nil).publications == [])
                 let child = Samples.publication("c", parents: [publication.asParent])
                 #expect(try await two.append(child, on: version) == .parentChanged(publication.id))
@@ -99,7 +125,7 @@ struct `A ledger in etcd` {
         try await RealCluster.run { cluster in
             try await RealLedger.run(cluster) { mesh, _ in
                 let (ledger, one) = (mesh.repo(Self.repo), Samples.publication("a"))
-                let list = try await ledger.publications(of: one.id.digest, .agreed)
+                let list = try await ledger.publications(of: one.id.digest)
                 #expect(try await ledger.append(one, on: list.version) == .won)
                 await #expect(throws: LedgerError.self) {
                     try await ledger.mark(one.id, BlobDigest(of: [9]), seen: .won, as: .rejected)
@@ -120,7 +146,7 @@ struct `A ledger in etcd` {
                         try await ledger.propose(publication, on: .init(version))
                     }
                 }
-                let list = try await ledger.publications(of: publication.id.digest, .agreed)
+                let list = try await ledger.publications(of: publication.id.digest)
                 #expect(list.publications == [])
             }
         }
@@ -130,12 +156,12 @@ struct `A ledger in etcd` {
         try await RealCluster.run { cluster in
             try await RealLedger.run(cluster) { mesh, _ in
                 let ledger = mesh.repo(Self.repo)
-                var version = try await ledger.publications(of: Samples.digest("a"), .agreed).version
+                var version = try await ledger.publications(of: Samples.digest("a")).version
                 for time in 1...Int64(PublicationLimits.publicationsMax + 2) {
                     #expect(try await ledger.append(Samples.publication("a", at: time), on: version) == .won)
-                    version = try await ledger.publications(of: Samples.digest("a"), .agreed).version
+                    version = try await ledger.publications(of: Samples.digest("a")).version
                 }
-                let list = try await ledger.publications(of: Samples.digest("a"), .agreed)
+                let list = try await ledger.publications(of: Samples.digest("a"))
                 #expect(
                     list.publications.map(\.id.timestamp) == Array(3...Int64(PublicationLimits.publicationsMax + 2)))
             }
@@ -149,7 +175,7 @@ struct `A ledger in etcd` {
                 let image = Publication.Image(
                     manifestBytes: [UInt8](repeating: 32, count: PublicationLimits.manifestBytesMax),
                     config: Samples.publication("a").image.config, diffIDs: [])
-                let version = try await ledger.publications(of: Samples.digest("d0"), .agreed).version
+                let version = try await ledger.publications(of: Samples.digest("d0")).version
                 try await withThrowingDiscardingTaskGroup { group in
                     for number in 0..<410 {
                         group.addTask {

@@ -1,5 +1,6 @@
 // The form of a publication: read as it was written, or not at all.
 import Digests
+import Etcd
 import MeshSimulation
 import Testing
 
@@ -132,10 +133,13 @@ import Testing
     }
 
     @Test func `states go one way`() {
-        let states: [Publication.State] = [.won, .tagged, .rejected]
+        let states: [Publication.State] = [.won, .tagged, .cleaned, .rejected]
         let after = states.map { state in states.map { state.marked($0) } }
         #expect(
-            after == [[.won, .tagged, .rejected], [.tagged, .tagged, .rejected], [.rejected, .rejected, .rejected]])
+            after == [
+                [.won, .tagged, .won, .rejected], [.tagged, .tagged, .cleaned, .rejected],
+                [.cleaned, .cleaned, .cleaned, .rejected], [.rejected, .rejected, .rejected, .rejected],
+            ])
     }
 }
 
@@ -155,11 +159,25 @@ import Testing
 
     @Test func `a state is read as it was written`() {
         let manifest = BlobDigest(of: [1])
-        for state: Publication.State in [.won, .tagged, .rejected] {
+        for state: Publication.State in [.won, .tagged, .cleaned, .rejected] {
             #expect(StateText(StateText(manifest, state).bytes) == StateText(manifest, state))
         }
         for text in ["", "won", "\(manifest)", "\(manifest) lost", "\(manifest) won ", "sha256:0 won"] {
             #expect(StateText(Array(text.utf8)) == nil, "\(text)")
+        }
+    }
+
+    /// As etcd compares them, byte by byte.
+    @Test func `a state says by its bytes whether others may be built on it`() {
+        let manifest = BlobDigest(of: [1])
+        for state: Publication.State in [.won, .tagged, .cleaned, .rejected] {
+            let bytes = StateText(manifest, state).bytes
+            let isUsable = StateText.isUsable([], manifest).allSatisfy { compare in
+                guard case .value(let bound) = compare.target else { return false }
+                return compare.result == .greater
+                    ? bound.lexicographicallyPrecedes(bytes) : bytes.lexicographicallyPrecedes(bound)
+            }
+            #expect(isUsable == state.isUsable, "\(state)")
         }
     }
 }

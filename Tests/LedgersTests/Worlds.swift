@@ -45,19 +45,26 @@ enum RealLedger {
         let client = try cluster.client(places, timeouts: timeouts)
         _ = try await MeshLedger.initialise(client, epoch: epoch)
         let mesh = MeshLedger(client, epoch: epoch)
-        let value = try await withThrowingTaskGroup(of: Value?.self) { group in
+        let value = try await run(mesh) { try await body(mesh, client) }
+        try await client.shutdown()
+        return value
+    }
+
+    /// While `mesh` carries proposals out.
+    static func run<Value: Sendable>(
+        _ mesh: MeshLedger, _ body: @escaping @Sendable () async throws -> Value
+    ) async throws -> Value {
+        try await withThrowingTaskGroup(of: Value?.self) { group in
             group.addTask {
                 await mesh.run()
                 return nil
             }
-            group.addTask { try await body(mesh, client) }
+            group.addTask { try await body() }
             defer { group.cancelAll() }
             while let found = try await group.next() {
                 if let value = found { return value }
             }
             throw CancellationError()
         }
-        try await client.shutdown()
-        return value
     }
 }

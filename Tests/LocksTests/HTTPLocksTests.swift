@@ -23,9 +23,13 @@ import Testing
     static func locks(
         _ port: Int, _ tags: SharedTags = SharedTags(), _ news: HeardNews = HeardNews(), _ times: LeaseTimes = quick
     ) -> HTTPLocks {
-        HTTPLocks(
-            LockServer("http://127.0.0.1:\(port)"), tags: tags, times: times, now: { 1_800_000_000_123 },
-            report: { news.hear($0) })
+        locks(LockServer("http://127.0.0.1:\(port)"), tags, news, times)
+    }
+
+    static func locks(
+        _ server: LockServer, _ tags: SharedTags, _ news: HeardNews = HeardNews(), _ times: LeaseTimes = quick
+    ) -> HTTPLocks {
+        HTTPLocks(server, tags: tags, times: times, now: { 1_800_000_000_123 }, report: { news.hear($0) })
     }
 
     @Test func `exclude each other, and are told apart by stage`() async throws {
@@ -154,6 +158,42 @@ import Testing
                 #expect(text.contains("--synchronization") && text.contains("HTTP \(status)"), "\(text)")
             }
         }
+    }
+
+    /// One voter is down, and one has lost the others: it says of each lock that somebody has it.
+    @Test func `of a mesh are had from any voter`() async throws {
+        let keeper = LockKeeper()
+        let waits = { @Sendable (_: ServedRequest, _: [UInt8]) -> SmallServer.Answer in
+            (200, Array(#"{"lockHandle":{"uuid":"","lockName":""},"err":"should wait"}"#.utf8))
+        }
+        try await SmallServer.run(waits) { alone in
+            try await SmallServer.run(keeper.answer) { port in
+                let voters = [1, alone, port].map { "http://127.0.0.1:\($0)" }
+                let locks = Self.locks(LockServer(ofMesh: { voters }), SharedTags(["client-id-x-1"]))
+                let held = try await locks.take(project: "shop", digest: Self.digest)
+                #expect(await held.isHeld())
+                await held.release()
+                #expect(keeper.state.withLock { $0.records.isEmpty })
+            }
+        }
+    }
+
+    @Test func `of a mesh are looked for until somebody says that there are none`() async throws {
+        struct Silence: Error {}
+        let asked = Mutex(0)
+        let server = LockServer(ofMesh: {
+            let count = asked.withLock { asked in
+                asked += 1
+                return asked
+            }
+            guard count > 2 else { throw Silence() }
+            throw LockError("no voter serves locks")
+        })
+        let error = await #expect(throws: LockError.self) {
+            try await Self.locks(server, SharedTags(["client-id-x-1"])).take(project: "shop", digest: Self.digest)
+        }
+        #expect(error?.description == "no voter serves locks")
+        #expect(asked.withLock { $0 } == 3)
     }
 
     @Test func `that can't be given back end no build`() async throws {

@@ -13,8 +13,9 @@ import Testing
         return address
     }
 
-    @Test func `is this host, or a server`() throws {
+    @Test func `is this host, the mesh, or a server`() throws {
         #expect(try read(":local") == .local)
+        #expect(try read("mesh") == .mesh)
         #expect(try read("http://locks:55581") == .server("http://locks:55581"))
         #expect(try read("https://example.com/locks//") == .server("https://example.com/locks"))
         #expect(try read("http://[::1]:80/") == .server("http://[::1]:80"))

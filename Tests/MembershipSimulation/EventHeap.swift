@@ -1,25 +1,28 @@
 // What will happen in a simulation, earliest first; at one time in the order in which it was put in.
-import Membership
 
-struct EventHeap {
-    struct Entry {
-        let time: Int64
+/// `Content` is what a packet says.
+package struct EventHeap<Content> {
+    package struct Entry {
+        package let time: Int64
         let order: UInt64
-        let node: Int32
+        package let node: Int32
         /// Place of the packet; -1: the node wakes.
         let packet: Int32
     }
 
     private var entries: [Entry] = []
     private var nextOrder: UInt64 = 0
-    private var packets: [(from: Int32, packet: Packet)?] = []
+    private var packets: [(from: Int32, packet: Content)?] = []
     private var free: [Int32] = []
 
-    var earliest: Int64? { entries.first?.time }
+    package init() {}
 
-    mutating func wake(_ node: Int, at time: Int64) { push(time, Int32(node), -1) }
+    /// When the next thing happens.
+    package var earliest: Int64? { entries.first?.time }
 
-    mutating func deliver(_ packet: Packet, from: Int, to node: Int, at time: Int64) {
+    package mutating func wake(_ node: Int, at time: Int64) { push(time, Int32(node), -1) }
+
+    package mutating func deliver(_ packet: Content, from: Int, to node: Int, at time: Int64) {
         if let place = free.popLast() {
             packets[Int(place)] = (Int32(from), packet)
             push(time, Int32(node), place)
@@ -32,8 +35,8 @@ struct EventHeap {
     /// Puts back what can't happen yet.
     mutating func postpone(_ entry: Entry, to time: Int64) { push(time, entry.node, entry.packet) }
 
-    /// Takes the packet of an entry.
-    mutating func packet(of entry: Entry) -> (from: Int, packet: Packet)? {
+    /// Takes the packet of an entry; nil: the node wakes.
+    package mutating func packet(of entry: Entry) -> (from: Int, packet: Content)? {
         guard entry.packet >= 0, let held = packets[Int(entry.packet)] else { return nil }
         packets[Int(entry.packet)] = nil
         free.append(entry.packet)
@@ -54,7 +57,8 @@ struct EventHeap {
         }
     }
 
-    mutating func pop() -> Entry? {
+    /// Takes what happens next.
+    package mutating func pop() -> Entry? {
         guard let last = entries.popLast() else { return nil }
         guard let first = entries.first else { return last }
         entries[0] = last

@@ -1,5 +1,5 @@
 // How packets travel between simulated nodes: late, lost, twice, or not at all.
-import Membership
+package import Membership
 
 package struct SimulatedLinks: Sendable {
     /// Nanoseconds of one way: at least this, and up to as much again.
@@ -20,8 +20,10 @@ package struct SimulatedLinks: Sendable {
         let to: Int
     }
 
+    package init() {}
+
     /// When copies of a packet arrive.
-    func arrivals(from: Int, to: Int, at time: Int64, _ choices: inout SeededChoices) -> [Int64] {
+    package func arrivals(from: Int, to: Int, at time: Int64, _ choices: inout SeededChoices) -> [Int64] {
         if let side, side[from] != side[to] { return [] }
         if !cutWays.isEmpty, cutWays.contains(Way(from: from, to: to)) { return [] }
         if lossPercent > 0, choices.below(100) < lossPercent { return [] }

@@ -51,7 +51,7 @@ package struct SimulatedMesh {
     /// Packets go as bytes through the codec, not as values.
     package var usesBytes = true
 
-    private var heap = EventHeap()
+    private var heap = EventHeap<Packet>()
     private var choices: SeededChoices
     private var numbers: [NodeName: Int] = [:]
     private let timing: Timing
@@ -119,7 +119,7 @@ package struct SimulatedMesh {
         return Double(now - start) / Double(Self.second)
     }
 
-    private mutating func live(_ entry: EventHeap.Entry) {
+    private mutating func live(_ entry: EventHeap<Packet>.Entry) {
         let node = Int(entry.node)
         if nodes[node].isUp, nodes[node].pausedUntil > now {
             return heap.postpone(entry, to: nodes[node].pausedUntil)

@@ -33,6 +33,7 @@ package struct BuildRun: Sendable {
             try await mesh?.fetch([content], holders: holders, to: BuildMachine.ownNode, "a publication")
         }
         let nodes = ([node] + others).map { Self.arrival($0, capacity) }
+        let earlier = world.faultMessages.count
         coordinator = Coordinator(
             drawn.request(mode, tasksLimit: tasksLimit, keepsGoing: keepsGoing, durations: durations),
             world: Coordinator.World(
@@ -42,6 +43,9 @@ package struct BuildRun: Sendable {
                     tries.note(event)
                     world.say("\(builder): \(Self.line(event))")
                     if case .stageFailed = event, !keepsGoing { project.noteFailure() }
+                    if case .stageStopped(let title) = event {
+                        world.forgive("run of \(title)", after: earlier)
+                    }
                 },
                 now: { world.moment }))
     }
@@ -82,6 +86,21 @@ package struct BuildRun: Sendable {
             group.addTask { await run() }
             try? await world.clock.sleep(for: delay)
             group.cancelAll()
+            return await Self.first(&group)
+        }
+    }
+
+    /// The same when so many lines were told in its world.
+    package func run(cancellingAtLine count: Int) async -> BuildOutcome {
+        await withTaskGroup(of: BuildOutcome?.self) { group in
+            group.addTask { await run() }
+            group.addTask {
+                await world.wait(forLine: count)
+                return nil
+            }
+            let outcome: BuildOutcome? = await group.next() ?? nil
+            group.cancelAll()
+            if let outcome { return outcome }
             return await Self.first(&group)
         }
     }

@@ -100,7 +100,8 @@ package struct DrawnProject: Sendable {
     init(images: [DrawnImage]) { self.images = images }
 
     package func request(
-        _ mode: BuildRequest.Mode = .build, tasksLimit: Int? = nil, keepsGoing: Bool = false, durations: [UInt8] = []
+        _ mode: BuildRequest.Mode = .build, tasksLimit: Int? = nil, keepsGoing: Bool = false, runsAhead: Bool = true,
+        durations: [UInt8] = []
     ) -> BuildRequest {
         let requests = images.map { image in
             var config = DockerfileImage(
@@ -114,6 +115,7 @@ package struct DrawnProject: Sendable {
         }
         return BuildRequest(
             project: "shop", images: requests, mode: mode, tasksLimit: tasksLimit, keepsGoing: keepsGoing,
+            runsAhead: runsAhead,
             durations: durations, commit: "c0ffee", builder: "weft-1", repo: Self.repo,
             beganAt: Timestamps.greatest - Timestamps.aheadMax)
     }

@@ -9,7 +9,7 @@ package struct Faults: Sendable {
     package var failingReads = 0
     /// A published stage that was chosen is found to be gone or broken.
     package var brokenPublications = 0
-    /// Another builder publishes the same stage first, with other bytes.
+    /// Another builder publishes the same stage first, half the time with other bytes.
     package var otherBuilders = 0
     /// Work that doesn't hear that it was stopped.
     package var deafWork = 0

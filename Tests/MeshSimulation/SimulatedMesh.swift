@@ -70,7 +70,7 @@ package final class SimulatedMesh: Sendable {
 
     /// Nothing begins that a node which lives makes, or has made, but for copies. Answers the number of the start.
     func begin(_ order: StageOrder, _ digest: StageDigest, at node: Scheduler.NodeID) -> Int {
-        let key = Self.key(order, digest)
+        let key = world.key(of: order, digest)
         let (number, others) = state.withLock { state in
             state.startCount += 1
             let others = state.starts[key, default: []].filter { start in
@@ -86,17 +86,11 @@ package final class SimulatedMesh: Sendable {
     }
 
     func endInVain(_ number: Int, _ order: StageOrder, _ digest: StageDigest) {
-        let key = Self.key(order, digest)
+        let key = world.key(of: order, digest)
         state.withLock { state in
             guard let place = state.starts[key]?.firstIndex(where: { $0.number == number }) else { return }
             state.starts[key]?[place].isInVain = true
         }
-    }
-
-    private static func key(_ order: StageOrder, _ digest: StageDigest) -> String {
-        let contents =
-            (order.base == .anything ? [] : [order.parent]) + order.sources.sorted { $0.key < $1.key }.map(\.value)
-        return ([digest.hex] + contents.map(\.fingerprint)).joined(separator: " ")
     }
 
     // MARK: What happens to nodes

@@ -9,7 +9,7 @@ import Synchronization
 package final class SimulatedNode: StageRunner {
     private struct State {
         var steps: [StageDigest: RememberedStep] = [:]
-        var runs: [StageDigest: Int] = [:]
+        var runs: [String: Int] = [:]
         var running = 0
         var runCount = 0
     }
@@ -105,10 +105,12 @@ package final class SimulatedNode: StageRunner {
             world.require(false, "\(order.title) runs without a digest")
             return nil
         }
+        // A step has one content in a build; a stage of a staged image runs again when what it was made on did not win.
+        let name = order.isRemembered ? digest.hex : world.key(of: order, digest)
         let (count, running) = state.withLock { state in
-            state.runs[digest, default: 0] += 1
+            state.runs[name, default: 0] += 1
             state.runCount += 1
-            return (state.runs[digest, default: 0], state.running)
+            return (state.runs[name, default: 0], state.running)
         }
         if mesh == nil { world.require(count == 1, "\(digest) ran \(count) times in one build: \(order.title)") }
         world.require(running <= limit, "\(running) runs at once, and \(limit) are allowed")

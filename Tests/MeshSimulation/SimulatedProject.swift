@@ -104,37 +104,45 @@ package final class SimulatedProject: ImageSource {
             return check(order.content, is: last, for: order.title)
         }
         guard let stage = stage(order.stage) else { return }
-        // A staged stage is what it is built on and at most one layer.
-        var below = StageContent(root: order.content.root)
+        // A staged stage is what it is built on, which is in the repo, and at most one layer.
+        let below = StageContent(root: order.content.root)
         if let layer = order.content.layers.last {
-            let isRight = world.state.withLock { state in
-                guard let origin = state.origins[layer.diffID] else { return false }
-                return origin.digest == order.digest && (origin.below ?? below.fingerprint) == below.fingerprint
-            }
+            let isRight = origin(layer)?.digest == order.digest && world.wasMade(layer, on: below)
             world.require(isRight, "\(order.title) is published with a layer that was made for something else")
         }
         world.require(order.content.layers.count <= 1, "\(order.title) has \(order.content.layers.count) layers")
-        below = StageContent(root: order.content.root)
         check(below, is: stage.parent, for: order.title)
-        if case .published(let id) = order.content.root {
-            world.require(order.parent == id, "\(order.title) names another parent than it is built on")
+        guard let parent = stage.parent, self.stage(parent)?.publicity == .published else { return }
+        guard case .published(let id) = order.content.root else {
+            return world.require(false, "\(order.title): what it is built on is not in the repo")
         }
+        world.require(order.parent == id, "\(order.title) names another parent than it is built on")
     }
 
     /// Whether `content` is that of the stage `index`; nil is scratch.
     private func check(_ content: StageContent, is index: StageIndex?, for title: StageTitle) {
         guard let index, let stage = stage(index) else {
-            return world.require(content.fingerprint == "scratch", "\(title) is not built on scratch")
+            let isScratch = world.areEqual(content, StageContent(root: .scratch))
+            return world.require(isScratch, "\(title) is not built on scratch")
         }
         switch stage.publicity {
         case .base: world.require(content.layers.isEmpty, "\(title): layers on a base that has none")
-        case .published:
-            guard case .published(let id) = content.root, content.layers.isEmpty else {
-                return world.require(false, "\(title): what it is built on is not in the repo")
-            }
+        case .published: checkMade(content, for: title)
+        case .step: checkSteps(content, of: index, for: title)
+        }
+    }
+
+    /// What is built on a stage may be begun before that is in the repo: each layer was made on what lies below it, and all
+    /// of them stand on a stage that is there, or on a base.
+    private func checkMade(_ content: StageContent, for title: StageTitle) {
+        if case .published(let id) = content.root {
             let isThere = world.state.withLock { $0.tags.contains(id.description) }
             world.require(isThere, "\(title): what it is built on, \(id), is not there")
-        case .step: checkSteps(content, of: index, for: title)
+        }
+        for (number, layer) in content.layers.enumerated() {
+            let below = StageContent(root: content.root, layers: Array(content.layers.prefix(number)))
+            world.require(
+                world.wasMade(layer, on: below), "\(title): a layer was made on something else than what is below it")
         }
     }
 
@@ -151,8 +159,7 @@ package final class SimulatedProject: ImageSource {
             layers.removeLast()
             let below = StageContent(root: content.root, layers: layers)
             world.require(
-                origin(layer)?.below ?? below.fingerprint == below.fingerprint,
-                "\(title): a layer was made on something else than what is below it")
+                world.wasMade(layer, on: below), "\(title): a layer was made on something else than what is below it")
         }
         world.require(layers.isEmpty, "\(title): \(layers.count) layers are of no step below it")
         let expected = chain.reversed().compactMap(\.history)

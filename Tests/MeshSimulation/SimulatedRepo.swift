@@ -20,19 +20,24 @@ package final class SimulatedRepo: StageRepo {
     private let limit: Int
     private let publisher: (any Publisher)?
     private let bring: Bring
+    private let decided: Decided
     private let counts = Mutex(Counts())
 
     /// Gets the layers of what is to be published from the nodes that are said to have them.
     package typealias Bring = @Sendable (StageContent, [BlobDigest: [Scheduler.NodeID]]) async throws -> Void
+
+    /// Hears which stage won where these layers were to be published.
+    package typealias Decided = @Sendable ([LayerName], StageID) -> Void
 
     /// - Parameters:
     ///   - limit: publications at once.
     ///   - publisher: nil: the world's registry, where everything is done in one step.
     package init(
         _ world: SimulatedWorld, _ project: SimulatedProject, limit: Int, publisher: (any Publisher)? = nil,
-        bring: @escaping Bring
+        bring: @escaping Bring, decided: @escaping Decided = { _, _ in }
     ) {
-        (self.world, self.project, self.limit, self.publisher, self.bring) = (world, project, limit, publisher, bring)
+        (self.world, self.project, self.limit, self.publisher) = (world, project, limit, publisher)
+        (self.bring, self.decided) = (bring, decided)
     }
 
     package var running: Int { counts.withLock { $0.running } }
@@ -79,12 +84,14 @@ package final class SimulatedRepo: StageRepo {
         try await world.pass(longest: 300)
         try world.mayFail(world.faults.failingPublications, "publication of \(order.title)")
         let (published, isAdopted) = try await publisher?.publish(order) ?? choose(order)
+        decided(order.content.layers, published.id)
         world.say("\(project.builder) published \(order.title) as \(published.id)\(isAdopted ? ", adopted" : "")")
         // The answer takes its time, too.
         try await world.pass(longest: 50)
+        let isAsMade = world.areEqual(StageContent(root: .published(published.id)), order.content)
         return PublishOutcome(
-            published: published, isAdopted: isAdopted, pulledFrom: nil,
-            duration: start.duration(to: world.clock.now))
+            published: published, isAdopted: isAdopted, layers: isAsMade ? order.content.layers : nil,
+            pulledFrom: nil, duration: start.duration(to: world.clock.now))
     }
 
     private func begin(_ order: PublishOrder) {
@@ -122,17 +129,20 @@ package final class SimulatedRepo: StageRepo {
         world.state.withLock { state in
             if state.tags.contains(id.description) { state.violations.append("\(id) was given twice") }
             state.tags.append(id.description)
-            state.stored[id] = .init(content: order.content, parent: order.parent, isStrange: false)
+            state.store(id, .init(content: order.content, parent: order.parent, isStrange: false))
         }
         return (Self.published(id), false)
     }
 
+    /// Half of them have the same files, as of a stage that always comes out the same.
     private func addStranger(_ order: PublishOrder) {
         let id = StageID(digest: order.digest, timestamp: world.milliseconds - 1)
+        let strange = LayerName(diffID: BlobDigest(of: Array("\(id)".utf8)), byteCount: 1)
+        let content = world.chance(50) ? order.content : StageContent(root: .scratch, layers: [strange])
         world.state.withLock { state in
             guard state.stored[id] == nil else { return }
             state.tags.append(id.description)
-            state.stored[id] = .init(content: StageContent(root: .scratch), parent: order.parent, isStrange: true)
+            state.store(id, .init(content: content, parent: order.parent, isStrange: true))
         }
         world.say("another builder published \(id)")
     }

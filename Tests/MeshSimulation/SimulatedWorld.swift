@@ -16,10 +16,15 @@ package final class SimulatedWorld: Sendable {
 
     struct State {
         var random: SeededGenerator
+        /// To be changed by `store`.
         var stored: [StageID: Stored] = [:]
+        /// Of the contents of stored stages, by their manifests.
+        var fingerprints: [BlobDigest: String] = [:]
         /// In the order of their making.
         var tags: [String] = []
         var broken: Set<StageID> = []
+        /// Layers of which the registry has the blobs.
+        var uploaded: Set<BlobDigest> = []
         var lines: [String] = []
         /// Those who wait for a number of lines.
         var readers: [(count: Int, reader: AsyncStream<Void>.Continuation)] = []
@@ -29,6 +34,24 @@ package final class SimulatedWorld: Sendable {
         var layerCount = 0
         /// What each layer was made by, and what it was made on; nil where that doesn't matter.
         var origins: [BlobDigest: (digest: StageDigest, below: String?)] = [:]
+
+        mutating func store(_ id: StageID, _ stage: Stored) {
+            fingerprints[SimulatedRepo.manifestDigest(of: id)] = fingerprint(stage.content)
+            stored[id] = stage
+        }
+
+        /// Names everything that a layer on top of `content` depends on: it is the same for a stage in the repo and for what
+        /// was published as that.
+        func fingerprint(_ content: StageContent) -> String {
+            let bottom =
+                switch content.root {
+                case .scratch: "scratch"
+                // A node is given a base in place of a stage of the repo.
+                case .base(let base): fingerprints[base.manifestDigest] ?? base.manifestDigest.hex
+                case .published(let id): fingerprints[SimulatedRepo.manifestDigest(of: id)] ?? id.description
+                }
+            return ([bottom] + content.layers.map(\.diffID.hex)).joined(separator: "+")
+        }
     }
 
     package let clock: SimulatedClock
@@ -71,6 +94,14 @@ package final class SimulatedWorld: Sendable {
         throw SimulatedFault(description: message)
     }
 
+    /// What was stopped did not fail, whatever came of it meanwhile. Those of builds before, the first `earlier`, stay.
+    func forgive(_ what: String, after earlier: Int) {
+        state.withLock { state in
+            let forgiven = state.faults.dropFirst(earlier).filter { $0 != "\(what) broke" }
+            state.faults = state.faults.prefix(earlier) + forgiven
+        }
+    }
+
     // MARK: What was seen
 
     package func say(_ line: String) {
@@ -109,13 +140,44 @@ package final class SimulatedWorld: Sendable {
     package var faultMessages: [String] { state.withLock { $0.faults } }
     package var stageIDs: [StageID] { state.withLock { $0.tags.compactMap { StageID(tag: $0) } } }
 
+    /// Whether the two have the same files.
+    func areEqual(_ one: StageContent, _ other: StageContent) -> Bool {
+        state.withLock { $0.fingerprint(one) == $0.fingerprint(other) }
+    }
+
+    /// Whether the layer was made on `below`, or looked at nothing below it.
+    func wasMade(_ layer: LayerName, on below: StageContent) -> Bool {
+        state.withLock { state in
+            guard let origin = state.origins[layer.diffID] else { return false }
+            return origin.below.map { $0 == state.fingerprint(below) } ?? true
+        }
+    }
+
+    /// Names a stage to be made: by its digest, and by what it is made on and from.
+    func key(of order: StageOrder, _ digest: StageDigest) -> String {
+        let contents =
+            (order.base == .anything ? [] : [order.parent]) + order.sources.sorted { $0.key < $1.key }.map(\.value)
+        return state.withLock { state in
+            ([digest.hex] + contents.map { state.fingerprint($0) }).joined(separator: " ")
+        }
+    }
+
+    /// Whether the registry gives the layer as a part of `stage`.
+    func has(_ layer: BlobDigest, in stage: StageID) -> Bool {
+        state.withLock { state in
+            guard state.tags.contains(stage.description), !state.broken.contains(stage) else { return false }
+            return state.stored[stage]?.content.layers.contains { $0.diffID == layer } ?? false
+        }
+    }
+
     /// A layer that no other order came to.
     func makeLayer(_ order: StageOrder) -> LayerName {
         let isLinked = order.base == .anything
         return state.withLock { state in
             state.layerCount += 1
             let layer = BlobDigest(of: Array("layer \(state.layerCount)".utf8))
-            if let digest = order.digest { state.origins[layer] = (digest, isLinked ? nil : order.parent.fingerprint) }
+            let below = isLinked ? nil : state.fingerprint(order.parent)
+            if let digest = order.digest { state.origins[layer] = (digest, below) }
             return LayerName(diffID: layer, byteCount: 1)
         }
     }
@@ -140,7 +202,7 @@ package final class SimulatedWorld: Sendable {
     package func add(_ id: StageID, content: StageContent = StageContent(root: .scratch)) {
         state.withLock { state in
             state.tags.append(id.description)
-            state.stored[id] = Stored(content: content, parent: nil, isStrange: true)
+            state.store(id, Stored(content: content, parent: nil, isStrange: true))
         }
     }
 }
@@ -155,19 +217,5 @@ extension StageOrder {
         if case .copy(let copy) = work, copy.isLinked { return .anything }
         guard case .base(let base) = parent.root else { return .chain(.chain(parent.layers.map(\.diffID))) }
         return .chain(.chain(base.config.diffIDs + parent.layers.map(\.diffID)))
-    }
-}
-
-extension StageContent {
-    /// Names everything that a layer on top of this content depends on.
-    var fingerprint: String {
-        let bottom =
-            switch root {
-            case .scratch: "scratch"
-            case .base(let base): base.manifestDigest.hex
-            // As for a node, which is given a base in its place.
-            case .published(let id): SimulatedRepo.manifestDigest(of: id).hex
-            }
-        return ([bottom] + layers.map(\.diffID.hex)).joined(separator: "+")
     }
 }

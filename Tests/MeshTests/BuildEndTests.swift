@@ -26,6 +26,7 @@ import Testing
             ])
         let tag = facts?.tag ?? ""
         #expect(story.publications["app/dockerfile"]?.labels.values.contains(tag) == true)
+        #expect(story.publications["app/dockerfile"]?.sources.map(\.description) == [tag])
     }
 
     @Test func `that can never be met end the build with their names`() {

@@ -124,7 +124,8 @@ struct DeskPair: Sendable {
 
     init(
         _ clock: SimulatedClock, seed: UInt64, leftRole: PeerIdentity.Role = .node, limits: CallLimits = CallLimits(),
-        time: Duration = .seconds(1), lines: Int = 0, rightProtocols: ClosedRange<UInt32>? = nil
+        time: Duration = .seconds(1), lines: Int = 0, rightProtocols: ClosedRange<UInt32>? = nil,
+        rightCard: NodeCard = Drawn.card
     ) {
         left = MeshSystem(name: "left", program: "1.0", clock: MeshClock(clock), limits: limits)
         right = MeshSystem(
@@ -133,7 +134,7 @@ struct DeskPair: Sendable {
             PeerIdentity(name: "left", role: leftRole, classes: []),
             PeerIdentity(name: "right", role: .node, classes: []), clock: clock, seed: seed)
         leftServices = DeskServices(clock, time: time, lines: lines)
-        rightServices = DeskServices(clock, time: time, lines: lines)
+        rightServices = DeskServices(clock, time: time, lines: lines, card: rightCard)
         leftDesk = NodeDesk.open(leftServices, on: left)
         rightDesk = NodeDesk.open(rightServices, on: right)
     }

@@ -1,6 +1,7 @@
 // The first and the last words on a link: versions, names, nonsense.
 import Mesh
 import MeshSimulation
+import Reports
 import Testing
 
 @Suite struct `A link between systems` {
@@ -19,18 +20,61 @@ import Testing
         }
     }
 
-    @Test func `of another name than its certificate's is refused`() throws {
+    @Test(arguments: [
+        ("impostor", PeerIdentity.Role.node), (PeerIdentity.guest(of: "left"), PeerIdentity.Role.node),
+        (PeerIdentity.guest(of: "right"), PeerIdentity.Role.client),
+    ])
+    func `of another name than its certificate's is refused`(name: String, role: PeerIdentity.Role) throws {
         let end = try Simulation.run(seed: 1) { clock in
             let (left, right) = SimulatedLink.pair(
                 PeerIdentity(name: "left", role: .node, classes: []),
-                PeerIdentity(name: "right", role: .node, classes: []), clock: clock, seed: 1)
+                PeerIdentity(name: "right", role: role, classes: []), clock: clock, seed: 1)
             let one = MeshSystem(name: "left", program: "1", clock: MeshClock(clock))
-            let other = MeshSystem(name: "impostor", program: "1", clock: MeshClock(clock))
+            let other = MeshSystem(name: name, program: "1", clock: MeshClock(clock))
             async let end = one.serve(left)
             async let ignored = other.serve(right)
             return (await end, await ignored).0
         }
-        #expect(end == .unfit("it calls itself impostor, and its certificate says right"))
+        #expect(end == .unfit("it calls itself \(name), and its certificate says right"))
+    }
+
+    /// Its calls are a client's, also to that node, and it hears what its stages say.
+    @Test(arguments: ["a", String(repeating: "a", count: WireName.nodeBytesMax)])
+    func `of a build on a node's own host has the node's certificate`(name: String) throws {
+        let lines = try Simulation.run(seed: 1) { clock in
+            let (ownLink, nodeLink) = SimulatedLink.pair(
+                PeerIdentity(name: name, role: .node, classes: ["default"]),
+                PeerIdentity(name: name, role: .node, classes: ["default"]), clock: clock, seed: 1)
+            let build = MeshSystem(name: PeerIdentity.guest(of: name), program: "1", clock: MeshClock(clock))
+            let node = MeshSystem(name: name, program: "1", clock: MeshClock(clock))
+            let desk = NodeDesk.open(DeskServices(clock, lines: 2), on: node)
+            let (diary, ready) = (Diary(), Ready())
+            async let buildEnd = build.serve(ownLink) { _ in ready.set() }
+            async let nodeEnd = node.serve(nodeLink)
+            await ready.wait()
+            await Self.order(from: build, at: name, diary)
+            build.leave("done")
+            _ = (await buildEnd, await nodeEnd)
+            withExtendedLifetime(desk) {}
+            return diary.lines
+        }
+        #expect(
+            lines == [
+                "0", "1", "made", "\(name) refused: a client may not call node.gossip/1", #"repos([".\#(name)"])"#,
+            ])
+    }
+
+    private static func order(from build: MeshSystem, at node: String, _ diary: Diary) async {
+        let watcher = BuildWatcher.open("ear", on: build) { event in
+            if case .stageOutput(_, let line, _) = event { diary.write(line) }
+        }
+        do {
+            let desk = try NodeDesk.at(node, from: build)
+            if case .made = try await desk.perform(Drawn.order()).outcomes[0] { diary.write("made") }
+            do { _ = try await desk.gossip(GossipPacket(bytes: [1])) } catch { diary.write("\(error)") }
+            diary.write("\(try await desk.ledger(LedgerQuery(.repos)))")
+        } catch { diary.write("\(error)") }
+        withExtendedLifetime(watcher) {}
     }
 
     @Test func `ends when no hello comes`() throws {

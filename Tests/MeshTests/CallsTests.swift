@@ -10,12 +10,13 @@ import Testing
     static func tell(
         seed: UInt64 = 1, leftRole: PeerIdentity.Role = .node, limits: CallLimits = CallLimits(),
         time: Duration = .seconds(1), lines: Int = 0, rightProtocols: ClosedRange<UInt32>? = nil,
+        rightCard: NodeCard = Drawn.card,
         _ story: @escaping @Sendable (DeskPair, SimulatedClock, Diary) async throws -> Void
     ) throws -> (lines: [String], ends: (left: LinkEnd, right: LinkEnd), pair: DeskPair) {
         try Simulation.run(seed: seed) { clock in
             let pair = DeskPair(
                 clock, seed: seed, leftRole: leftRole, limits: limits, time: time, lines: lines,
-                rightProtocols: rightProtocols)
+                rightProtocols: rightProtocols, rightCard: rightCard)
             let diary = Diary()
             let ends = await pair.run { pair in
                 do { try await story(pair, clock, diary) } catch { diary.write("\(error)") }
@@ -38,7 +39,7 @@ import Testing
             try await desk.refreshClaims(GoldenMessages.claimRefresh)
             try await desk.releaseClaims(GoldenMessages.claimReleases)
             diary.write("\(try await desk.claim(GoldenMessages.claimQuery).answers)")
-            diary.write("\(try await desk.certificate(CertificateQuery(request: [], certificate: [])))")
+            diary.write("\(try await desk.certificate(CertificateQuery(request: [], certificate: [], signature: [])))")
             diary.write("\(try await desk.ledger(LedgerQuery(.repos)))")
             try await desk.drain(DrainReason("because"))
             try await desk.resume(DrainReason("it is over"))

@@ -155,6 +155,11 @@ enum GoldenMessages {
         memoryBytes: nil, isDraining: false, isFull: true, running: 0, waiting: 0,
         classSlots: [ClassSlots(buildClass: "ci", slots: 2)])
 
+    /// Of a voter that serves locks.
+    static let lockingCard = NodeCard(
+        name: "n1", version: "1", zone: "a", peerAddress: "h:1", registryAddress: "", slots: 4, transfers: 8,
+        memoryBytes: nil, isDraining: false, running: 0, waiting: 0, locksAddress: "h:3")
+
     static let row = MemberRow(
         name: "n1", peerAddress: "h:1", zone: "z", state: .suspect, incarnation: .max, slots: 4)
 
@@ -205,7 +210,7 @@ enum GoldenMessages {
     static let all: [(String, any Message)] =
         [
             ("order", order), ("order.dated", datedOrder), ("card", Drawn.card), ("card.full", fullCard),
-            ("rows", MemberRows(rows: [row])),
+            ("card.locks", lockingCard), ("rows", MemberRows(rows: [row])),
             ("availability.query", AvailabilityQuery(names: [HeldName(step: digest), HeldName(layer: blob)])),
             (
                 "availability.answer",
@@ -215,10 +220,7 @@ enum GoldenMessages {
             ),
             ("ledger.voters?", LedgerQuery(.voters)), ("ledger.epoch?", LedgerQuery(.epoch, epoch: "e")),
             ("ledger.initialise", LedgerQuery(.initialise, epoch: "e")), ("ledger.repos?", LedgerQuery(.repos)),
-            (
-                "ledger.publications?",
-                LedgerQuery(.publications(digest, isAgreed: true), repo: "r/p", buildClass: "c", epoch: "e")
-            ),
+            ("ledger.publications?", LedgerQuery(.publications(digest), repo: "r/p", buildClass: "c", epoch: "e")),
             ("ledger.propose", LedgerQuery(.propose(record, version: 9), repo: "r/p", buildClass: "c", epoch: "e")),
             (
                 "ledger.mark",
@@ -233,16 +235,19 @@ enum GoldenMessages {
             ("ledger.won", LedgerAnswer.won),
             ("ledger.lost", LedgerAnswer.lost(LedgerRecords([], version: 9))),
             ("ledger.parentChanged", LedgerAnswer.parentChanged(record.id)),
-            ("ledger.marked", LedgerAnswer.marked(.rejected)), ("ledger.repos", LedgerAnswer.repos(["r/p", "s"])),
+            ("ledger.marked", LedgerAnswer.marked(.rejected)),
+            ("ledger.marked.cleaned", LedgerAnswer.marked(.cleaned)),
+            ("ledger.repos", LedgerAnswer.repos(["r/p", "s"])),
             ("ledger.status?", LedgerQuery(.status)), ("ledger.admit", LedgerQuery(.admit(url: "https://h:2"))),
             ("ledger.dismiss", LedgerQuery(.dismiss(7))),
             ("ledger.join", LedgerQuery(.join(VoterOrder(members: [member], files: files, token: "t")))),
             ("ledger.restore", LedgerQuery(.restore([record]), repo: "r/p")),
             ("ledger.succeed", LedgerQuery(.succeed(keys: ["k", "l"]))), ("ledger.keys?", LedgerQuery(.keys)),
+            ("ledger.forget", LedgerQuery(.forget([record.id]), repo: "r/p", buildClass: "c", epoch: "e")),
             ("ledger.status", LedgerAnswer.status(voter)), ("ledger.restored", LedgerAnswer.restored),
-            ("ledger.keys", LedgerAnswer.keys(["k"])),
+            ("ledger.keys", LedgerAnswer.keys(["k"])), ("ledger.forgotten", LedgerAnswer.forgotten),
             ("ledger.failed", LedgerAnswer.failed(LedgerFailure(.outcomeUnknown, ["why"], id: record.id))),
-            ("certificate.query", CertificateQuery(request: [1, 2], certificate: [3])),
+            ("certificate.query", CertificateQuery(request: [1, 2], certificate: [3], signature: [4])),
             ("certificate.granted", CertificateAnswer.granted(pem: "a")),
             ("certificate.refused", CertificateAnswer.refused(reason: "b")),
             ("certificate.keyless", CertificateAnswer.keyless),

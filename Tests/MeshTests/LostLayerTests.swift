@@ -31,6 +31,22 @@ import Testing
         #expect(story.lines.last == "end: done")
     }
 
+    @Test func `of a staged image is made again with all on top of it, while its first publication goes on`() {
+        var story = Teller(
+            DrawnProject(.staged("app", .base("alpine"), .run("a"), .config("ENV"), .run("b"), .run("c"))))
+        let last = "run app/RUN4 on alpine+2"
+        story.heldBack = [last, "publish app/RUN1 of alpine+1"]
+        story.tell()
+        Self.miss(&story)
+        let before = story.lines.count
+        Self.miss(&story)
+        let runs = story.lines.dropFirst(before).filter { $0.hasPrefix("run") }
+        #expect(runs == ["run app/RUN1 on alpine", "run app/RUN3 on alpine+1", last])
+        story.release()
+        #expect(story.lines.last == "end: done")
+        #expect(story.orders["app/RUN3"]?.parent.layers.isEmpty == true)
+    }
+
     @Test func `is not one that was missed twice, and had in between`() {
         var story = Teller(DrawnProject(.unstaged("app", .base("alpine"), .run("a"), .run("b"), .run("c"))))
         let (second, last) = ("run app/RUN2 on alpine+1", "run app/RUN3 on alpine+2")

@@ -32,6 +32,44 @@ import Testing
         func hear(_ listener: @escaping @Sendable (EndedLink) -> Void) {}
     }
 
+    /// To nodes that are linked already, by their names.
+    private struct MadeLinks: NodeLinks {
+        let system: MeshSystem
+
+        func node(at address: PeerAddress) async throws -> (name: String, desk: NodeDesk) {
+            (address.host, try NodeDesk.at(address.host, from: system))
+        }
+
+        func hear(_ listener: @escaping @Sendable (EndedLink) -> Void) {}
+    }
+
+    /// How many shards the node of `card` has, as a build of `buildClass` hears.
+    private func busy(_ card: NodeCard, for buildClass: String) throws -> [String] {
+        try `Calls between nodes`.tell(rightCard: card) { pair, clock, diary in
+            let join = [PeerAddress(host: "right", port: 7)]
+            let nodes = MeshNodes(MadeLinks(system: pair.left), join: join, buildClass: buildClass) {
+                try await clock.sleep(for: $0)
+            }
+            for arrival in await nodes.start({ _ in NoWorker() }) { diary.write("\(arrival.capacity.busy)") }
+        }.lines
+    }
+
+    @Test func `come with all that they have to do, whoever wants it`() throws {
+        #expect(try busy(Drawn.card, for: "") == ["\(Drawn.card.running + Drawn.card.waiting)"])
+    }
+
+    /// Of a class whose stages need much memory few fit beside each other: others may have the rest of the slots.
+    @Test func `leave a class its slots while others are free`() throws {
+        for (running, waiting, busy) in [(5, 0, 0), (6, 0, 0), (7, 0, 1), (8, 3, 5)] {
+            let card = NodeCard(
+                name: "right", version: "1", zone: "", peerAddress: "right:7", registryAddress: "", slots: 8,
+                transfers: 1, memoryBytes: nil, isDraining: false, running: running, waiting: waiting,
+                classSlots: [ClassSlots(buildClass: "big", slots: 2), ClassSlots(buildClass: "small", slots: 8)])
+            #expect(try self.busy(card, for: "big") == ["\(busy)"])
+            #expect(try self.busy(card, for: "small") == ["\(running + waiting)"])
+        }
+    }
+
     @Test func `are looked for at all their addresses, however many there are`() throws {
         let join = (0..<100).map { PeerAddress(host: "n\($0)", port: 7) }
         let asked = try Simulation.run(seed: 1) { clock in

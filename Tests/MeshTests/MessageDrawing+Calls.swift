@@ -71,7 +71,8 @@ extension MessageDrawing {
             name: word(), version: "1.2.3", zone: word(), peerAddress: "h:1", registryAddress: flag() ? "" : "h:2",
             slots: small(), transfers: small(), memoryBytes: optional { $0.count() }, isDraining: flag(),
             isFull: flag(), running: small(), waiting: small(), ledger: random.pick(["", "leader"]),
-            classSlots: list { ClassSlots(buildClass: $0.word(), slots: $0.small()) })
+            classSlots: list { ClassSlots(buildClass: $0.word(), slots: $0.small()) },
+            locksAddress: flag() ? "" : "h:3")
     }
 
     mutating func row() -> MemberRow {
@@ -104,7 +105,8 @@ extension MessageDrawing {
                 objects: list { $0.object() }, layers: list { $0.shippedLayer() }, takers: list { $0.word() }),
             Lacking(objects: list { $0.object() }, layers: list { $0.blob() }), LayerQuery(diffIDs: list { $0.blob() }),
             LayerBlobs(blobs: list { LayerBlob(diffID: $0.blob(), blob: $0.blob(), byteCount: $0.count()) }), card(),
-            ledgerQuery(), ledgerAnswer(), ledgerRecord(), CertificateQuery(request: bytes(), certificate: bytes()),
+            ledgerQuery(), ledgerAnswer(), ledgerRecord(),
+            CertificateQuery(request: bytes(), certificate: bytes(), signature: bytes()),
             random.pick([CertificateAnswer.granted(pem: text()), .refused(reason: text()), .keyless]),
             AvailabilityQuery(names: list { $0.heldName() }),
             AvailabilityAnswer(
@@ -122,7 +124,7 @@ extension MessageDrawing {
     }
 
     mutating func ledgerRecord() -> LedgerRecord {
-        LedgerRecord(id: stageID(), state: random.pick([.won, .tagged, .rejected]), text: bytes())
+        LedgerRecord(id: stageID(), state: random.pick([.won, .tagged, .cleaned, .rejected]), text: bytes())
     }
 
     mutating func ledgerRecords() -> LedgerRecords {
@@ -133,11 +135,12 @@ extension MessageDrawing {
 
     mutating func ledgerQuery() -> LedgerQuery {
         let question: LedgerQuery.Question =
-            switch random.below(15) {
+            switch random.below(16) {
             case 8: .status
             case 12: .restore(list { $0.ledgerRecord() })
             case 13: .succeed(keys: list { $0.word() })
             case 14: .keys
+            case 15: .forget(list { $0.stageID() })
             case 9: .admit(url: text())
             case 10: .dismiss(random.next())
             case 11:
@@ -148,11 +151,11 @@ extension MessageDrawing {
                 )
             case 0: .voters
             case 1: .epoch
-            case 2: .publications(digest(), isAgreed: flag())
+            case 2: .publications(digest())
             case 3: .propose(ledgerRecord(), version: count())
             case 4:
                 .mark(
-                    stageID(), manifest: blob(), as: random.pick([.won, .tagged, .rejected]),
+                    stageID(), manifest: blob(), as: random.pick([.won, .tagged, .cleaned, .rejected]),
                     unlessTagged: random.pick([false, true]))
             case 5: .initialise
             case 6: .page(optional { LedgerPlace(last: $0.stageID(), version: $0.count()) })
@@ -163,17 +166,18 @@ extension MessageDrawing {
     }
 
     mutating func ledgerAnswer() -> LedgerAnswer {
-        switch random.below(12) {
+        switch random.below(13) {
         case 8: .status(voterStatus())
         case 9: .restored
         case 10: .keys(list { $0.word() })
+        case 11: .forgotten
         case 0: .voters(list { LedgerVoter(name: $0.word(), address: "h:1") })
         case 1: .epoch(random.pick(["", "5f"]))
         case 2: .records(ledgerRecords())
         case 3: .won
         case 4: .lost(ledgerRecords())
         case 5: .parentChanged(stageID())
-        case 6: .marked(random.pick([.won, .tagged, .rejected]))
+        case 6: .marked(random.pick([.won, .tagged, .cleaned, .rejected]))
         case 7: .repos(list { $0.text() })
         default:
             .failed(

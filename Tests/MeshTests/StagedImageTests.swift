@@ -9,13 +9,13 @@ import Testing
 @Suite struct `Staged images` {
     let app = DrawnProject(.staged("app", .base("alpine"), .run("make"), .config("ENV"), .run("test")))
 
-    @Test func `publish each stage before the next one is run`() {
+    @Test func `publish each stage after the one that it names, and run it before`() {
         var story = Teller(app)
         #expect(
             story.tell() == [
-                "list", "lower app", "run app/RUN1 on alpine", "publish app/RUN1 of alpine+1",
-                "published app/RUN1 @1001", "publish app/ENV2 of @1001", "published app/ENV2 @1002",
-                "run app/RUN3 on @1002", "publish app/RUN3 of @1002+1", "published app/RUN3 @1003", "done app",
+                "list", "lower app", "run app/RUN1 on alpine", "run app/RUN3 on alpine+1",
+                "publish app/RUN1 of alpine+1", "published app/RUN1 @1001", "publish app/ENV2 of @1001",
+                "published app/ENV2 @1002", "publish app/RUN3 of @1002+1", "published app/RUN3 @1003", "done app",
                 "keep app!", "end: done",
             ])
         #expect(story.publications["app/RUN1"]?.parent == nil)
@@ -82,7 +82,8 @@ import Testing
         var story = Teller(app, first.registry)
         let lines = story.tell()
         #expect(lines.contains("publish app/ENV2 of @1001"))
-        #expect(lines.contains("run app/RUN3 on @1004"))
+        #expect(lines.contains("run app/RUN3 on @1001"))
+        #expect(lines.contains("publish app/RUN3 of @1004+1"))
         #expect(lines.last == "end: done")
     }
 
@@ -137,6 +138,7 @@ import Testing
         let copied = story.orders["app/COPY3"]
         #expect(copied?.sources.count == 1)
         if case .published(let id)? = copied?.sources.first?.value.root { #expect(id.timestamp == 1_001) }
+        #expect(story.publications["app/COPY3"]?.sources.map(\.timestamp) == [1_001])
         #expect(story.lines.last == "end: done")
     }
 

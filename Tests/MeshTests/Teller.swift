@@ -60,6 +60,8 @@ struct Teller {
     var failing: [String: String] = [:]
     /// Publications that somebody else made first, by stage.
     var adopted: [String: StageID] = [:]
+    /// Those have the same files as what was made here.
+    var areAdoptedAlike = false
 
     private(set) var lines: [String] = []
     private(set) var outcome: BuildOutcome?
@@ -74,12 +76,14 @@ struct Teller {
 
     init(
         _ project: DrawnProject, _ registry: Registry = Registry(), mode: BuildRequest.Mode = .build,
-        slots: Int = 8, tasksLimit: Int? = nil, keepsGoing: Bool = false, durations: [UInt8] = []
+        slots: Int = 8, tasksLimit: Int? = nil, keepsGoing: Bool = false, runsAhead: Bool = true,
+        durations: [UInt8] = []
     ) {
         self.project = project
         self.registry = registry
         machine = BuildMachine(
-            project.request(mode, tasksLimit: tasksLimit, keepsGoing: keepsGoing, durations: durations),
+            project.request(
+                mode, tasksLimit: tasksLimit, keepsGoing: keepsGoing, runsAhead: runsAhead, durations: durations),
             nodes: [
                 NodeArrival(
                     id: BuildMachine.ownNode, name: "", capacity: .init(run: slots, transfer: slots), worker: NoWorker()
@@ -176,11 +180,12 @@ struct Teller {
             if let message = failing[line] { return .jobFailed(job, message: message, .failed) }
             let other = adopted[order.title.description]
             let id = other ?? registry.publish(order)
+            let isAsMade = other == nil || areAdoptedAlike
             return .published(
                 job,
                 PublishOutcome(
-                    published: Registry.published(id), isAdopted: other != nil, pulledFrom: nil,
-                    duration: .seconds(1)))
+                    published: Registry.published(id), isAdopted: other != nil,
+                    layers: isAsMade ? order.content.layers : nil, pulledFrom: nil, duration: .seconds(1)))
         case .keep: return failing[line].map { .failed(message: $0) } ?? .kept
         case .stop, .recall, .report, .end: return nil
         }

@@ -10,8 +10,12 @@ import Stages
 struct TwoNodes {
     private var machine: BuildMachine
     private let project: DrawnProject
+    private let memories: ([StageDigest]) -> [NodeMemory]
     private(set) var shards: [[BuildMachine.Job]] = []
     private(set) var published: [PublishOrder] = []
+    /// Publications are answered by `publish` only.
+    var publishesLate = false
+    private var publishing: [(job: BuildMachine.Job, order: PublishOrder)] = []
     private(set) var stopped: Set<BuildMachine.Job> = []
     private(set) var outcome: BuildOutcome?
     private var layerCount = 0
@@ -22,9 +26,14 @@ struct TwoNodes {
             capacity: .init(run: run, transfer: number == 0 ? 2 : 0), worker: NoWorker())
     }
 
-    /// - Parameter learned: nanoseconds that each step took before.
-    init(_ project: DrawnProject, steps: [String], learned: Int64 = 500_000_000) throws {
-        self.project = project
+    /// - Parameters:
+    ///   - learned: nanoseconds that each step took before.
+    ///   - memories: what the nodes remember of an image's steps.
+    init(
+        _ project: DrawnProject, steps: [String], learned: Int64 = 500_000_000,
+        memories: @escaping ([StageDigest]) -> [NodeMemory] = { _ in [] }
+    ) throws {
+        (self.project, self.memories) = (project, memories)
         var book = DurationBook()
         for step in steps { book.record("run \(step)", duration: learned) }
         machine = BuildMachine(
@@ -51,6 +60,21 @@ struct TwoNodes {
         return layer.diffID
     }
 
+    /// What was ordered so far is published.
+    mutating func publish() {
+        let ordered = publishing
+        publishing = []
+        for (job, order) in ordered { publish(job, order, at: 0) }
+    }
+
+    private mutating func publish(_ job: BuildMachine.Job, _ order: PublishOrder, at seconds: Int64) {
+        published.append(order)
+        let stage = Registry.published(StageID(digest: order.digest, timestamp: 1))
+        let outcome = PublishOutcome(
+            published: stage, isAdopted: false, layers: order.content.layers, pulledFrom: nil, duration: .seconds(1))
+        send(.published(job, outcome), at: seconds)
+    }
+
     private mutating func take(_ effects: [BuildMachine.Effect], _ seconds: Int64) {
         for effect in effects {
             switch effect {
@@ -61,14 +85,10 @@ struct TwoNodes {
                 send(
                     .lowered(image: image, project.images[image].lowered(image: image, arguments: arguments)),
                     at: seconds)
-            case .remember(let image, _): send(.remembered(image: image, []), at: seconds)
+            case .remember(let image, let steps): send(.remembered(image: image, memories(steps)), at: seconds)
             case .run(let jobs, _): shards.append(jobs)
             case .publish(let job, let order):
-                published.append(order)
-                let stage = Registry.published(StageID(digest: order.digest, timestamp: 1))
-                let outcome = PublishOutcome(
-                    published: stage, isAdopted: false, pulledFrom: nil, duration: .seconds(1))
-                send(.published(job, outcome), at: seconds)
+                if publishesLate { publishing.append((job, order)) } else { publish(job, order, at: seconds) }
             case .keep: send(.kept, at: seconds)
             case .end(let outcome): self.outcome = outcome
             case .stop(let job): stopped.insert(job)

@@ -3,6 +3,7 @@ import Digests
 import Mesh
 import MeshSimulation
 import Reports
+import Scheduling
 import Stages
 import Testing
 
@@ -22,6 +23,17 @@ import Testing
             if case .history(let text, let isEmpty) = change { "\(text) \(isEmpty)" } else { nil }
         }
         #expect(history == ["RUN make false", "ENV ENV true", "RUN test false"])
+    }
+
+    @Test func `name the nodes that made their layers, and not the host that was asked`() throws {
+        let tool = DrawnProject(.unstaged("tool", .base("alpine"), .run("make")))
+        var story = try TwoNodes(tool, steps: [])
+        let job = try #require(story.shards.first?.first)
+        story.make(job)
+        #expect(story.outcome?.records.first?.stages.map(\.nodes) == [["n\(job.node.raw)"]])
+        var alone = Teller(tool)
+        alone.tell()
+        #expect(alone.outcome?.records.first?.stages.map(\.nodes) == [[]])
     }
 
     @Test func `are reused as a whole`() {

@@ -44,7 +44,7 @@ import Testing
         func publish(_ order: PublishOrder) async throws -> PublishOutcome {
             PublishOutcome(
                 published: Registry.published(StageID(digest: order.digest, timestamp: 1)), isAdopted: false,
-                pulledFrom: nil, duration: .zero)
+                layers: order.content.layers, pulledFrom: nil, duration: .zero)
         }
     }
 

@@ -1,6 +1,7 @@
 // Who may have a voter make the ledger.
 import Mesh
 import Testing
+import Transport
 
 @testable import Peering
 
@@ -27,6 +28,6 @@ import Testing
                     isNamed: !administrators.isEmpty, isAllowed: { administrators.contains($0.name) },
                     status: { VoterStatus() }, admit: { _ in VoterStatus() }, dismiss: { _ in VoterStatus() },
                     join: { _ in VoterStatus() }, restore: { _, _ in }, keys: { [] }),
-                proposed: { _ in }, now: { 0 }))
+                refusals: Refusals(at: "peers", logger: quiet), proposed: { _ in }, now: { 0 }))
     }
 }

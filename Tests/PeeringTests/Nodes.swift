@@ -19,12 +19,26 @@ import Transport
 
 @testable import Peering
 
-/// Whom everybody believes to have everything.
-struct SameBeliefs: Beliefs {
+/// Whom everybody believes to have everything; what a fetch finds out is written down, and changes nothing.
+final class SameBeliefs: Beliefs {
+    struct Finding: Hashable {
+        let name: HeldName
+        let node: String
+        let wasThere: Bool
+    }
+
     let names: [String]
+    private let found = Mutex<[Finding]>([])
+
+    init(names: [String]) { self.names = names }
+
+    var findings: [Finding] { found.withLock { $0 } }
 
     func holders(of name: HeldName) async -> [String] { names }
-    func note(_ name: HeldName, wasAt node: String, _ wasThere: Bool) {}
+
+    func note(_ name: HeldName, wasAt node: String, _ wasThere: Bool) {
+        found.withLock { $0.append(Finding(name: name, node: node, wasThere: wasThere)) }
+    }
 }
 
 /// A registry that nobody asks.
@@ -96,12 +110,14 @@ final class TestNode: Sendable {
     let links: PeerLinks
     let denied: DeniedPeers
     let distrust: Distrust
+    let beliefs: SameBeliefs
     let layers: PeerLayers
     let uplink: Uplink
     let listener: Listener
 
     fileprivate init(
-        _ name: String, _ nodes: TestNodes, holders: [String], partTime: Duration, _ instead: @escaping Uplink.Instead
+        _ name: String, _ nodes: TestNodes, holders: [String], partTime: Duration, atOnce: Int,
+        _ instead: @escaping Uplink.Instead
     ) async throws {
         self.name = name
         store = try Store(root: nodes.folder.appending(name)) { _ in }
@@ -113,10 +129,11 @@ final class TestNode: Sendable {
         links = PeerLinks(
             system: system, context: client, denied: denied, limits: nodes.limits, absenceMax: nodes.absenceMax,
             logger: nodes.logger)
+        beliefs = SameBeliefs(names: holders)
         layers = PeerLayers(
             store: store, links: links, threads: threads,
             nodes: { [weak nodes] in nodes?.holders.filter { $0.name != name } ?? [] },
-            beliefs: SameBeliefs(names: holders), distrust: distrust, logger: nodes.logger)
+            beliefs: beliefs, distrust: distrust, atOnce: atOnce, logger: nodes.logger)
         let refusals = Refusals(at: name, logger: nodes.logger)
         let service = PeerService(
             system: system, blobs: BlobService(store: store, threads: threads, arriving: layers.arriving),
@@ -206,11 +223,12 @@ final class TestNodes: Sendable {
     /// - Parameters:
     ///   - holders: who it believes to have everything.
     ///   - partTime: what it takes to send a part.
+    ///   - atOnce: layers that it fetches side by side.
     func add(
         _ name: String, _ blobs: [TestBlob] = [], holders: [String] = ["maker"], partTime: Duration = .zero,
-        _ instead: @escaping Uplink.Instead = { _, _ in nil }
+        atOnce: Int = .max, _ instead: @escaping Uplink.Instead = { _, _ in nil }
     ) async throws -> TestNode {
-        let node = try await TestNode(name, self, holders: holders, partTime: partTime, instead)
+        let node = try await TestNode(name, self, holders: holders, partTime: partTime, atOnce: atOnce, instead)
         for blob in blobs { try node.store.blobs.write { try $0.append(blob.bytes) } }
         nodes.withLock { $0.append(node) }
         return node

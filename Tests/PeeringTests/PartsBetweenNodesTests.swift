@@ -152,6 +152,20 @@ import Transport
         return .text(.ok, PartsAnswer(nodes: ["ghost", "a"]).text)
     }
 
+    /// As a stopped build does that shares the node's store.
+    @Test(.timeLimit(.minutes(1)), arguments: [false, true])
+    func `comes though another process holds what it received and gets no more`(isInParts: Bool) async throws {
+        _ = try await nodes.add("maker", [Self.blob]) { request, _ in isInParts ? Self.crowd(request) : nil }
+        let fetcher = try await nodes.add("a")
+        let held = try #require(try fetcher.store.blobs.partial(Self.blob.digest, size: Self.blob.size))
+        try await nodes.running {
+            let isFound = try await fetcher.fetch(Self.blob)
+            #expect(isFound)
+        }
+        let has = try fetcher.has(Self.blob)
+        #expect(has && held.offset == 0)
+    }
+
     /// What fits parts that are not the blob's.
     @Test func `is fetched anew in order when parts were what was said of them and the blob is not`() async throws {
         let forged = [UInt8](repeating: 9, count: Int(BlobParts.byteCount))

@@ -13,6 +13,7 @@ import Synchronization
 struct ScriptedNode: NodeServices {
     var lacks: @Sendable (NeedsQuery) async -> Lacking = { _ in Lacking(objects: [], layers: []) }
     var makes: @Sendable (ShippedOrder) async -> [StageOutcome] = { _ in [.stopped] }
+    var has: @Sendable (LayerQuery) -> [LayerBlob] = { _ in [] }
 
     func lacking(_ query: NeedsQuery) async -> Lacking { await lacks(query) }
     func perform(_ order: ShippedOrder, events: EventQueue) async -> ShardOutcome { ShardOutcome(await makes(order)) }
@@ -27,7 +28,7 @@ struct ScriptedNode: NodeServices {
     func gossip(_ packet: GossipPacket, from peer: PeerIdentity) async -> GossipPacket { packet }
     func availability(_ query: AvailabilityQuery) async -> AvailabilityAnswer { .init(rows: [], holders: []) }
     func remembered(_ query: StepQuery) async -> RememberedSteps { RememberedSteps(steps: [:]) }
-    func layerBlobs(_ query: LayerQuery) async -> LayerBlobs { LayerBlobs(blobs: []) }
+    func layerBlobs(_ query: LayerQuery) async -> LayerBlobs { LayerBlobs(blobs: has(query)) }
     func claim(_ query: ClaimQuery, from peer: PeerIdentity) async -> ClaimAnswers { ClaimAnswers(answers: []) }
     func refresh(_ claims: ClaimRefresh, from peer: PeerIdentity) async {}
     func release(_ releases: ClaimReleases, from peer: PeerIdentity) async {}
@@ -43,6 +44,8 @@ final class EmptyPlaces: LayersElsewhere {
 
     /// What was looked for.
     var asked: [BlobDigest] { state.withLock { $0 } }
+
+    func blob(of layer: BlobDigest) async throws -> Descriptor? { nil }
 
     func bring(_ layer: LayerName, report: @escaping @Sendable (BuildEvent) -> Void) async throws -> Bool {
         state.withLock { $0.append(layer.diffID) }

@@ -1,6 +1,8 @@
 // A stage of a secondary repo comes into the repo while others publish there.
 import Digests
 import Images
+import LedgerTesting
+import Ledgers
 import Mesh
 import MeshSimulation
 import Planning
@@ -33,6 +35,24 @@ import Testing
             return (younger, try await SimulatedBuilder(calm: "b", registry).adopt(younger, beside: own))
         }
         #expect(adopted == younger)
+    }
+
+    /// Whether or not the ledger has heard that it was gone.
+    @Test(arguments: [true, false]) func `comes again when it was cleaned away`(isSwept: Bool) throws {
+        let (id, adopted, state) = try CalmStory.tell { registry in
+            let builder = SimulatedBuilder(calm: "a", registry)
+            let own = TagListing(registry.listed())
+            let id = StageID(digest: CalmStory.order("a").digest, timestamp: registry.world.milliseconds)
+            let first = try await builder.adopt(id, beside: own)
+            registry.remove(id)
+            if isSwept {
+                _ = try await builder.agreement.sweep(registry.ledger, TagListing(["weft-ledger-first"]), after: nil)
+            }
+            let second = try await builder.adopt(id, beside: own)
+            return (id, [first, second], registry.ledger.find(id)?.state)
+        }
+        #expect(adopted == [id, id])
+        #expect(state == .tagged)
     }
 }
 

@@ -17,15 +17,18 @@ enum CalmStory {
         return try end.get()
     }
 
-    static func order(_ name: String, on parent: StageID? = nil) -> PublishOrder {
+    static func order(
+        _ name: String, on parent: StageID? = nil, from source: StageID? = nil, layers: [LayerName] = []
+    ) -> PublishOrder {
         PublishOrder(
             stage: StageIndex(image: 0, number: 0), title: StageTitle(image: "app", name: name, text: "", place: ""),
-            digest: StageDigest(of: [name]), content: StageContent(root: parent.map { .published($0) } ?? .scratch),
-            labels: [:], parent: parent)
+            digest: StageDigest(of: [name]),
+            content: StageContent(root: parent.map { .published($0) } ?? .scratch, layers: layers),
+            labels: [:], parent: parent, sources: source.map { [$0] } ?? [])
     }
 }
 
 extension SimulatedBuilder {
     /// One whose clock is right.
-    init(calm name: String, _ registry: SimulatedRegistry) { self.init(name, registry, hasRightClock: true) }
+    init(calm name: String, _ registry: SimulatedRegistry) { self.init(name, registry, offset: 0) }
 }

@@ -1,5 +1,7 @@
 // How often builders ask for all tags of a repo: in a large one that costs more than the rest of a publication.
 import Digests
+import LedgerTesting
+import Ledgers
 import Mesh
 import Testing
 
@@ -27,5 +29,20 @@ import Testing
         }
         #expect(own == theirs && isAdopted)
         #expect(count == 2)
+    }
+
+    /// Some host looked for its tag while it was gone, or in a registry of its own that is called the same.
+    @Test func `has no stage twice that only the ledger takes for cleaned away`() throws {
+        let (theirs, own, isAdopted, state) = try CalmStory.tell { registry in
+            _ = try await SimulatedBuilder(calm: "a", registry).publish(CalmStory.order("a"))
+            let builder = SimulatedBuilder(calm: "b", registry)
+            _ = try await builder.tags()
+            let theirs = try await SimulatedBuilder(calm: "c", registry).publish(CalmStory.order("b")).0.id
+            if let known = registry.ledger.find(theirs) { try await registry.ledger.mark(known, as: .cleaned) }
+            let (published, isAdopted) = try await builder.publish(CalmStory.order("b"))
+            return (theirs, published.id, isAdopted, registry.ledger.find(theirs)?.state)
+        }
+        #expect(own == theirs && isAdopted)
+        #expect(state == .tagged)
     }
 }

@@ -2,36 +2,36 @@
 import Digests
 import Ledgers
 import MeshSimulation
-import Synchronization
 import Testing
 
 @Suite struct `Seeded publishing` {
     @Test func `of several hosts at once gives each stage one publication`() {
-        Self.check(SeedRange.first(1_000)) { seed in
-            var random = SeededGenerator(seed: seed)
-            let story = PublishingStory.drawn(&random)
-            return try Simulation.run(seed: seed) { clock in await story.tell(seed: seed, clock) }
+        Self.check(.publishing, SeedRange.first(1_000), "of several hosts at once")
+    }
+
+    /// After each line that is told while nothing else happens: between the push, the record, the tag and the word that it
+    /// stands, too.
+    @Test func `goes on after a builder that died at any moment`() {
+        var story = PublishingStory(
+            project: DrawnProject(
+                .staged("tool", .base("alpine"), .run("make"), .copy("files")),
+                .unstaged("app", .base("alpine"), .run("install")).needing(0)))
+        story.builders = [(0, nil)]
+        let calm = try? Simulation.run(seed: 0) { [story] clock in await story.tell(seed: 0, clock) }
+        let count = calm?.lines.firstIndex { $0.contains("b0: ended, all done") } ?? 0
+        #expect(count > 20)
+        for line in 0..<count {
+            story.builders = [(0, .atLine(line))]
+            let trouble = SeededStory.check {
+                try Simulation.run(seed: 0) { [story] clock in await story.tell(seed: 0, clock) }
+            }
+            if let trouble { return _ = Issue.record("killed at line \(line): \(trouble)") }
         }
     }
 
-    /// With everything that can happen to nodes, links, clocks and disks; a story takes seconds.
+    /// A story takes seconds here: Tests/Simulation/run tells thousands.
     @Test func `of a mesh in which everything fails keeps the same rules`() {
-        Self.check(SeedRange.first(3)) { seed in
-            var random = SeededGenerator(seed: seed)
-            var story = WholeStory.drawn(&random, isWild: true)
-            let shared = Mutex<SimulatedRegistry?>(nil)
-            story.publisher = { world, client in
-                let registry = shared.withLock { shared in
-                    let registry = shared ?? .drawn(seed, world)
-                    shared = registry
-                    return registry
-                }
-                return SimulatedBuilder(client, registry, hasRightClock: true)
-            }
-            let world = try Simulation.run(seed: seed) { [story] clock in await story.tell(seed: seed, clock) }
-            shared.withLock { $0 }?.checkHistory()
-            return world
-        }
+        Self.check(.publishingInWildMesh, SeedRange.first(3), "of a mesh in which everything fails")
     }
 
     /// The rules find what they are for.
@@ -46,16 +46,11 @@ import Testing
         #expect(found)
     }
 
-    private static func check(_ seeds: Range<UInt64>, _ story: (UInt64) throws -> SimulatedWorld) {
+    /// - Parameter name: words of the test's.
+    private static func check(_ story: SeededStory, _ seeds: Range<UInt64>, _ name: String) {
         for seed in seeds {
-            let trouble: [String]
-            do {
-                let world = try story(seed)
-                guard let violation = world.violations.first else { continue }
-                trouble = [violation] + world.lines
-            } catch { trouble = ["\(error)"] }
-            Issue.record(
-                "seed \(seed): \(trouble.joined(separator: "\n"))\nTests/Simulation/run --seed \(seed) Publishing")
+            guard let trouble = story.trouble(seed: seed) else { continue }
+            Issue.record("seed \(seed): \(trouble)\nTests/Simulation/run --seed \(seed) '\(name)'")
             return
         }
     }
@@ -66,11 +61,11 @@ private struct Credulous: Ledger {
     let ledger: any Ledger
 
     func epoch() async throws -> String? { try await ledger.epoch() }
-    func publications(of digest: StageDigest, _ freshness: Freshness) async throws -> PublicationList {
-        try await ledger.publications(of: digest, freshness)
+    func publications(of digest: StageDigest) async throws -> PublicationList {
+        try await ledger.publications(of: digest)
     }
     func propose(_ publication: Publication, on _: PublicationList.Version) async throws -> Proposed {
-        let now = try await ledger.publications(of: publication.id.digest, .agreed)
+        let now = try await ledger.publications(of: publication.id.digest)
         return try await ledger.propose(publication, on: now.version)
     }
     func mark(_ publication: Publication, as state: Publication.State) async throws -> Publication.State {

@@ -64,6 +64,11 @@ struct ServedNode: Sendable {
     /// Runs a program with a home of its own.
     @discardableResult
     func program(_ name: String, _ arguments: String...) async throws -> ProgramResult {
+        try await program(name, arguments)
+    }
+
+    @discardableResult
+    func program(_ name: String, _ arguments: [String]) async throws -> ProgramResult {
         let home = folder.appending("home").string
         try FileManager.default.createDirectory(atPath: home, withIntermediateDirectories: true)
         let log = folder.appending("log-\(UInt64.random(in: .min ... .max))").string

@@ -1,4 +1,4 @@
-// weft itself and docker against a node's registry.
+// weft itself, docker and podman against a node's registry.
 import BlobStore
 import Foundation
 import Glibc
@@ -66,6 +66,37 @@ import Testing
                 let again = try await docker(["pull", copy])
                 #expect(again.isGood, "\(again.output)")
             }
+        }
+    }
+
+    @Test(
+        .enabled(
+            if: Programs.areExpected("podman", "skopeo") && geteuid() == 0, "podman, skopeo or root is missing"))
+    func `pull and push with a login: podman`() async throws {
+        try await ServedNode.run(ServedNode.withUser) { node in
+            let layout = node.folder.appending("layout")
+            _ = try SmallImage.writeLayout(to: layout, byteCount: 1 << 20)
+            let (name, copy) = ("\(node.host)/team/app:v1", "\(node.host)/team/copy:v1")
+            let put = try await node.program(
+                "skopeo", "copy", "--dest-tls-verify=false", "--dest-creds", "ann:secret", "oci:\(layout):v1",
+                "docker://\(name)")
+            try #require(put.isGood, "\(put.output)")
+            func podman(_ command: String, _ arguments: [String]) async throws -> ProgramResult {
+                let places = ["root", "runroot", "tmpdir"].map { "--\($0)=\(node.folder)/podman/\($0)" }
+                return try await node.program("podman", places + [command, "--tls-verify=false"] + arguments)
+            }
+            let pull = try await podman("pull", [name])
+            try #require(pull.isGood, "\(pull.output)")
+            let stranger = try await podman("push", [name, copy])
+            #expect(!stranger.isGood && stranger.output.contains("unauthorized"), "\(stranger.output)")
+            let account = ["--authfile=\(node.folder)/account", "--username=ann"]
+            #expect(try await !podman("login", account + ["--password=wrong", node.host]).isGood)
+            let login = try await podman("login", account + ["--password=secret", node.host])
+            #expect(login.isGood, "\(login.output)")
+            let push = try await podman("push", [account[0], name, copy])
+            #expect(push.isGood, "\(push.output)")
+            let again = try await podman("pull", [copy])
+            #expect(again.isGood, "\(again.output)")
         }
     }
 

@@ -77,6 +77,21 @@ import Testing
         }
     }
 
+    @Test func `are told of to who looks after the node`() async throws {
+        let (digest, blob) = (BlobDigest(of: []), pattern(10))
+        func faults(_ method: HTTPRequest.Method, _ path: String, body: [UInt8] = []) async -> [RegistryFault] {
+            scratch.log.faults.withLock { $0 = [] }
+            _ = await registry(method, path, body: body)
+            return scratch.log.faults.withLock { $0 }
+        }
+        for path in ["/etc/passwd", "/v2/../../etc/passwd", "/v2/app/manifests/..%2fx", "/v2/app/blobs/sha256:.."] {
+            #expect(await faults(.get, path) == [.name], "\(path)")
+        }
+        #expect(await faults(.post, "/v2/app/blobs/uploads/?digest=\(digest)", body: blob) == [.body])
+        #expect(await faults(.put, "/v2/app/manifests/v1", body: blob) == [.body])
+        #expect(await faults(.get, "/v2/app/blobs/\(digest)") == [], "what is missing is nobody's fault")
+    }
+
     @Test func `ask for more at once than they may`() async throws {
         var limits = RegistryLimits()
         limits.requestsPerAddressMax = 2

@@ -57,6 +57,7 @@ import Testing
         #expect(await pull("team/app") == 401)
         #expect(await pull("hidden") == 401)
         #expect(await pull("none") == 401, "whether it exists shows nowhere")
+        #expect(scratch.log.faults.withLock { $0 } == [], "who shows no credentials is only asked for them")
     }
 
     @Test func `let users do what settings say`() async {
@@ -84,6 +85,7 @@ import Testing
             #expect(await registry(.get, "/v2/token", fields).status == 401, "\(fields)")
         }
         #expect(registry.service.counters.refusedByRights == wrong.count * 3)
+        #expect(scratch.log.faults.withLock { $0 } == [RegistryFault](repeating: .rights, count: wrong.count * 3))
     }
 
     @Test func `know tokens, as such and as passwords`() async {

@@ -21,6 +21,7 @@ final class Scratch: Sendable {
 
     final class Log: Sendable {
         let lines = Mutex<[String]>([])
+        let faults = Mutex<[RegistryFault]>([])
     }
 
     init() throws {
@@ -49,7 +50,8 @@ final class Scratch: Sendable {
             service: RegistryService(
                 contents: contents, missing: missing, rights: rights ?? SettingsRights(.open), limits: limits,
                 upstreams: upstreams, isOwn: { $0 == Self.name }, threads: globalConcurrentExecutor, now: now,
-                log: { line in log.lines.withLock { $0.append(line) } }))
+                log: { line in log.lines.withLock { $0.append(line) } },
+                refused: { fault, _, _ in log.faults.withLock { $0.append(fault) } }))
     }
 
     /// Files that a killed process would leave behind, without its lock.

@@ -79,18 +79,3 @@ import Testing
         #expect(throws: RegistryError.self) { try next("https://a.example/", "ftp://a.example/") }
     }
 }
-
-@Suite struct `Dates of HTTP` {
-    @Test(arguments: [
-        ("Sun, 06 Nov 1994 08:49:37 GMT", 784_111_777), ("Thu, 01 Jan 1970 00:00:00 GMT", 0),
-        ("Thu, 29 Feb 2024 12:00:00 GMT", 1_709_208_000),
-    ])
-    func `are read`(text: String, seconds: Int64) {
-        #expect(HTTPDate.seconds(text) == seconds)
-    }
-
-    @Test(arguments: ["", "now", "Sun, 06 Nov 1994", "Sun, 06 Nox 1994 08:49:37 GMT", "Sun, 06 Nov 1994 25:49:37 GMT"])
-    func `that are none aren't`(text: String) {
-        #expect(HTTPDate.seconds(text) == nil)
-    }
-}

@@ -36,6 +36,19 @@ import Testing
         #expect((images["web/front-end"]?["Stages"] as? [[String: Any]])?.count == 2)
     }
 
+    @Test func `the JSON report names the nodes that made a stage`() throws {
+        let facts = try SmallWorld.facts()
+        let stages = [[], ["a", "b"]].map {
+            StageRecord(name: "RUN1", facts: facts, pulledFrom: nil, isRebuilt: true, nodes: $0, duration: .zero)
+        }
+        let text = BuildReport.json([SmallWorld.record("app", facts: facts, stages: stages)])
+        let json = try JSONSerialization.jsonObject(with: Data(text))
+        let report = try #require(json as? [String: Any])
+        let images = try #require(report["Images"] as? [String: [String: Any]])
+        let told = try #require(images["app"]?["Stages"] as? [[String: Any]])
+        #expect(told.map { $0["Nodes"] as? [String] } == [nil, ["a", "b"]])
+    }
+
     @Test func `without images the maps are empty`() {
         #expect(
             String(decoding: BuildReport.json([]), as: UTF8.self)

@@ -32,6 +32,18 @@ import Testing
         #expect(stepped.nodes == [1])
     }
 
+    @Test func `a shard is not recalled for a node that others keep busy`() {
+        var stepped = oneOfTwo(StageWork())
+        let held = stepped.running[0]
+        stepped.send(.nodeJoined(NodeID(1), .init(run: 1, transfer: 0, busy: 1)))
+        stepped.now = second
+        stepped.send(.tick)
+        #expect(stepped.effects.isEmpty)
+        stepped.send(.nodeJoined(NodeID(1), .init(run: 1, transfer: 0)))
+        stepped.send(.tick)
+        #expect(stepped.effects == [.recall(stepped.build, StageIndex(0), held.node, held.attempt)])
+    }
+
     @Test func `a shard that had started after all stays where it is`() {
         var stepped = oneOfTwo(StageWork())
         stepped.now = second

@@ -72,6 +72,39 @@ import Testing
         #expect(stepped.nodes == places)
     }
 
+    @Test func `a stage goes where its parent was made, not where that was published`() {
+        var stepped = SteppedBuild(nodes: 3, slots: 2)
+        let made = stepped.add(StageWork(place: .node(NodeID(2))))
+        let published = stepped.add(StageWork(slot: .transfer, place: .node(NodeID(0))), [made])
+        stepped.add(StageWork(bytes: 1 << 20), [published])
+        stepped.tell()
+        for _ in 0..<2 { stepped.finishNext() }
+        #expect(stepped.nodes == [2])
+        // The same for one that is heard of later.
+        stepped.add(StageWork(bytes: 1 << 20), [published])
+        stepped.tell()
+        #expect(stepped.nodes == [2, 2])
+    }
+
+    @Test func `a stage goes where most of its bytes were before, however many nodes there are`() {
+        var stepped = SteppedBuild(nodes: 30, slots: 1)
+        for _ in 0..<3 {
+            stepped.add(
+                StageWork(bytes: 100 << 20, home: NodeID(25)), held: [NodeID(15): 20 << 20, NodeID(20): 90 << 20])
+        }
+        stepped.tell()
+        #expect(stepped.nodes == [20, 15, 25])
+    }
+
+    @Test func `a stage that can't run where its parent did goes where the rest of its bytes is`() {
+        var stepped = SteppedBuild(nodes: 30, slots: 1)
+        let parent = stepped.add(StageWork(place: .node(NodeID(3))))
+        for _ in 0..<2 { stepped.add(StageWork(bytes: 100 << 20), [parent], held: [NodeID(20): 90 << 20]) }
+        stepped.tell()
+        stepped.report(0)
+        #expect(stepped.nodes == [3, 20])
+    }
+
     @Test func `a free slot is used even if the bytes are elsewhere`() {
         var stepped = SteppedBuild(nodes: 2, slots: 1)
         let parent = stepped.add(StageWork())
@@ -81,6 +114,20 @@ import Testing
         stepped.tell()
         stepped.report(0)
         #expect(stepped.nodes == [first, 1 - first])
+    }
+
+    @Test func `a node that others keep busy gets a stage when no other node is free`() {
+        var stepped = SteppedBuild(nodes: 2, slots: 2)
+        stepped.send(.nodeJoined(NodeID(0), .init(run: 2, transfer: 0, busy: 2)))
+        for _ in 0..<3 { stepped.add(StageWork(bytes: 1 << 20), held: [NodeID(0): 1 << 20]) }
+        stepped.tell()
+        #expect(stepped.nodes == [1, 1, 0])
+        // What this build has there is not the work of others.
+        stepped.send(.nodeJoined(NodeID(1), .init(run: 2, transfer: 0, busy: 2)))
+        stepped.report(0)
+        stepped.add(StageWork())
+        stepped.tell()
+        #expect(stepped.nodes == [1, 0, 1])
     }
 
     @Test func `the home wins where costs are equal`() {

@@ -25,8 +25,8 @@ struct SteppedBuild {
     var nodes: [UInt32] { running.map(\.node.raw) }
 
     @discardableResult
-    mutating func add(_ work: StageWork, _ parents: [StageIndex] = []) -> StageIndex {
-        batch.append(work, parents: parents)
+    mutating func add(_ work: StageWork, _ parents: [StageIndex] = [], held: [NodeID: Int64] = [:]) -> StageIndex {
+        batch.append(work, parents: parents, held: held)
     }
 
     mutating func tell() {

@@ -26,7 +26,7 @@ import Testing
                     name: "default", network: .nat, users: .own, publish: [all], memory: 8 << 30, processes: 4_096,
                     time: .seconds(3_600), reuse: [])
             ],
-            administrators: [], ledger: nil, locks: nil, metrics: nil,
+            administrators: [], ledger: nil, repoNames: RepoNames(groups: []), locks: nil, metrics: nil,
             log: LogSettings(level: .info, format: .text), drainTimeout: .seconds(60))
         #expect(node == expected)
         // Nulls are as good as absent.
@@ -140,6 +140,8 @@ import Testing
     @Test func `of a client is found where it should be`() {
         #expect(ClientSettingsPlace(option: "x", environment: ["WEFT_MESH": "y", "HOME": "/h"]) == .named("x"))
         #expect(ClientSettingsPlace(option: nil, environment: ["WEFT_MESH": "y", "HOME": "/h"]) == .named("y"))
+        #expect(ClientSettingsPlace(option: "none", environment: ["WEFT_MESH": "y", "HOME": "/h"]) == .refused)
+        #expect(ClientSettingsPlace(option: nil, environment: ["WEFT_MESH": "none", "HOME": "/h"]) == .refused)
         #expect(
             ClientSettingsPlace(option: "", environment: ["WEFT_MESH": "", "HOME": "/h"])
                 == .usual("/h/.weft/mesh.yaml"))

@@ -51,6 +51,15 @@ import Testing
         #expect(Endpoint("0.0.0.0:1")?.isWildcard == true && Endpoint("[::]:1")?.isWildcard == true)
         #expect(Endpoint("10.0.0.1:1")?.isWildcard == false)
     }
+
+    @Test func `is told to others as they reach it`() throws {
+        let (host, own) = (try #require(Endpoint("10.0.0.1:5090")), try #require(Endpoint("127.0.0.1:5090")))
+        #expect(Endpoint("0.0.0.0:7")?.reachable(from: host)?.description == "10.0.0.1:7")
+        #expect(Endpoint("10.0.0.2:7")?.reachable(from: host)?.description == "10.0.0.2:7")
+        #expect(Endpoint("localhost:7")?.reachable(from: own)?.description == "localhost:7")
+        // There the others have locks of their own.
+        #expect(Endpoint("localhost:7")?.reachable(from: host) == nil)
+    }
 }
 
 @Suite struct `A pattern of repos` {

@@ -1,4 +1,5 @@
 // Exchanges between nodes over loopback: mutual TLS and HTTP/2, both sides ours.
+import Glibc
 import HTTPMessages
 import HTTPTypes
 import LinkTesting
@@ -17,6 +18,23 @@ import Testing
             let (_, who) = try await peer.exchange(get("/who"))
             #expect(try await who.bytes(atMost: 10_000) == TestCertificates.shared.der("node-2"))
             #expect(peer.certificate == TestCertificates.shared.der("node-1"))
+        }
+    }
+
+    /// Whoever publishes compares clocks by it.
+    @Test func `an answer says when it was given, unless its service did`() async throws {
+        let said = HTTPDate.text(1_000_000_000)
+        let service = FunctionService { request in
+            guard request.path == "/said" else { return await echo.answer(request) }
+            return ServedResponse(HTTPResponse(status: .ok, headerFields: [.date: said]))
+        }
+        try await withPeersListener(service) { listener in
+            let peer = try await connect(to: listener)
+            let before = Int64(time(nil))
+            let (head, _) = try await peer.exchange(get("/hello"))
+            let date = try #require(head.headerFields[.date].flatMap { HTTPDate.seconds($0) })
+            #expect((before...Int64(time(nil))).contains(date))
+            #expect(try await peer.exchange(get("/said")).0.headerFields[.date] == said)
         }
     }
 

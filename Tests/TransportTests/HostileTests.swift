@@ -23,6 +23,25 @@ private func talk(to port: Int, _ pieces: [String]) async throws -> String {
     return try await done.futureResult.get()
 }
 
+/// A node that says these bytes when TLS is there, and then nothing until the other side closes.
+private func talkSecurely(to port: Int, _ bytes: [UInt8]) async throws {
+    let loop = MultiThreadedEventLoopGroup.singleton.next()
+    let done = loop.makePromise(of: String.self)
+    let context = try peersContext(.client, "node-2")
+    _ = try await ClientBootstrap(group: loop).channelInitializer { channel in
+        channel.eventLoop.makeCompletedFuture {
+            let secure = try SecureHandler(
+                context, peer: .dns("node-1"), watch: WireWatch(counters: [], limits: .peers) { _ in },
+                chooseProtocol: { secure, _ in
+                    let said = ByteBuffer(bytes: bytes)
+                    secure.send(said.readableBytesSpan)
+                }, handshakeFailed: { _ in })
+            try channel.pipeline.syncOperations.addHandlers([secure, Collector(done)])
+        }
+    }.connect(host: "127.0.0.1", port: port).get()
+    _ = try await done.futureResult.get()
+}
+
 private final class Collector: ChannelInboundHandler {
     typealias InboundIn = ByteBuffer
     private var bytes = ByteBuffer()
@@ -102,6 +121,20 @@ private func failure(_ body: () async throws -> Void) async -> TransportFailure?
             let answer = try await talk(to: listener.port, ["GET /hello HTTP/1.1\r\nhost: a\r\nx-slow: "])
             #expect(answer.isEmpty)
             #expect(listener.traffic.brokenOff == 1)
+        }
+    }
+
+    @Test func `nobody may be slow with a head over HTTP/2`() async throws {
+        var limits = LinkLimits.peers
+        limits.headTimeMax = .milliseconds(50)
+        // Empty SETTINGS, and HEADERS without END_HEADERS: `:method GET`, and a CONTINUATION that never comes.
+        let settings: [UInt8] = [0, 0, 0, 4, 0, 0, 0, 0, 0]
+        let headers: [UInt8] = [0, 0, 1, 1, 0, 0, 0, 0, 1, 0x82]
+        try await withPeersListener(limits: limits) { listener in
+            try await talkSecurely(
+                to: listener.port, Array("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".utf8) + settings + headers)
+            #expect(listener.traffic.brokenOff == 1)
+            #expect(listener.refusals.counts.filter { $0.value > 0 } == [.slowness: 1])
         }
     }
 

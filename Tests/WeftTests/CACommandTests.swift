@@ -2,6 +2,9 @@
 import ArgumentParser
 import Authority
 import Foundation
+import Logging
+import Mesh
+import Peering
 import Settings
 import SystemPackage
 import Testing
@@ -61,6 +64,40 @@ private final class CAFolder: Sendable {
         #expect(client.buildClass == "ci")
         #expect(client.join.map(\.description) == ["10.0.0.1:5090", "10.0.0.2:5090", "[fd00::3]:5090"])
         #expect(try CertificateFile(FilePath(client.certificate)).leaf.classes == ["ci", "release"])
+    }
+
+    @Test func `makes a mesh whose certificates renew themselves`() async throws {
+        let folder = try CAFolder()
+        let words = ["--node", "a=10.0.0.1", "--node", "b=10.0.0.2", "--client", "me", "--client", "ci", "--renewer"]
+        await #expect(throws: UsageError.self) {
+            try await CAInitCommand.parse(words + ["c", "--dir", folder.mesh]).run()
+        }
+        try await CAInitCommand.parse(words + ["b", "--dir", folder.mesh]).run()
+        let nodes = try ["a", "b"].map { try SettingsFile.node("\(folder.mesh)/nodes/\($0)/node.yaml") }
+        #expect(nodes[0].tls?.authorityKey == nil)
+        let tls = try #require(nodes[1].tls)
+        #expect(tls.renews == [.client("ci")])
+        let authority = try MeshAuthority(
+            certificate: FilePath(tls.authority), key: FilePath(try #require(tls.authorityKey)))
+        #expect(try authority.certificate.fingerprint == folder.files.authority().certificate.fingerprint)
+        #expect(try folder.files.entry(.client, "ci").files.read().lifetime == PeerRole.node.lifetime)
+        // A stolen key of an administrator is to end by itself.
+        #expect(nodes.map(\.administrators) == [[.client("me")], [.client("me")]])
+        #expect(try folder.files.entry(.client, "me").files.read().lifetime == PeerRole.client.lifetime)
+    }
+
+    @Test func `makes nodes whose keys are good for no builds, when told to`() async throws {
+        let folder = try CAFolder()
+        try await folder.run("init", "--node", "a=10.0.0.1", "--only-clients-build")
+        // One more is like the others, unless somebody says what it may.
+        try await folder.run("issue", "node", "b=10.0.0.2")
+        try await folder.run("issue", "node", "c=10.0.0.3", "--class", "default")
+        let classes = try ["a", "b", "c"].map { try folder.files.entry(.node, $0).files.read().classes }
+        #expect(classes == [[], [], ["default"]])
+        #expect(!FileManager.default.fileExists(atPath: folder.mesh + "/nodes/a/mesh.yaml"))
+        #expect(throws: (any Error).self) {
+            try CAIssueCommand.Node.parse(["d", "--class", "ci", "--only-clients-build"])
+        }
     }
 
     @Test func `makes nodes of one host that do not get in each other's way`() async throws {
@@ -177,6 +214,44 @@ private final class CAFolder: Sendable {
         try await folder.run("list")
     }
 
+    @Test func `adds a node with its config to a mesh that is there`() async throws {
+        let folder = try CAFolder()
+        try await folder.run(
+            "init", "--node", "a=10.0.0.1", "--node", "b=10.0.0.2", "--node", "c=fd00::3", "--client", "me", "--port",
+            "7000")
+        try await folder.run("issue", "node", "d=10.0.0.4,d.example.com")
+        let node = try SettingsFile.node("\(folder.mesh)/nodes/d/node.yaml")
+        #expect(node.name == "d" && node.peers?.listen.description == "10.0.0.4:7000")
+        #expect(node.peers?.join.map(\.description).sorted() == ["10.0.0.1:7000", "10.0.0.2:7000", "[fd00::3]:7000"])
+        #expect(node.administrators == [.client("me")])
+        #expect(node.ledger == .voters(names: ["a", "b", "c"], own: nil))
+        let builds = try SettingsFile.client(option: "\(folder.mesh)/nodes/d/mesh.yaml", environment: [:])
+        #expect(builds?.join.first?.description == "10.0.0.4:7000" && builds?.join.count == 4)
+        // What people changed stays.
+        let file = folder.files.entry(.node, "d").folder.appending("node.yaml")
+        try CertificateFiles.write("name: d", to: file, isSecret: false, replaces: true)
+        try await folder.run("issue", "node", "d=10.0.0.5", "--force")
+        #expect(try CertificateFiles.read(file) == "name: d")
+    }
+
+    @Test func `replaces a certificate by one like it, but for what is said`() async throws {
+        let folder = try CAFolder()
+        try await folder.run("init", "--node", "a=10.0.0.1", "--only-clients-build")
+        try await folder.run("issue", "node", "b=10.0.0.2")
+        let (node, client) = (folder.files.entry(.node, "b").files, folder.files.entry(.client, "ci").files)
+        #expect(try node.read().classes == [])
+        try await folder.run("issue", "node", "b", "--class", "ci", "--days", "3", "--force")
+        let (first, address) = (try node.read(), try HostAddress("10.0.0.2"))
+        #expect(first.classes == ["ci"] && first.subject.addresses.contains(address))
+        try await folder.run("issue", "node", "b=10.0.0.3", "--force")
+        let second = try node.read()
+        #expect(second.classes == ["ci"] && second.lifetime == first.lifetime && second.serial != first.serial)
+        #expect(!second.subject.addresses.contains(address))
+        try await folder.run("issue", "client", "ci=ci,release", "--days", "30")
+        try await folder.run("issue", "client", "ci", "--force")
+        #expect(try client.read().classes == ["ci", "release"] && client.read().lifetime == first.lifetime * 10)
+    }
+
     @Test func `signs whom it denies, and takes it back`() async throws {
         let folder = try CAFolder()
         // Nobody listens there.
@@ -234,9 +309,42 @@ private final class CAFolder: Sendable {
 }
 
 @Suite struct `The mesh of a client` {
+    @Test func `is that of the node on its host, where it has none of its own`() async throws {
+        let folder = try CAFolder()
+        try await folder.run("init", "--node", "a=10.0.0.1", "--node", "b=10.0.0.2")
+        let path = folder.mesh + "/nodes/b/mesh.yaml"
+        let found = try SettingsFile.client(option: nil, environment: ["HOME": folder.path], ofHost: path)
+        let settings = try #require(found)
+        // As services and cron jobs may run.
+        #expect(try SettingsFile.client(option: nil, environment: [:], ofHost: path) == settings)
+        #expect(settings.join.map(\.description) == ["10.0.0.2:5090", "10.0.0.1:5090"])
+        let client = try MeshClient(settings, Logger(label: "test")) { _ in }
+        #expect(client.links.system.name == PeerIdentity.guest(of: "b"))
+    }
+
+    @Test func `is not that of a node which is gone, unless somebody names it`() async throws {
+        let folder = try CAFolder()
+        try await folder.run("init", "--node", "b=10.0.0.2")
+        let (path, files) = (folder.mesh + "/nodes/b/mesh.yaml", folder.files.entry(.node, "b").files)
+        let key = NodeKey()
+        let old = try folder.files.authority().issue(
+            files.read().subject, to: key.publicKey, seconds: 60, now: Clock.seconds - 3_600)
+        try files.write(old, key: key, replaces: true)
+        var reasons: [String] = []
+        let found = try SettingsFile.client(option: nil, environment: ["HOME": folder.path], ofHost: path) {
+            reasons.append($0)
+        }
+        #expect(found == nil && reasons.count == 1)
+        #expect(reasons.allSatisfy { $0.contains(path) && $0.contains("b.pem has expired") })
+        let named = try #require(try SettingsFile.client(option: path, environment: [:]))
+        #expect(throws: UsageError.self) { try MeshClient(named, Logger(label: "test")) { _ in } }
+        withExtendedLifetime(folder) {}
+    }
+
     @Test func `is absent where nothing names it, and an error where its file is missing`() throws {
         let folder = try CAFolder()
-        #expect(try SettingsFile.client(option: nil, environment: ["HOME": folder.path]) == nil)
+        let absent = folder.path + "/etc.yaml"
+        #expect(try SettingsFile.client(option: nil, environment: ["HOME": folder.path], ofHost: absent) == nil)
         #expect(throws: AuthorityError.missing(path: folder.path + "/no.yaml")) {
             try SettingsFile.client(option: folder.path + "/no.yaml", environment: [:])
         }

@@ -146,6 +146,12 @@ import Testing
         #expect(try read("build", ["WERF_PROJECT_NAME": "n"]).arguments == ["build", "--project-name=n"])
     }
 
+    @Test func `a shell and an empty entrypoint are left to run`() throws {
+        #expect(try read("run --shell=true --bash=false app").arguments == ["run", "--shell", "app"])
+        let line = ["run", "--entrypoint", "", "app", "--", "id"]
+        #expect(try CommandLineReader(environment: [:]).read(line).arguments == line)
+    }
+
     @Test func `a container's command is left as it is`() throws {
         let line = "run app -- sh --follow --cache-repo x"
         #expect(try read(line).arguments.joined(separator: " ") == line)

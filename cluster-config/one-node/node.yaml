@@ -7,7 +7,7 @@ name: one
 # Where the node stands: a rack, a room, a site. Layers come from the own zone first.
 # zone: default
 
-# Folder of layers and caches. No other weft may use it.
+# Folder of layers and caches. Builds on this host may share it, another node may not.
 store: /var/lib/weft
 
 # The node's certificate, from `weft ca issue node`. Read again when a file changes.
@@ -23,6 +23,9 @@ store: /var/lib/weft
 #   # The authority's key. With it this node renews the others' certificates; give it to one or two
 #   # nodes.
 #   authorityKey: tls/authority.key
+#   # With `authorityKey`: clients that get new certificates, too, as client:NAME or class:NAME.
+#   # Absent: none, so that one that was stolen soon ends.
+#   renews: ['client:ci']
 
 # Links to other nodes and clients: HTTP/2, with certificates on both sides.
 # peers:
@@ -84,7 +87,7 @@ registry:
 capacity:
   # Stages that run at once. Absent: as many as cores.
   # slots: 4
-  # Layers that come and go at once.
+  # Layers that come from other nodes at once.
   # transfers: 16
   # Memory of all stages together. Absent: four fifths of the host's.
   # memory: 12GiB
@@ -148,6 +151,14 @@ capacity:
 #   etcd: 
 #   # With `etcd`: of all its keys. Absent: weft/.
 #   prefix: 
+#   # Registries and repos that builds call by several names: the same in all nodes' configs. Each
+#   # node's own registry is one for itself: never list two of them as one. Absent: none.
+#   repos:
+#       # The name that counts: a registry's, or that of one repo, as in
+#       # `registry.example.com/shop`.
+#     - name: registry.example.com
+#       # The others.
+#       aliases: ['10.0.0.9:5000', registry.corp]
 
 # Voters only: locks for builds by werf, the same at all voters: `werf build --synchronization
 # http://NODE:55581`.

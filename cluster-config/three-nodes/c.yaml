@@ -5,7 +5,7 @@
 # Name of this node, as in its certificate.
 name: c
 
-# Folder of layers and caches. No other weft may use it.
+# Folder of layers and caches. Builds on this host may share it, another node may not.
 store: /var/lib/weft-mesh/c
 
 # The node's certificate, from `weft ca issue node`. Read again when a file changes.

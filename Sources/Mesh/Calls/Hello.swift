@@ -6,7 +6,7 @@ struct Hello: Message, Hashable {
     let versions: ClosedRange<UInt32>
     /// The version of weft.
     let program: String
-    /// As in its certificate.
+    /// As in its certificate, or that of a guest of the node that the certificate names.
     let name: String
 
     /// Versions that this program speaks.
@@ -31,7 +31,13 @@ struct Hello: Message, Hashable {
         guard oldest >= 1, newest >= oldest else { throw MessageError("newest", .outOfRange) }
         versions = oldest...newest
         program = try fields.text(3, "program", max: WireName.nodeBytesMax)
-        name = try fields.nodeName(4, "name")
+        guard let name = try fields.optionalText(4, "name", max: PeerIdentity.callingBytesMax) else {
+            throw MessageError("name", .missing)
+        }
+        guard WireName.isNode(PeerIdentity.certified(name)) else {
+            throw MessageError("name", .invalid("isn't the name of a node"))
+        }
+        self.name = name
     }
 
     /// The newest version that both speak; nil when there is none.

@@ -30,6 +30,7 @@ final class LinkSession: Sendable {
     }
 
     let link: any PeerLink
+    let peer: PeerIdentity
     let limits: CallLimits
     let clock: MeshClock
     let counts: CallCounts
@@ -41,10 +42,11 @@ final class LinkSession: Sendable {
     let state: Mutex<State>
 
     init(
-        _ link: any PeerLink, limits: CallLimits, clock: MeshClock, counts: CallCounts, unfinished: UnfinishedBytes,
-        isDenied: @escaping @Sendable () -> Bool
+        _ link: any PeerLink, with peer: PeerIdentity, limits: CallLimits, clock: MeshClock, counts: CallCounts,
+        unfinished: UnfinishedBytes, isDenied: @escaping @Sendable () -> Bool
     ) {
         self.link = link
+        self.peer = peer
         self.limits = limits
         self.clock = clock
         self.counts = counts
@@ -54,8 +56,6 @@ final class LinkSession: Sendable {
         madeAt = clock.now()
         state = Mutex(State(heardAt: madeAt))
     }
-
-    var peer: PeerIdentity { link.peer }
 
     // MARK: The end
 

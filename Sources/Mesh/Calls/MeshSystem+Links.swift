@@ -38,7 +38,8 @@ extension MeshSystem {
         do throws(Unfit) {
             let hello = try await greet(link)
             let session = LinkSession(
-                link, limits: limits, clock: clock, counts: counts, unfinished: unfinished, isDenied: isDenied)
+                link, with: link.peer.calling(itself: hello.name) ?? link.peer, limits: limits, clock: clock,
+                counts: counts, unfinished: unfinished, isDenied: isDenied)
             state.withLock { $0.sessions.append(session) }
             defer { state.withLock { $0.sessions.removeAll { $0 === session } } }
             isReady(hello.program)
@@ -104,7 +105,7 @@ extension MeshSystem {
 
     /// Why there is nothing to talk about; nil when there is.
     private func refusal(of theirs: Hello, _ peer: PeerIdentity) -> String? {
-        guard theirs.name == peer.name else {
+        guard peer.calling(itself: theirs.name) != nil else {
             return "it calls itself \(theirs.name), and its certificate says \(peer.name)"
         }
         guard hello.version(with: theirs) == nil else { return nil }

@@ -137,7 +137,9 @@ extension NodeDesk {
         target("node.claim/1", "C5claimyAA12ClaimAnswersVAA0E5QueryVYaKFTE", [.node], .seconds(10)),
         target("node.refreshClaims/1", "C13refreshClaimsyyAA12ClaimRefreshVYaKFTE", [.node], .seconds(10)),
         target("node.releaseClaims/1", "C13releaseClaimsyyAA13ClaimReleasesVYaKFTE", [.node], .seconds(10)),
-        target("node.certificate/1", "C11certificateyAA17CertificateAnswerOAA0E5QueryVYaKFTE", [.node], .seconds(10)),
+        target(
+            "node.certificate/2", "C11certificateyAA17CertificateAnswerOAA0E5QueryVYaKFTE", [.node, .client],
+            .seconds(10)),
         target(
             "node.ledger/1", "C6ledgeryAA12LedgerAnswerOAA0E5QueryVYaKFTE", [.node, .client], .seconds(30)),
         target("node.drain/1", "C5drainyyAA11DrainReasonVYaKFTE", [.node, .client], .seconds(10)),

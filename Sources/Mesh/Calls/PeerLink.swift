@@ -20,6 +20,28 @@ package struct PeerIdentity: Hashable, Sendable {
     }
 }
 
+/// Builds on a node's own host have the node's certificate, and are clients. They go by a name that no certificate has: under
+/// the node's own, others would call them in its place.
+extension PeerIdentity {
+    private static let guestMark = "."
+    /// Bytes of what somebody calls itself: a name, and the mark before it.
+    static let callingBytesMax = WireName.nodeBytesMax + guestMark.utf8.count
+
+    package static func guest(of node: String) -> String { guestMark + node }
+
+    /// Whose certificate is shown by who calls itself `name`.
+    package static func certified(_ name: String) -> String {
+        name.hasPrefix(guestMark) ? String(name.dropFirst(guestMark.count)) : name
+    }
+
+    /// Who has this certificate and calls itself `name`; nil for who may not.
+    func calling(itself name: String) -> PeerIdentity? {
+        if name == self.name { return self }
+        guard role == .node, name == Self.guest(of: self.name) else { return nil }
+        return PeerIdentity(name: name, role: .client, classes: classes)
+    }
+}
+
 /// A two-way pipe of frames to another node or client. Frames arrive whole and in their order, or the link ends.
 package protocol PeerLink: Sendable {
     var peer: PeerIdentity { get }

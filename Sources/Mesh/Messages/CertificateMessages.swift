@@ -1,17 +1,22 @@
-// How a node asks another for its next certificate, and what it is told.
+// How a node or client asks a node for its next certificate, and what it is told.
 
 package struct CertificateQuery: Hashable, Sendable {
     /// PKCS#10, DER: for the new key, signed by it.
     package let request: [UInt8]
     /// The certificate that is to be followed, DER.
     package let certificate: [UInt8]
+    /// Made of the request with that certificate's key: others know the certificate, too.
+    package let signature: [UInt8]
 
-    /// Bytes of either.
+    /// Bytes of the request, and of the certificate.
     package static let bytesMax = 16 << 10
+    /// Bytes of an Ed25519 signature.
+    package static let signatureBytesMax = 64
 
-    package init(request: [UInt8], certificate: [UInt8]) {
+    package init(request: [UInt8], certificate: [UInt8], signature: [UInt8]) {
         self.request = request
         self.certificate = certificate
+        self.signature = signature
     }
 }
 
@@ -27,11 +32,13 @@ extension CertificateQuery: Message {
     package func write(to fields: inout FieldWriter) {
         fields.data(1, request)
         fields.data(2, certificate)
+        fields.data(3, signature)
     }
 
     package init(from fields: inout FieldReader) throws(MessageError) {
         request = try fields.data(1, "request", max: Self.bytesMax)
         certificate = try fields.data(2, "certificate", max: Self.bytesMax)
+        signature = try fields.data(3, "signature", max: Self.signatureBytesMax)
     }
 }
 

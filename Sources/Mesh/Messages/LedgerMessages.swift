@@ -27,9 +27,10 @@ package struct LedgerQuery: Hashable, Sendable {
     package enum Question: Hashable, Sendable {
         /// Who the voters are: any node knows.
         case voters
+        /// Where the query names a repo, it is answered only if the asker's build could publish to it now.
         case epoch
-        /// All publications of a digest; `isAgreed`: with everything that was recorded before the question was asked.
-        case publications(StageDigest, isAgreed: Bool)
+        /// All publications of a digest, with everything that was recorded before the question was asked.
+        case publications(StageDigest)
         /// To be recorded if the list is still that of `version`.
         case propose(LedgerRecord, version: Int64)
         /// `unlessTagged`: the asker knew it without its tag, and gives up nothing that has got one since.
@@ -54,6 +55,8 @@ package struct LedgerQuery: Hashable, Sendable {
         case succeed(keys: [String])
         /// These keys.
         case keys
+        /// Records of stages that count no more since long ago, and whose tags are gone, are to be dropped.
+        case forget([StageID])
     }
 
     package let question: Question
@@ -78,6 +81,7 @@ package struct LedgerRecord: Hashable, Sendable {
         case won = 1
         case tagged = 2
         case rejected = 3
+        case cleaned = 4
     }
 
     package let id: StageID
@@ -135,6 +139,7 @@ package enum LedgerAnswer: Hashable, Sendable {
     case status(VoterStatus)
     case restored
     case keys([String])
+    case forgotten
     case failed(LedgerFailure)
 }
 

@@ -21,10 +21,11 @@ extension LedgerQuery.Question: Message {
     package func write(to fields: inout FieldWriter) {
         switch self {
         case .voters: fields.group(1) { _ in }
-        case .publications(let digest, let isAgreed):
+        case .publications(let digest):
             fields.group(2) { fields in
                 fields.digest(1, digest)
-                fields.flag(2, isAgreed)
+                // Without it a voter of an earlier version answers from a copy that may be old.
+                fields.flag(2, true)
             }
         case .propose(let record, let version):
             fields.group(3) { fields in
@@ -49,6 +50,7 @@ extension LedgerQuery.Question: Message {
         case .restore(let records): fields.group(13) { $0.messages(1, records) }
         case .succeed(let keys): fields.group(14) { $0.texts(1, keys) }
         case .keys: fields.group(15) { _ in }
+        case .forget(let stages): fields.group(16) { $0.messages(1, stages) }
         }
     }
 
@@ -57,7 +59,7 @@ extension LedgerQuery.Question: Message {
         case 1: self = try fields.group(1, "voters") { _ in .voters }
         case 2:
             self = try fields.group(2, "publications") { fields throws(MessageError) in
-                .publications(try fields.stageDigest(1, "digest"), isAgreed: try fields.flag(2, "isAgreed"))
+                .publications(try fields.stageDigest(1, "digest"))
             }
         case 3:
             self = try fields.group(3, "propose") { fields throws(MessageError) in
@@ -95,6 +97,10 @@ extension LedgerQuery.Question: Message {
                 .succeed(keys: try fields.texts(1, "keys", max: LedgerLimits.keysMax))
             }
         case 15: self = try fields.group(15, "keys") { _ in .keys }
+        case 16:
+            self = try fields.group(16, "forget") { fields throws(MessageError) in
+                .forget(try fields.messages(1, "stages", max: LedgerLimits.recordsMax))
+            }
         case let tag: throw MessageError("", .unknownCase(tag))
         }
     }
@@ -115,6 +121,7 @@ extension LedgerAnswer: Message {
         case .status(let status): fields.message(10, status)
         case .restored: fields.group(11) { _ in }
         case .keys(let keys): fields.group(12) { $0.texts(1, keys) }
+        case .forgotten: fields.group(13) { _ in }
         }
     }
 
@@ -147,6 +154,7 @@ extension LedgerAnswer: Message {
             self = try fields.group(12, "keys") { fields throws(MessageError) in
                 .keys(try fields.texts(1, "keys", max: LedgerLimits.keysMax))
             }
+        case 13: self = try fields.group(13, "forgotten") { _ in .forgotten }
         case let tag: throw MessageError("", .unknownCase(tag))
         }
     }

@@ -20,11 +20,20 @@ package struct NodeCard: Hashable, Sendable {
     package let ledger: String
     /// Classes of builds that it works for, and how many of their stages fit beside each other. Empty: all of them.
     package let classSlots: [ClassSlots]
+    /// `host:port` of its listener for locks; "" without one.
+    package let locksAddress: String
 
     /// Stages of a class that it runs at once.
     package func slots(of buildClass: String) -> Int {
         classSlots.first { $0.buildClass == buildClass }.map { min($0.slots, slots) }
             ?? (classSlots.isEmpty ? slots : 0)
+    }
+
+    /// Orders that take slots of a class, whoever gave them and of whatever class they are: those that don't fit in the slots
+    /// which the class can't use. No more than there can be, whatever the node says.
+    func orders(inSlotsOf buildClass: String) -> Int {
+        let orders = min(running, SlotQueue.waitersMax) + min(waiting, SlotQueue.waitersMax)
+        return max(orders - (slots - slots(of: buildClass)), 0)
     }
 
     /// Why it takes no stages of a class; nil when it does.
@@ -37,7 +46,7 @@ package struct NodeCard: Hashable, Sendable {
     package init(
         name: String, version: String, zone: String, peerAddress: String, registryAddress: String, slots: Int,
         transfers: Int, memoryBytes: Int64?, isDraining: Bool, isFull: Bool = false, running: Int, waiting: Int,
-        ledger: String = "", classSlots: [ClassSlots] = []
+        ledger: String = "", classSlots: [ClassSlots] = [], locksAddress: String = ""
     ) {
         self.name = name
         self.version = version
@@ -53,6 +62,7 @@ package struct NodeCard: Hashable, Sendable {
         self.waiting = waiting
         self.ledger = ledger
         self.classSlots = classSlots
+        self.locksAddress = locksAddress
     }
 }
 
@@ -116,6 +126,7 @@ extension NodeCard: Message {
         fields.text(12, ledger)
         fields.flag(13, isFull)
         fields.messages(14, classSlots)
+        fields.text(15, locksAddress)
     }
 
     package init(from fields: inout FieldReader) throws(MessageError) {
@@ -133,6 +144,7 @@ extension NodeCard: Message {
         ledger = try fields.text(12, "ledger", max: WireName.nodeBytesMax)
         isFull = try fields.flag(13, "isFull")
         classSlots = try fields.messages(14, "classSlots")
+        locksAddress = try fields.text(15, "locksAddress", max: WireName.addressBytesMax)
     }
 }
 

@@ -216,8 +216,9 @@ package final class MeshNodes: Sendable {
     private func ask(_ address: PeerAddress, isTeller: Bool) async -> Answer? {
         do {
             let (name, desk) = try await links.node(at: address)
-            let card = try await desk.card()
             let rows = isTeller ? try await desk.members().rows : []
+            // Last: what it says of the node's work is soon out of date.
+            let card = try await desk.card()
             let others = rows.filter { $0.state == .alive || $0.state == .suspect }
                 .compactMap { PeerAddress($0.peerAddress) }
             if !others.isEmpty { state.withLock { $0.told = Set(others) } }
@@ -265,7 +266,8 @@ package final class MeshNodes: Sendable {
         let slots = refusal == nil ? card.slots(of: buildClass) : 0
         guard let makeWorker, slots > 0 || isNew else { return nil }
         let arrival = NodeArrival(
-            id: number, name: answer.name, capacity: Scheduler.NodeCapacity(run: slots, transfer: 0),
+            id: number, name: answer.name,
+            capacity: .init(run: slots, transfer: 0, busy: card.orders(inSlotsOf: buildClass)),
             worker: makeWorker(answer.address))
         return (arrival, wasAlone)
     }

@@ -45,7 +45,9 @@ enum RegistryRoute: Hashable, Sendable {
         case "uploads" where parts.count >= 4 && parts[parts.count - 3] == "blobs":
             let name = try name(parts.dropLast(3))
             if last.isEmpty { return .uploads(name) }
-            guard let id = UploadID(last) else { throw RegistryRefusal(.uploadUnknown, "there is no such upload") }
+            guard let id = UploadID(last) else {
+                throw RegistryRefusal(.uploadUnknown, "there is no such upload", fault: .name)
+            }
             return .upload(name, id)
         default: throw nothing
         }
@@ -63,7 +65,7 @@ enum RegistryRoute: Hashable, Sendable {
         let text = withColons(text)
         if let reference = ManifestReference(text) { return reference }
         guard !text.contains(":") else { throw badDigest(text) }
-        throw RegistryRefusal(.manifestUnknown, "\(PrintableText.quoted(text)) is no tag")
+        throw RegistryRefusal(.manifestUnknown, "\(PrintableText.quoted(text)) is no tag", fault: .name)
     }
 
     private static func digest(_ text: Substring) throws(RegistryRefusal) -> BlobDigest {
@@ -74,7 +76,8 @@ enum RegistryRoute: Hashable, Sendable {
 
     static func badDigest(_ text: String) -> RegistryRefusal {
         RegistryRefusal(
-            .digestInvalid, "\(PrintableText.quoted(text)) is not sha256: and 64 lower-case hexadecimal digits")
+            .digestInvalid, "\(PrintableText.quoted(text)) is not sha256: and 64 lower-case hexadecimal digits",
+            fault: .name)
     }
 
     /// The only letter that clients write in another form; any other `%` makes no name.

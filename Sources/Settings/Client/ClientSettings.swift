@@ -63,17 +63,20 @@ package struct ClientSettings: Equatable, Sendable {
 package enum ClientSettingsPlace: Equatable, Sendable {
     /// The user named it: it must exist.
     case named(String)
-    /// Where it is by default: when it is absent, there is no mesh.
+    /// Where it is by default: when it is absent, the user has none.
     case usual(String)
-    /// No home, no name: no mesh.
+    /// No home, no name: the user has none.
     case nowhere
+    /// The user wants none, whatever there is.
+    case refused
+
+    /// In place of a file.
+    private static let refusal = "none"
 
     /// `--mesh FILE`, else `$WEFT_MESH`, else `~/.weft/mesh.yaml`.
     package init(option: String?, environment: [String: String]) {
-        if let option, !option.isEmpty {
-            self = .named(option)
-        } else if let path = environment["WEFT_MESH"], !path.isEmpty {
-            self = .named(path)
+        if let path = [option, environment["WEFT_MESH"]].compactMap(\.self).first(where: { !$0.isEmpty }) {
+            self = path == Self.refusal ? .refused : .named(path)
         } else if let home = environment["HOME"], !home.isEmpty {
             self = .usual(home + "/.weft/mesh.yaml")
         } else {

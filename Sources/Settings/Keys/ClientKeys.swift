@@ -21,7 +21,8 @@ extension KeyTable {
             "locks[].repos", "['registry.example.com/shop/**']",
             "Repos: shop/** in any registry, or with the registry before."),
         DocumentedKey(
-            "locks[].at", "http://10.0.0.1:55581", "As `--synchronization` has it: a server, kubernetes://…, or :local."
+            "locks[].at", "mesh",
+            "As `--synchronization` has it: mesh (`locks` of the voters' configs), http://HOST:PORT, kubernetes://…, or :local."
         ),
     ])
 }

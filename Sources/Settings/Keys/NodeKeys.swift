@@ -5,7 +5,9 @@ extension KeyTable {
         DocumentedKey("name", "a", "Name of this node, as in its certificate."),
         DocumentedKey(
             "zone", "default", "Where the node stands: a rack, a room, a site. Layers come from the own zone first."),
-        DocumentedKey("store", "/var/lib/weft", "Folder of layers and caches. No other weft may use it."),
+        DocumentedKey(
+            "store", "/var/lib/weft",
+            "Folder of layers and caches. Builds on this host may share it, another node may not."),
 
         DocumentedKey("tls", "", "The node's certificate, from `weft ca issue node`. Read again when a file changes."),
         DocumentedKey("tls.certificate", "tls/a.pem", "The certificate, then its authority's."),
@@ -15,6 +17,10 @@ extension KeyTable {
         DocumentedKey(
             "tls.authorityKey", "tls/authority.key",
             "The authority's key. With it this node renews the others' certificates; give it to one or two nodes."),
+        DocumentedKey(
+            "tls.renews", "['client:ci']",
+            "With `authorityKey`: clients that get new certificates, too, as client:NAME or class:NAME. Absent: none, so that "
+                + "one that was stolen soon ends."),
 
         DocumentedKey("peers", "", "Links to other nodes and clients: HTTP/2, with certificates on both sides."),
         DocumentedKey("peers.listen", "10.0.0.1:5090", "Address to listen at."),
@@ -61,7 +67,7 @@ extension KeyTable {
 
         DocumentedKey("capacity", "", "What builds may take of this host."),
         DocumentedKey("capacity.slots", "4", "Stages that run at once. Absent: as many as cores."),
-        DocumentedKey("capacity.transfers", "16", "Layers that come and go at once."),
+        DocumentedKey("capacity.transfers", "16", "Layers that come from other nodes at once."),
         DocumentedKey("capacity.memory", "12GiB", "Memory of all stages together. Absent: four fifths of the host's."),
         DocumentedKey("capacity.disk", "200GiB", "Size of the store; the least used goes first. Absent: no bound."),
         DocumentedKey(
@@ -122,6 +128,14 @@ extension KeyTable {
             "In place of `voters`: an etcd that is there, spoken to by this node for others, as in [https://10.0.0.9:2379]."
         ),
         DocumentedKey("ledger.prefix", "", "With `etcd`: of all its keys. Absent: weft/."),
+        DocumentedKey(
+            "ledger.repos", "",
+            "Registries and repos that builds call by several names: the same in all nodes' configs. Each node's own "
+                + "registry is one for itself: never list two of them as one. Absent: none."),
+        DocumentedKey(
+            "ledger.repos[].name", "registry.example.com",
+            "The name that counts: a registry's, or that of one repo, as in `registry.example.com/shop`."),
+        DocumentedKey("ledger.repos[].aliases", "['10.0.0.9:5000', registry.corp]", "The others."),
 
         DocumentedKey(
             "locks", "",

@@ -14,7 +14,8 @@ extension NodeSettings {
         }
         try checkMesh(root, hasTLS: tls != nil, hasPeers: peers != nil)
         let store = try root.folder("store")?.path ?? "/var/lib/weft"
-        let ledger = try root.section("ledger").map { section throws(SettingsError) in
+        let agreed = try root.section("ledger")
+        let ledger = try agreed.map { section throws(SettingsError) in
             try LedgerSettings(section, node: name, peers: peers, store: store)
         }
         let capacity = try CapacitySettings(try root.inside("capacity"))
@@ -23,26 +24,13 @@ extension NodeSettings {
             store: store, tls: tls, peers: peers,
             registry: try RegistrySettings(try root.inside("registry"), node: tls),
             capacity: capacity, classes: try BuildClass.all(root, capacity: capacity),
-            administrators: try administrators(root), ledger: ledger, locks: try locks(root, ledger),
+            administrators: try root.certified("administrators"), ledger: ledger, repoNames: try RepoNames(agreed),
+            locks: try locks(root, ledger),
             metrics: try root.section("metrics").map { section throws(SettingsError) in
                 try section.required("listen", try section.endpoint("listen"))
             },
             log: try LogSettings(try root.inside("log")),
             drainTimeout: try root.span("drainTimeout", in: drainRange) ?? .seconds(60))
-    }
-
-    private static func administrators(_ root: SectionReader) throws(SettingsError) -> [Principal] {
-        var administrators: [Principal] = []
-        for item in try root.list("administrators") ?? [] {
-            let text = try root.text(of: item, "administrators")
-            guard let principal = Principal(text), principal.hasCertificate else {
-                throw root.refuse(
-                    "administrators", item, "has `\(SettingsText.shown(text))`.",
-                    "Write client:NAME, node:NAME or class:NAME.")
-            }
-            administrators.append(principal)
-        }
-        return administrators
     }
 
     private static func locks(_ root: SectionReader, _ ledger: LedgerSettings?) throws(SettingsError) -> Endpoint? {
@@ -73,6 +61,20 @@ extension SectionReader {
         let nothing = SettingsNode(content: .mapping([]), line: node.line, column: node.column)
         return try SectionReader(nothing, path: inner(key), source: source, of: self)
     }
+
+    /// Those who are known by a certificate; empty when the key is absent.
+    fileprivate func certified(_ key: String) throws(SettingsError) -> [Principal] {
+        var principals: [Principal] = []
+        for item in try list(key) ?? [] {
+            let text = try text(of: item, key)
+            guard let principal = Principal(text), principal.hasCertificate else {
+                throw refuse(
+                    key, item, "has `\(SettingsText.shown(text))`.", "Write client:NAME, node:NAME or class:NAME.")
+            }
+            principals.append(principal)
+        }
+        return principals
+    }
 }
 
 extension TLSFiles {
@@ -82,6 +84,11 @@ extension TLSFiles {
         authority = try section.required("authority", try section.file("authority"))
         denied = try section.file("denied")
         authorityKey = try section.file("authorityKey")
+        renews = try section.certified("renews")
+        if authorityKey == nil, let node = section.value("renews") {
+            throw section.refuse(
+                "renews", node, "is for a node that has the authority's key.", "Name that as `authorityKey`, too.")
+        }
     }
 }
 

@@ -17,6 +17,8 @@ package struct NodeSettings: Equatable, Sendable {
     package let administrators: [Principal]
     /// Nil for a mesh without one.
     package let ledger: LedgerSettings?
+    /// Of repos in the ledger.
+    package let repoNames: RepoNames
     /// Where builds by werf take their locks; nil: nowhere. Only nodes that speak to the ledger's etcd have it.
     package let locks: Endpoint?
     /// Nil: no metrics.
@@ -35,13 +37,19 @@ package struct TLSFiles: Equatable, Sendable {
     package let denied: String?
     /// This node may renew others' certificates.
     package let authorityKey: String?
+    /// Clients whose certificates it may renew.
+    package let renews: [Principal]
 
-    package init(certificate: String, key: String, authority: String, denied: String?, authorityKey: String?) {
+    package init(
+        certificate: String, key: String, authority: String, denied: String? = nil, authorityKey: String? = nil,
+        renews: [Principal] = []
+    ) {
         self.certificate = certificate
         self.key = key
         self.authority = authority
         self.denied = denied
         self.authorityKey = authorityKey
+        self.renews = renews
     }
 }
 
@@ -54,7 +62,7 @@ package struct PeerSettings: Equatable, Sendable {
 package struct CapacitySettings: Equatable, Sendable {
     /// Stages at once.
     package let slots: Int
-    /// Layers at once.
+    /// Layers that come at once.
     package let transfers: Int
     /// Bytes.
     package let memory: Int

@@ -16,6 +16,9 @@ package struct RegistrySettings: Equatable, Sendable {
     /// Repos whose images can be had again.
     package let caches: [RepoPattern]
 
+    /// All under which clients know it.
+    package var addresses: [Endpoint] { [advertise, listen] + names }
+
     /// True for repos without an upstream's name that `push` has a rule for, and for projects that are built here: what
     /// the mesh has of them counts before what Docker Hub has by the same name. Its own images of one word are asked for
     /// as `library/WORD`.

@@ -46,6 +46,12 @@ package struct Endpoint: Hashable, Sendable, CustomStringConvertible {
     /// Every address of the host: nothing that another host could call.
     package var isWildcard: Bool { host == "0.0.0.0" || host == "::" }
 
+    /// The same listener as others call it who know the host by the address `other`; nil when only the host itself can.
+    package func reachable(from other: Endpoint) -> Endpoint? {
+        if isWildcard { return Endpoint(host: other.host, port: port) }
+        return isLoopback && !other.isLoopback ? nil : self
+    }
+
     private static func isAddressByte(_ byte: UInt8) -> Bool {
         isDigit(byte) || byte == UInt8(ascii: ":") || byte == UInt8(ascii: ".")
             || (UInt8(ascii: "a")...UInt8(ascii: "f")).contains(byte | 0x20)

@@ -24,6 +24,9 @@ struct AuthorityFolder {
         return Entry(role: role, name: name, folder: folder, files: PeerFiles(folder: folder, name: name))
     }
 
+    /// Nil for who has none, and where it can't be read.
+    func certificate(_ role: PeerRole, _ name: String) -> CertifiedPeer? { try? entry(role, name).files.read() }
+
     /// Who has a certificate here, nodes first, by name.
     func entries() -> [Entry] {
         PeerRole.allCases.flatMap { role in

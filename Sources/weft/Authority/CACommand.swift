@@ -7,7 +7,8 @@ struct CACommand: AsyncParsableCommand {
         commandName: "ca", abstract: "Make a mesh's authority and certificates.",
         discussion: """
             EXAMPLES
-              weft ca init --node a=10.0.0.1 --node b=10.0.0.2 --node c=10.0.0.3 --client ci
+              weft ca init --node a=10.0.0.1 --node b=10.0.0.2 --node c=10.0.0.3 \\
+                  --client me --client ci --renewer a
                                               everything for a mesh of three nodes
               weft ca issue node d=10.0.0.4   one node more
               weft ca issue client ann        one client more, for a day
@@ -15,6 +16,9 @@ struct CACommand: AsyncParsableCommand {
               weft ca renew --all             new certificates for all nodes and clients
               weft ca show a.pem              what is in a certificate, and is it good?
               weft ca deny ann --reason left  do not believe somebody any more
+
+            Builds on a node's own host use the mesh with the node's certificate, which has the class `default` for them: who \
+            takes a node's key can have stages built and publish wherever that class may. `--only-clients-build` leaves it out.
             """,
         subcommands: [
             CAInitCommand.self, CAIssueCommand.self, CARenewCommand.self, CAShowCommand.self, CAListCommand.self,
@@ -31,6 +35,14 @@ struct AuthorityFlags: ParsableArguments {
     var json = false
 
     var files: AuthorityFolder { AuthorityFolder(FilePath(folder)) }
+}
+
+/// What nodes' certificates are good for beside being a node.
+struct NodeClassFlags: ParsableArguments {
+    @Flag(help: "No class for nodes: builds on their hosts don't use the mesh, and their keys are good for no builds.")
+    var onlyClientsBuild = false
+
+    var classes: [String] { onlyClientsBuild ? [] : [PeerOperand.usualClass] }
 }
 
 struct LifetimeFlags: ParsableArguments {

@@ -9,12 +9,14 @@ struct CADenyCommand: AsyncParsableCommand {
         discussion: """
             EXAMPLES
               weft ca deny ann --reason 'left the team'
-              weft ca deny 4c1f…(40 digits, see weft ca list --json) --reason 'lost laptop'
+              weft ca deny 4c1f… --reason 'lost laptop'   (weft ca list --json has it)
               weft ca deny ann --undo
               weft ca deny                    tell the mesh again whom it denies
 
-            A name denies all its certificates, those to come too. The list is signed with the authority's key and given to
-            every node that answers from here; nodes tell each other and their clients, within seconds.
+            A name denies all its certificates, those to come too. A serial number denies one certificate and all that it was \
+            renewed to, whoever did it; `weft ca issue --force` gives its owner one that is good. The list is signed with the \
+            authority's key and given to every node that answers from here; nodes tell each other and their clients, within \
+            seconds.
             """)
 
     @Argument(help: "Name of a node or client, or a certificate's serial number.")
@@ -40,7 +42,9 @@ struct CADenyCommand: AsyncParsableCommand {
         try CertificateFiles.write(list.text, to: files.denied, isSecret: false, replaces: true)
         try files.spreadDenied()
         if let subject,
-            !files.entries().contains(where: { $0.name == subject || (try? $0.files.read().serial) == subject })
+            !files.entries().contains(where: {
+                $0.name == subject || (try? $0.files.read().isOfLineage(subject)) == true
+            })
         {
             Failure.note("Warning: `\(subject)` is nobody in \(files.path).")
         }

@@ -8,10 +8,12 @@ struct CAInitCommand: AsyncParsableCommand {
         commandName: "init", abstract: "Make a mesh: its authority, certificates, and a config file for each node.",
         discussion: """
             EXAMPLES
-              weft ca init --node a=10.0.0.1 --node b=10.0.0.2 --node c=10.0.0.3 --client ci
+              weft ca init --node a=10.0.0.1 --node b=10.0.0.2 --node c=10.0.0.3 \\
+                  --client me --client ci --renewer a
               weft ca init --dir mesh --name office --node a=10.0.0.1,a.example.com
 
-            Each node's and client's folder is ready to be copied to its host. The authority's key stays here.
+            Each node's and client's folder is ready to be copied to its host. The authority's key stays here, unless \
+            --renewer gives it to a node, too: without it somebody has to renew certificates with `weft ca renew`.
             """)
 
     @Option(help: "Name of the mesh.")
@@ -24,7 +26,9 @@ struct CAInitCommand: AsyncParsableCommand {
 
     @Option(
         name: .customLong("client"),
-        help: "NAME=CLASS,…: a client, and the classes that its builds may have; may be repeated.")
+        help: ArgumentHelp(
+            "NAME=CLASS,…: a client, and the classes that its builds may have; may be repeated. The first one may administer "
+                + "the nodes, too."))
     var clients: [String] = []
 
     @Option(
@@ -32,6 +36,16 @@ struct CAInitCommand: AsyncParsableCommand {
             "How many nodes keep the ledger, the first ones: 0, 1, 3, 5 or 7. (default: 3 in a mesh of three and more)",
             valueName: "number"))
     var voters: Int?
+
+    @Option(
+        help: ArgumentHelp(
+            "The node that renews certificates: of nodes, and of clients but the first, which then last for 30 days. It gets "
+                + "the authority's key: who takes that from it can make nodes and clients and lift any denial, and only a "
+                + "new authority helps then.",
+            valueName: "node"))
+    var renewer: String?
+
+    @OptionGroup var ofNodes: NodeClassFlags
 
     @Option(help: "Port that nodes call each other at.")
     var port = MeshPorts.peers
@@ -46,7 +60,8 @@ struct CAInitCommand: AsyncParsableCommand {
     }
 
     func run() async throws {
-        let mesh = try MeshPlan(nodes: nodes, clients: clients, port: port, voters: voters)
+        let mesh = try MeshPlan(
+            nodes: nodes, clients: clients, port: port, voters: voters, renewer: renewer, nodeClasses: ofNodes.classes)
         let files = authority.files
         try refuseReplacing(mesh, files)
         let signer = try MeshAuthority.create(name: name, now: Clock.seconds)
@@ -57,12 +72,19 @@ struct CAInitCommand: AsyncParsableCommand {
         try makeLedger(of: mesh, files)
         var rows: [IssuedRow] = []
         for node in mesh.nodes {
-            rows.append(try files.issue(node.node(), by: signer, seconds: nil, replaces: force))
-            try write(try mesh.config(of: node), as: "node.yaml", for: files.entry(.node, node.name))
+            rows.append(
+                try files.issue(node.node(classes: mesh.nodeClasses), by: signer, seconds: nil, replaces: force))
+            let folder = files.entry(.node, node.name).folder
+            if force { MeshPlan.removeConfigs(from: folder) }
+            _ = try mesh.addConfigs(of: node, to: folder)
+            if node.name == mesh.renewer { try signer.write(to: folder, replaces: true) }
         }
         for client in mesh.clients {
-            rows.append(try files.issue(client.client(), by: signer, seconds: nil, replaces: force))
-            try write(try mesh.config(ofClient: client), as: "mesh.yaml", for: files.entry(.client, client.name))
+            rows.append(
+                try files.issue(client.client(), by: signer, seconds: mesh.lifetime(of: client), replaces: force))
+            try CertificateFiles.write(
+                try mesh.config(ofClient: client), to: files.entry(.client, client.name).folder.appending("mesh.yaml"),
+                isSecret: false, replaces: force)
         }
         if authority.json {
             return Output.line(try JSONText.of(MadeMesh(authority: AuthorityRow(signer.certificate), issued: rows)))
@@ -87,10 +109,6 @@ struct CAInitCommand: AsyncParsableCommand {
         for path in own + entries.map(\.folder) where CertificateFiles.exists(path) {
             throw AuthorityError.exists(path: path.string)
         }
-    }
-
-    private func write(_ text: String, as name: String, for entry: AuthorityFolder.Entry) throws {
-        try CertificateFiles.write(text, to: entry.folder.appending(name), isSecret: false, replaces: force)
     }
 
     private struct MadeMesh: Encodable {

@@ -7,9 +7,10 @@ struct CAIssueCommand: AsyncParsableCommand {
         commandName: "issue", abstract: "Issue a certificate to a node or client.",
         discussion: """
             EXAMPLES
-              weft ca issue node d=10.0.0.4,d.example.com
+              weft ca issue node d=10.0.0.4,d.example.com   one node more, with its config
               weft ca issue client ann
               weft ca issue client ci=ci,release --days 7
+              weft ca issue client ci --force               another, like the last one
             """,
         subcommands: [Node.self, Client.self])
 
@@ -19,31 +20,64 @@ struct CAIssueCommand: AsyncParsableCommand {
             discussion: """
                 EXAMPLES
                   weft ca issue node d=10.0.0.4,d.example.com
+
+                In a mesh that `weft ca init` made the node gets its config, too: copy its folder to its host, and start it. The \
+                others hear of it by themselves.
                 """)
 
         @Argument(help: "NAME=ADDRESS,…: the node's name, and the IP addresses and DNS names that it is reached at.")
         var node: String
 
-        @Option(name: .customLong("class"), help: "A class of builds whose rights the node has; may be repeated.")
+        @Option(
+            name: .customLong("class"),
+            help:
+                "A class that builds on the node's own host may have; may be repeated. (default: those of the other nodes)"
+        )
         var classes: [String] = []
+
+        @OptionGroup var usual: NodeClassFlags
 
         @Flag(help: "Also a certificate of the ledger: for a node that is or becomes one of `ledger.voters`.")
         var voter = false
 
-        @Flag(help: "Replace the certificate that it has.")
+        @Flag(help: "Replace the certificate that it has. What is not said stays as it was.")
         var force = false
 
         @OptionGroup var lifetime: LifetimeFlags
         @OptionGroup var authority: AuthorityFlags
 
+        func validate() throws {
+            guard classes.isEmpty || !usual.onlyClientsBuild else {
+                throw ValidationError("--class and --only-clients-build exclude each other.")
+            }
+        }
+
         func run() async throws {
-            let subject = try PeerOperand(node).node(classes: classes)
+            let (files, operand) = (authority.files, try PeerOperand(node))
+            let old = force ? files.certificate(.node, operand.name) : nil
+            let mesh = try MeshPlan(of: files, with: operand)
+            let subject = try subject(operand, old?.subject, mesh)
             if voter {
-                let files = authority.files
                 let mesh = try files.authority().certificate.name.split(separator: " ").last.map(String.init) ?? "mesh"
                 _ = try files.issueLedger(to: subject, by: files.makeLedgerAuthority(mesh))
             }
-            try CAIssueCommand.issue(subject, authority, lifetime, replaces: force)
+            try CAIssueCommand.issue(subject, authority, seconds: lifetime.seconds ?? old?.lifetime, replaces: force)
+            let folder = files.entry(.node, operand.name).folder
+            guard let mesh, try mesh.addConfigs(of: operand, to: folder), !authority.json else { return }
+            Output.line(
+                mesh.isOneHost
+                    ? "Start it: weft node --config \(folder)/node.yaml"
+                    : "Copy them to /etc/weft on its host, and start it: weft node --config /etc/weft/node.yaml")
+        }
+
+        private func subject(
+            _ operand: PeerOperand, _ old: CertificateSubject?, _ mesh: MeshPlan?
+        ) throws -> CertificateSubject {
+            let isSaid = !classes.isEmpty || usual.onlyClientsBuild
+            let classes = isSaid ? classes : old?.classes ?? mesh?.nodeClasses ?? usual.classes
+            guard let old, operand.details.isEmpty else { return try operand.node(classes: classes) }
+            return try CertificateSubject(
+                name: operand.name, role: .node, classes: classes, addresses: old.addresses)
         }
     }
 
@@ -58,22 +92,24 @@ struct CAIssueCommand: AsyncParsableCommand {
         @Argument(help: "NAME=CLASS,…: the client's name, and the classes that its builds may have; `default` if none.")
         var client: String
 
-        @Flag(help: "Replace the certificate that it has.")
+        @Flag(help: "Replace the certificate that it has. What is not said stays as it was.")
         var force = false
 
         @OptionGroup var lifetime: LifetimeFlags
         @OptionGroup var authority: AuthorityFlags
 
         func run() async throws {
-            try CAIssueCommand.issue(try PeerOperand(client).client(), authority, lifetime, replaces: force)
+            let operand = try PeerOperand(client)
+            let old = force ? authority.files.certificate(.client, operand.name) : nil
+            let subject = try operand.details.isEmpty ? old?.subject ?? operand.client() : operand.client()
+            try CAIssueCommand.issue(subject, authority, seconds: lifetime.seconds ?? old?.lifetime, replaces: force)
         }
     }
 
     private static func issue(
-        _ subject: CertificateSubject, _ flags: AuthorityFlags, _ lifetime: LifetimeFlags, replaces: Bool
+        _ subject: CertificateSubject, _ flags: AuthorityFlags, seconds: Int64?, replaces: Bool
     ) throws {
-        let row = try flags.files.issue(
-            subject, by: flags.files.authority(), seconds: lifetime.seconds, replaces: replaces)
+        let row = try flags.files.issue(subject, by: flags.files.authority(), seconds: seconds, replaces: replaces)
         if flags.json { return Output.line(try JSONText.of(row)) }
         for line in IssuedRow.lines([row]) { Output.line(line) }
         Output.line("Its files are in \(flags.files.entry(subject.role, subject.name).folder).")

@@ -2,6 +2,9 @@
 import Authority
 
 struct PeerOperand {
+    /// Of builds that nobody says more of.
+    static let usualClass = "default"
+
     let name: String
     /// What stands behind the sign, in parts.
     let details: [String]
@@ -14,14 +17,14 @@ struct PeerOperand {
             parts.count == 2 ? parts[1].split(separator: ",", omittingEmptySubsequences: false).map(String.init) : []
     }
 
-    /// A node: details are its addresses; without any it is reached by its name.
-    func node(classes: [String] = []) throws -> CertificateSubject {
+    /// A node: details are its addresses; without any it is reached by its name. `classes`: of builds on its own host.
+    func node(classes: [String] = [PeerOperand.usualClass]) throws -> CertificateSubject {
         try CertificateSubject(name: name, role: .node, classes: classes, addresses: addresses)
     }
 
-    /// A client: details are its classes; `default` when there are none.
+    /// A client: details are its classes.
     func client() throws -> CertificateSubject {
-        try CertificateSubject(name: name, role: .client, classes: details.isEmpty ? ["default"] : details)
+        try CertificateSubject(name: name, role: .client, classes: details.isEmpty ? [Self.usualClass] : details)
     }
 
     /// In the order in which they were given.

@@ -19,7 +19,7 @@ struct BuildCommand: AsyncParsableCommand {
               weft build --dev                  with uncommitted changes
               weft build --check-built-images   only say what is missing
               weft build --keep-going --trace build.json
-              weft build --verify               make everything twice, on two nodes, and compare the files
+              weft build --verify               make everything twice, and compare
             """)
 
     @Argument(
@@ -62,7 +62,7 @@ struct BuildCommand: AsyncParsableCommand {
         let records: [ImageRecord]
         do {
             (outcome, records) = try await BuildSession(opened: opened, parts: parts, flags: build, verifies: verify)
-                .build(images, copyingTo: finals.finalRepo, tagging: tags.addCustomTag)
+                .build(images, copyingTo: finals.finalRepo, tagging: tags.addCustomTag) { outcome, _ in outcome }
         } catch {
             console.end(failure: "\(error)")
             await parts.close()

@@ -1,4 +1,4 @@
-// A build whose final images are copied to a final repo or get further tags: what can't be done is said before it begins.
+// A build and what follows it: final images are copied and tagged, a command uses them, what is lost by then is built again.
 import Building
 import Images
 import Mesh
@@ -8,12 +8,14 @@ import Publishing
 import Reports
 
 extension BuildSession {
-    /// Builds the images that `patterns` select and everything that they need, then copies final ones to `finalRepo` and
-    /// gives them their further tags. A stage that can't be copied, since a part of it is lost, is built again. Beside the
-    /// outcome: the images' records as reports have them.
-    func build(
-        _ patterns: [String], copyingTo finalRepo: String?, tagging customTags: [String] = []
-    ) async throws -> (BuildOutcome, [ImageRecord]) {
+    /// Builds the images that `patterns` select and everything that they need, copies final ones to `finalRepo`, gives them
+    /// their further tags, and hands the outcome to `use`, a failed build's, too. A build reuses stages without a look at
+    /// their layers: where a layer turns out to be lost afterwards, the stage is rejected, and all of this done again.
+    /// Beside the result of `use`: the images' records as reports have them.
+    func build<Value: Sendable>(
+        _ patterns: [String], copyingTo finalRepo: String?, tagging customTags: [String] = [],
+        then use: @escaping @Sendable (BuildOutcome, LayerSupply) async throws -> Value
+    ) async throws -> (Value, [ImageRecord]) {
         let supply = try parts.supply(opened.project)
         let images = try finalImages(patterns, finalRepo, customTags, supply)
         var session = self
@@ -22,22 +24,33 @@ extension BuildSession {
         var retries = 0
         while true {
             let outcome = try await session.build(reading)
-            guard let images, BuildCommand.failure(of: outcome) == nil else { return (outcome, outcome.records) }
             do {
-                return (outcome, try await deliver(outcome.records, images))
+                return try await stoppable {
+                    let isDone = BuildCommand.failure(of: outcome) == nil
+                    let delivered = try await isDone ? images?.deliver(outcome.records) : nil
+                    return (try await use(outcome, supply), delivered ?? outcome.records)
+                }
             } catch {
-                guard !supply.broken.isEmpty, retries < Self.retriesMax, !parts.signals.isStopped else { throw error }
+                guard !supply.broken.isEmpty, !parts.signals.isStopped else { throw error }
+                guard retries < Self.retriesMax else {
+                    throw UsageError(
+                        "parts of the images were lost after each of \(retries + 1) builds: see what deletes blobs of "
+                            + "\(parts.repoName(opened.project)), and build again. The last loss: \(error)")
+                }
                 retries += 1
                 parts.report(Self.again)
             }
         }
     }
 
-    private func deliver(_ records: [ImageRecord], _ images: FinalImages) async throws -> [ImageRecord] {
-        let delivering = Task { try await images.deliver(records) }
-        parts.signals.call { delivering.cancel() }
+    /// Ctrl-C cancels it.
+    private func stoppable<Value: Sendable>(
+        _ work: @escaping @Sendable () async throws -> Value
+    ) async throws -> Value {
+        let working = Task { try await work() }
+        parts.signals.call { working.cancel() }
         do {
-            return try await delivering.value
+            return try await working.value
         } catch is CancellationError { throw UsageError("stopped by the user") }
     }
 
@@ -56,10 +69,8 @@ extension BuildSession {
         do {
             repository = try RepositoryName(written)
         } catch { throw UsageError("--final-repo=\(written): \(error)") }
-        let export = ImageExport(
-            store: parts.store, client: parts.client, supply: supply,
-            images: try parts.ownStages(opened.project), report: parts.report)
-        return FinalRepo(name: written, repository: repository, export: export)
+        return FinalRepo(
+            name: written, repository: repository, export: try parts.export(of: opened.project, from: supply))
     }
 
     private func customTagger(_ templates: [String], _ patterns: [String], _ repo: FinalRepo?) throws -> CustomTagger {

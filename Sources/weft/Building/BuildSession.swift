@@ -54,9 +54,10 @@ struct BuildSession {
     }
 
     private func outcome(of reading: Reading) async throws -> BuildOutcome {
-        guard let client = try MeshClient.open(parts.flags.mesh, parts.logger) else {
-            return try await attempts(reading, nil)
+        let client = try MeshClient.open(parts.flags.mesh, parts.logger) { [report = parts.report] in
+            report(.warning($0))
         }
+        guard let client else { return try await attempts(reading, nil) }
         return try await client.run { try await attempts(reading, client) }
     }
 
@@ -106,14 +107,21 @@ struct BuildSession {
             Worker(runner: parts.runner(table, supply)), slots: limit ?? Self.slots, transfers: Self.transfersMax,
             supply,
             table)
-        let ledger =
-            parts.isLocal
-            ? nil
-            : try await mesh.ledger(of: parts.repository().description, patience: flags.publishPatience())
-        let repo = MeshRepo(repo: try parts.repo(opened, supply, ledger: ledger), note: mesh.note)
+        let ledger = parts.isLocal ? nil : try await mesh.ledger(of: parts.repository().description)
+        let patience = try flags.publishPatience()
+        let repo = MeshRepo(
+            repo: try parts.repo(
+                opened, supply, ledger: ledger.map { mesh.patient($0, limit: patience) },
+                clockOffsets: mesh.clockOffsets, lockServers: mesh.lockServers),
+            note: mesh.note)
         let isVerified = verifies || client.settings.verifies
+        if parts.lockPlace.isMesh, !flags.checkBuiltImages { try await mesh.requireLocks() }
+        async let _: Void = mesh.look(at: flags.checkBuiltImages ? nil : ledger)
         return try await mesh.nodes.watched {
-            try await attempt(images, table, supply, repo, nodes: nodes, isVerified: isVerified, note: mesh.note)
+            let end = try await attempt(
+                images, table, supply, repo, nodes: nodes, isVerified: isVerified, note: mesh.note)
+            if ledger != nil, !flags.checkBuiltImages, end.outcome.failure == nil { await mesh.sweep(repo) }
+            return end
         }
     }
 
@@ -127,7 +135,8 @@ struct BuildSession {
         let learned = LearnedDurations(root: parts.store.root, project: opened.project.name, report: parts.report)
         let request = BuildRequest(
             project: opened.project.name, images: images, mode: flags.checkBuiltImages ? .check : .build,
-            tasksLimit: limit, keepsGoing: flags.keepGoing, durations: learned.read(), commit: opened.commit,
+            tasksLimit: limit, keepsGoing: flags.keepGoing, runsAhead: nodes.hasOthers,
+            durations: learned.read(), commit: opened.commit,
             builder: "weft-" + Weft.version,
             repo: parts.repoName(opened.project), beganAt: NodeParts.now())
         let clock = ContinuousClock()

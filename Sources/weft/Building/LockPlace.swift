@@ -35,6 +35,10 @@ struct LockPlace {
                 "\(origin): images of this host's own store are locked on this host. "
                     + "Name a registry with --repo, or leave --synchronization and WERF_SYNCHRONIZATION away")
         }
+        var reason = "there is no mesh. Name its config with --mesh"
+        guard try address != .mesh || SettingsFile.client(option: flags.mesh, unfit: { reason = $0 }) != nil else {
+            throw UsageError("\(origin): \(reason)")
+        }
     }
 
     private static func configured(_ flags: RepoFlags) throws -> String? {
@@ -48,10 +52,18 @@ struct LockPlace {
         return String(address[..<data.upperBound]) + "…"
     }
 
+    /// They are those of the mesh's voters.
+    var isMesh: Bool { address == .mesh }
+
     func files() throws -> any PublishLock { try FileLocks(home: home) }
 
-    /// - Parameter markers: of the repo that is published to.
-    func locks(_ markers: MarkerImages, report: @escaping @Sendable (BuildEvent) -> Void) throws -> any PublishLock {
+    /// - Parameters:
+    ///   - markers: of the repo that is published to.
+    ///   - voters: where those of the mesh serve locks.
+    func locks(
+        _ markers: MarkerImages, voters: @escaping @Sendable () async throws -> [String],
+        report: @escaping @Sendable (BuildEvent) -> Void
+    ) throws -> any PublishLock {
         let news: @Sendable (LockNews) -> Void = { news in
             switch news {
             case .detail(let text): report(.detail(text))
@@ -60,6 +72,8 @@ struct LockPlace {
         }
         switch address {
         case .local: return try files()
+        case .mesh:
+            return HTTPLocks(LockServer(ofMesh: voters), tags: markers, now: NodeParts.now, report: news)
         case .server(let address):
             return HTTPLocks(LockServer(address), tags: markers, now: NodeParts.now, report: news)
         case .kubernetes(let address):

@@ -4,6 +4,7 @@ import Building
 import Digests
 import Foundation
 import Ledgers
+import Locks
 import Logging
 import Mesh
 import Peering
@@ -18,7 +19,7 @@ struct MeshBuild {
     let client: MeshClient
     let nodes: MeshNodes
     let layers: PeerLayers
-    private let parts: NodeParts
+    let parts: NodeParts
 
     init(_ client: MeshClient, _ parts: NodeParts, _ logger: Logger) {
         self.client = client
@@ -63,22 +64,43 @@ struct MeshBuild {
         return Coordinator.Nodes([here(run)] + arrivals, changes: nodes.changes) { try await Task.sleep(for: $0) }
     }
 
+    /// What this host remembers of the mesh's ledger.
+    var ledgerFolder: FilePath { parts.store.root.appending("ledgers").appending(client.mesh) }
+
     /// The mesh's ledger of `repo`; nil where the mesh has none. When no node says whether it has one, it has one if it had:
     /// this host remembers the epoch.
-    func ledger(of repo: String, patience: Duration) async throws -> (any Ledger)? {
+    func ledger(of repo: String) async throws -> LinkLedger? {
         let voters = LedgerVoters(client.links, join: client.join)
-        let memory = EpochFile(folder: parts.store.root.appending("ledgers").appending(client.mesh))
+        let memory = EpochFile(folder: ledgerFolder)
         let known = try memory.read()
         switch try await voters.find() {
         case .voters: break
         case .none: return nil
         case .silence: guard known != nil else { return nil }
         }
-        let ledger = LinkLedger(
+        return LinkLedger(
             voters, repo: repo, buildClass: client.settings.buildClass, epoch: known ?? "",
             learned: { try memory.write($0) })
+    }
+
+    /// Says what would keep the build from publishing now. Nobody waits for it, and no patience begins with it.
+    func look(at ledger: LinkLedger?) async {
+        do {
+            try await ledger?.requireReady()
+        } catch LedgerError.refused(let reason) {
+            parts.report(
+                .warning(
+                    "nothing can be published: \(reason). What the repo has is used. Without --repo, and with "
+                        + "--secondary-repo=\(parts.flags.repo), what it lacks is kept on this host"))
+        } catch {
+            guard !Task.isCancelled else { return }
+            parts.report(.warning("nothing can be published as it is now; building goes on: \(error)"))
+        }
+    }
+
+    func patient(_ ledger: LinkLedger, limit: Duration) -> any Ledger {
         let report = parts.report
-        return PatientLedger(ledger, limit: patience, clock: ContinuousClock()) { news in
+        return PatientLedger(ledger, limit: limit, clock: ContinuousClock()) { news in
             switch news {
             case .waits(let reason, let limit):
                 report(
@@ -89,6 +111,37 @@ struct MeshBuild {
                 report(.warning("publishing goes on: the ledger answers again, after \(time.components.seconds) s"))
             }
         }
+    }
+
+    /// Milliseconds by which this host's clock is off each node's, by node.
+    @Sendable func clockOffsets() -> [String: Int64] { client.links.clockOffsets(now: NodeParts.now()) }
+
+    /// Throws where the mesh serves none, before anything is built. Voters that are silent may answer in time.
+    func requireLocks() async throws {
+        do { _ = try await lockServers() } catch is LedgerError {}
+    }
+
+    /// Where voters serve locks: those that answer.
+    @Sendable func lockServers() async throws -> [String] {
+        let voters = try await LedgerVoters(client.links, join: client.join).list()
+        return try await Self.lockServers(voters) { await client.card(at: $0) }
+    }
+
+    /// A voter that has no address yet, since the node that named it has just started, is one that does not answer.
+    static func lockServers(
+        _ voters: [LedgerVoter], card: @escaping @Sendable (PeerAddress) async -> NodeCard?
+    ) async throws -> [String] {
+        let cards = try await mapBounded(voters, atOnce: LedgerLimits.votersMax) { voter -> NodeCard? in
+            guard let place = PeerAddress(voter.address) else { return nil }
+            return await card(place)
+        }
+        let addresses = cards.compactMap { $0?.locksAddress }.filter { !$0.isEmpty }
+        guard !addresses.isEmpty || cards.contains(nil) else {
+            throw LockError(
+                "the mesh serves no locks: name an address under `locks.listen` in the configs of all voters, or another "
+                    + "place with --synchronization")
+        }
+        return addresses.map { "http://" + $0 }
     }
 
     private var troubles: String { nodes.troubles.map { "\n  " + $0 }.joined() }
@@ -126,6 +179,9 @@ struct MeshRepo: RejectingRepo {
     func describe(_ id: StageID) async throws -> PublishedStage? { try await repo.describe(id) }
     func keep(_ images: [KeptImage]) async throws { try await repo.keep(images) }
     func reject(_ id: StageID, reason: String) async throws { try await repo.reject(id, reason: reason) }
+    func sweep(_ records: any ListedLedger, after last: StageID?) async throws -> StageID? {
+        try await repo.sweep(records, after: last)
+    }
 
     func publish(_ order: PublishOrder) async throws -> PublishOutcome {
         note(order.holders)

@@ -1,5 +1,4 @@
 // The repos beside --repo: those whose stages are used, too, and those near this host that have layers.
-import Authority
 import Building
 import Digests
 import Images
@@ -9,7 +8,7 @@ import Registry
 import Reports
 import Settings
 import Stages
-import SystemPackage
+import TLS
 
 /// Of the flags --secondary-repo and --cache-repo, checked.
 struct OtherRepos {
@@ -53,11 +52,9 @@ struct OtherRepos {
     ) throws -> RegistryConfiguration {
         var configuration = configuration
         if let mesh = try SettingsFile.client(option: flags.mesh) {
-            let files = try [mesh.certificate, mesh.key, mesh.authority].map {
-                Array(try CertificateFiles.read(FilePath($0)).utf8)
-            }
+            let read = try MeshFiles(mesh.tls).read()
             configuration.identity = try RegistryIdentity(
-                certificates: files[0], key: files[1], authorities: files[2])
+                certificates: read.identity.certificates, key: read.identity.key, authorities: read.authority)
         }
         configuration.timeouts.connect = .seconds(3)
         configuration.timeouts.idle = .seconds(20)

@@ -14,23 +14,29 @@ import SystemPackage
 struct RunCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "run",
-        abstract: "Build an image if needed, and run a command in it.",
+        abstract: "Build an image if needed, and run it.",
         discussion: """
-            Without a command the image's own entrypoint and command run. It reads what weft is given to read; there is \
-            no terminal. Changes to files are thrown away. The exit code is the command's.
+            As with docker run, arguments after -- take the place of the image's CMD: they go to its ENTRYPOINT where it \
+            has one. The program reads what weft is given to read; there is no terminal. Changes to files are thrown \
+            away. The exit code is the program's.
 
             EXAMPLES
               weft run backend
-              weft run backend -- /bin/sh -c 'ls /app'
+              weft run backend -- --port 8080
+              weft run backend --entrypoint ls -- /app
+              weft run backend --shell < look-around.sh
               weft run tools -- psql shop < dump.sql
             """)
 
     @Argument(help: ArgumentHelp("The image.", valueName: "image"), completion: Completions.images)
     var image: String
 
-    @Argument(parsing: .postTerminator, help: ArgumentHelp("The command, after --.", valueName: "command"))
-    var command: [String] = []
+    @Argument(
+        parsing: .postTerminator,
+        help: ArgumentHelp("What takes the place of the image's CMD, after --.", valueName: "argument"))
+    var arguments: [String] = []
 
+    @OptionGroup(title: "Running") var start: StartFlags
     @OptionGroup(title: "Building") var build: BuildFlags
     @OptionGroup(title: "Building") var network: NetworkFlags
     @OptionGroup(title: "Final images") var finals: FinalRepoFlags
@@ -39,30 +45,27 @@ struct RunCommand: AsyncParsableCommand {
     @OptionGroup(title: "Output") var log: LogFlags
 
     func run() async throws {
+        let program = try start.program(arguments)
         let console = try Console(log, isResult: false)
         let reportPath = try build.saveBuildReport ? BuildReportPath(build.buildReportPath) : nil
         let opened = try OpenedProject.open(project, store: repo)
         try check(opened.project)
         let parts = try NodeParts(repo, network: network.backendNetwork) { console.show($0) }
-        let outcome: BuildOutcome
+        let built: BaseImage
         let records: [ImageRecord]
         do {
-            (outcome, records) = try await BuildSession(opened: opened, parts: parts, flags: build)
-                .build([image], copyingTo: finals.finalRepo)
+            (built, records) = try await BuildSession(opened: opened, parts: parts, flags: build)
+                .build([image], copyingTo: finals.finalRepo) { try await brought($0, by: $1, parts.report) }
         } catch {
             console.end(failure: "\(error)")
             await parts.close()
             throw ExitCode(1)
         }
-        console.end(failure: BuildCommand.failure(of: outcome))
-        guard outcome.failure == nil, let record = outcome.records.first(where: { $0.name == image }) else {
-            await parts.close()
-            throw ExitCode(1)
-        }
+        console.end()
         if let reportPath { try ReportFile.write(records, to: reportPath) }
         let result: Result<Int32, any Error>
         do {
-            result = .success(try await stoppable(record, opened, parts))
+            result = .success(try await stoppable(built, program, parts))
         } catch is CancellationError where parts.signals.isUnread {
             result = .failure(ExitCode(1))
         } catch {
@@ -81,23 +84,28 @@ struct RunCommand: AsyncParsableCommand {
         }
     }
 
+    /// The image, with its layers on this disk.
+    private func brought(
+        _ outcome: BuildOutcome, by supply: LayerSupply, _ report: @escaping @Sendable (BuildEvent) -> Void
+    ) async throws -> BaseImage {
+        if let failure = BuildCommand.failure(of: outcome) { throw UsageError(failure) }
+        guard let record = outcome.records.first(where: { $0.name == image }),
+            let built = try await supply.image(of: StageContent(root: .published(record.facts.id)))
+        else { throw UsageError("the image \(image) was not built") }
+        _ = try await supply.layers(of: StageContent(root: .base(built)), report: report)
+        return built
+    }
+
     /// A signal ends the container, not weft alone.
-    private func stoppable(_ record: ImageRecord, _ opened: OpenedProject, _ parts: NodeParts) async throws -> Int32 {
-        let running = Task { try await start(record, opened, parts) }
+    private func stoppable(_ built: BaseImage, _ program: ContainerProgram, _ parts: NodeParts) async throws -> Int32 {
+        let running = Task { try await start(built, program, parts) }
         parts.signals.call { running.cancel() }
         return try await running.value
     }
 
-    private func start(_ record: ImageRecord, _ opened: OpenedProject, _ parts: NodeParts) async throws -> Int32 {
-        let content = StageContent(root: .published(record.facts.id))
-        let supply = try parts.supply(opened.project)
-        guard let base = try await supply.image(of: content) else { return 1 }
-        let layers = try await supply.layers(of: content, report: parts.report).diffIDs
-        let config = base.config.config
-        let arguments = command.isEmpty ? (config.entrypoint ?? []) + (config.command ?? []) : command
-        guard !arguments.isEmpty else {
-            throw UsageError("the image \(image) has neither ENTRYPOINT nor CMD: give a command after --")
-        }
+    private func start(_ built: BaseImage, _ program: ContainerProgram, _ parts: NodeParts) async throws -> Int32 {
+        let (config, layers) = (built.config.config, built.config.diffIDs)
+        let words = try program.words(in: config, of: image)
         try HostMounts.prepareForRuntime()
         let runtime = try Runtime.probe(preferred: ProcessInfo.processInfo.environment["WEFT_OCI_RUNTIME"])
         let place = try RunPlace(in: parts.store)
@@ -110,7 +118,7 @@ struct RunCommand: AsyncParsableCommand {
         return try await withOverlay(overlay, at: place.merged.string) { merged in
             var request = RunRequest(
                 rootfs: merged, workDirectory: place.bundle.string, stateRoot: parts.ownStateRoot,
-                id: "weft-run-\(ProcessInfo.processInfo.processIdentifier)", arguments: arguments)
+                id: "weft-run-\(ProcessInfo.processInfo.processIdentifier)", arguments: words)
             request.environment = config.environment.entries
             request.workingDirectory = config.workingDirectory.isEmpty ? "/" : config.workingDirectory
             request.user = config.user
@@ -123,5 +131,23 @@ struct RunCommand: AsyncParsableCommand {
                 do { _ = try file.writeAll(bytes) } catch { signals.stopUnread() }
             }.exitCode
         }
+    }
+}
+
+/// What starts in the container.
+struct StartFlags: ParsableArguments {
+    @Option(
+        help: ArgumentHelp(
+            "What takes the place of the image's ENTRYPOINT, without its CMD; empty: nothing.", valueName: "program"))
+    var entrypoint: String?
+
+    @Flag(help: "Start /bin/sh in the place of the image's program: it reads commands, without a prompt.")
+    var shell = false
+
+    @Flag(help: "Start /bin/bash in the place of the image's program: it reads commands, without a prompt.")
+    var bash = false
+
+    func program(_ arguments: [String]) throws -> ContainerProgram {
+        try ContainerProgram(entrypoint: entrypoint, shell: shell, bash: bash, arguments: arguments)
     }
 }

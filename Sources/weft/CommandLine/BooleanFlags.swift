@@ -26,7 +26,9 @@ struct BooleanFlags {
 
     init(_ flags: [EnvironmentFlag]) {
         // Without a form in the environment.
-        var kinds: [String: EnvironmentFlag.Kind] = ["--json": .isSet, "--final-images-only": .isSet]
+        var kinds: [String: EnvironmentFlag.Kind] = [
+            "--json": .isSet, "--final-images-only": .isSet, "--shell": .isSet, "--bash": .isSet,
+        ]
         for flag in flags { kinds[flag.flag] = flag.kind }
         for flag in UnsupportedFlags.all { kinds[flag.flag] = flag.kind }
         self.kinds = kinds

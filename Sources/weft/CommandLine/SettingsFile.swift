@@ -10,17 +10,39 @@ enum SettingsFile {
         try NodeSettings.read(try text(path), from: source(path))
     }
 
-    /// Of `--mesh FILE`, `$WEFT_MESH` or `~/.weft/mesh.yaml`; nil when nothing says that there is a mesh.
+    /// Beside a node's config: the mesh of all who build on its host and have none of their own.
+    static let clientOfHost = "/etc/weft/mesh.yaml"
+
+    /// Of `--mesh FILE`, `$WEFT_MESH`, `~/.weft/mesh.yaml` or this host's; nil when nothing says that there is a mesh.
+    /// - Parameter unfit: hears why this host's is not used.
     static func client(
-        option: String?, environment: [String: String] = ProcessInfo.processInfo.environment
+        option: String?, environment: [String: String] = ProcessInfo.processInfo.environment,
+        ofHost: String = clientOfHost, unfit: (String) -> Void = { _ in }
     ) throws -> ClientSettings? {
         switch ClientSettingsPlace(option: option, environment: environment) {
-        case .named(let path): return try ClientSettings.read(try text(path), from: source(path))
-        case .usual(let path):
-            guard let text = try CertificateFiles.readIfPresent(FilePath(path)) else { return nil }
-            return try ClientSettings.read(text, from: source(path))
-        case .nowhere: return nil
+        case .named(let path): return try readClient(path)
+        case .usual(let path) where CertificateFiles.exists(FilePath(path)): return try readClient(path)
+        case .usual, .nowhere: return readClient(ofHost: ofHost, unfit)
+        case .refused: return nil
         }
+    }
+
+    /// Who builds has not named it, and it may be left of a node that is gone: then there is no mesh, and no error.
+    private static func readClient(ofHost path: String, _ unfit: (String) -> Void) -> ClientSettings? {
+        // Who may not look into the host's folder has no mesh there.
+        guard CertificateFiles.exists(FilePath(path)) else { return nil }
+        do {
+            let settings = try readClient(path)
+            _ = try MeshFiles(settings.tls).read(for: settings)
+            return settings
+        } catch {
+            unfit("the mesh of \(path) is not used: \(error)")
+            return nil
+        }
+    }
+
+    private static func readClient(_ path: String) throws -> ClientSettings {
+        try ClientSettings.read(try text(path), from: source(path))
     }
 
     private static func text(_ path: String) throws -> String { try CertificateFiles.read(FilePath(path)) }

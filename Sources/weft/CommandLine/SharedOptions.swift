@@ -111,7 +111,7 @@ struct RepoFlags: ParsableArguments {
         name: [.customLong("synchronization"), .customShort("S")],
         help: ArgumentHelp(
             "Where all who publish to --repo hold their locks, as in werf: :local, http[s]://HOST:PORT, or "
-                + "kubernetes://NAMESPACE[:CONTEXT][@CONFIG].", valueName: "address"))
+                + "kubernetes://NAMESPACE[:CONTEXT][@CONFIG]; or mesh: at its voters.", valueName: "address"))
     var synchronization: String?
 
     @Option(
@@ -128,7 +128,8 @@ struct RepoFlags: ParsableArguments {
 
     @Option(
         help: ArgumentHelp(
-            "Config of a client of a mesh, whose nodes then build (default: $WEFT_MESH, ~/.weft/mesh.yaml).",
+            "Config of a client of a mesh, whose nodes then build (default: $WEFT_MESH, ~/.weft/mesh.yaml; on a node's host "
+                + "/etc/weft/mesh.yaml); `none`: this host builds alone.",
             valueName: "file"), completion: .file())
     var mesh: String?
 

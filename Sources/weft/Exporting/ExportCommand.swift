@@ -28,19 +28,7 @@ struct ExportCommand: AsyncParsableCommand {
         completion: Completions.images)
     var images: [String] = []
 
-    @Option(
-        help: ArgumentHelp("Name in a registry, with %image% and its kin; may be repeated.", valueName: "repo:tag"))
-    var tag: [String] = []
-
-    @Option(
-        help: ArgumentHelp(
-            "An OCI layout (oci:DIR[:NAME]) or a tar for docker load (docker-archive:FILE[:REF]); may be repeated.",
-            valueName: "place"))
-    var output: [String] = []
-
-    @Option(help: ArgumentHelp("A label that is added; may be repeated.", valueName: "name=value"))
-    var addLabel: [String] = []
-
+    @OptionGroup(title: "Exporting") var target: TargetFlags
     @OptionGroup(title: "Building") var build: BuildFlags
     @OptionGroup(title: "Building") var network: NetworkFlags
     @OptionGroup(title: "Final images") var finals: FinalRepoFlags
@@ -54,8 +42,8 @@ struct ExportCommand: AsyncParsableCommand {
     ]
 
     func run() async throws {
-        let targets = try ExportTarget.all(tags: tag, outputs: output)
-        let labels = try Self.labels(addLabel)
+        let targets = try ExportTarget.all(tags: target.tag, outputs: target.output)
+        let labels = try Self.labels(target.addLabel)
         let reportPath = try build.saveBuildReport ? BuildReportPath(build.buildReportPath) : nil
         let console = try Console(log)
         let opened = try OpenedProject.open(project, store: repo)
@@ -64,17 +52,21 @@ struct ExportCommand: AsyncParsableCommand {
         for target in targets { try target.check(names, project: opened.project.name) }
         let parts = try NodeParts(repo, network: network.backendNetwork) { console.show($0) }
         do {
-            let (outcome, records) = try await BuildSession(opened: opened, parts: parts, flags: build)
-                .build(names, copyingTo: finals.finalRepo)
-            if let failure = BuildCommand.failure(of: outcome) { throw UsageError(failure) }
-            let jobs = try targets.map { try job(names, outcome, labels, to: $0, opened, parts) }
-            for job in jobs { try await job.run(until: parts.signals) }
+            let (summary, records): ([String], [ImageRecord]) = try await BuildSession(
+                opened: opened, parts: parts, flags: build
+            ).build(names, copyingTo: finals.finalRepo) { outcome, supply in
+                if let failure = BuildCommand.failure(of: outcome) { throw UsageError(failure) }
+                let export = try parts.export(of: opened.project, from: supply)
+                let jobs = try targets.map { try job(names, outcome, labels, to: $0, export, opened.project) }
+                for job in jobs { try await job.run() }
+                return jobs.flatMap(\.summary)
+            }
             console.end()
             await parts.close()
             if let reportPath { try ReportFile.write(records, to: reportPath) }
-            if !log.logQuiet { for line in jobs.flatMap(\.summary) { Output.line(line) } }
+            if !log.logQuiet { for line in summary { Output.line(line) } }
         } catch {
-            console.end(failure: error is CancellationError ? "stopped by the user" : "\(error)")
+            console.end(failure: "\(error)")
             await parts.close()
             throw ExitCode(1)
         }
@@ -95,18 +87,31 @@ struct ExportCommand: AsyncParsableCommand {
 
     private func job(
         _ names: [String], _ outcome: BuildOutcome, _ labels: [String: String], to target: ExportTarget,
-        _ opened: OpenedProject, _ parts: NodeParts
+        _ export: ImageExport, _ project: Project
     ) throws -> ExportJob {
-        let export = ImageExport(
-            store: parts.store, client: parts.client, supply: try parts.supply(opened.project),
-            images: try parts.ownStages(opened.project), report: parts.report)
         let items = try names.map { name in
             guard let record = outcome.records.first(where: { $0.name == name }) else {
                 throw UsageError("the image \(name) was not built")
             }
-            let exported = try target.name(of: name, project: opened.project.name, contentTag: record.facts.tag)
+            let exported = try target.name(of: name, project: project.name, contentTag: record.facts.tag)
             return ExportJob.Item(image: name.isEmpty ? "~" : name, stage: record.facts.id, name: exported)
         }
         return ExportJob(export: export, target: target, labels: labels, items: items)
     }
+}
+
+/// Where images go, and what is added to them.
+struct TargetFlags: ParsableArguments {
+    @Option(
+        help: ArgumentHelp("Name in a registry, with %image% and its kin; may be repeated.", valueName: "repo:tag"))
+    var tag: [String] = []
+
+    @Option(
+        help: ArgumentHelp(
+            "An OCI layout (oci:DIR[:NAME]) or a tar for docker load (docker-archive:FILE[:REF]); may be repeated.",
+            valueName: "place"))
+    var output: [String] = []
+
+    @Option(help: ArgumentHelp("A label that is added; may be repeated.", valueName: "name=value"))
+    var addLabel: [String] = []
 }

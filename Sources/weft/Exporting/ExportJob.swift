@@ -17,14 +17,8 @@ struct ExportJob: Sendable {
     let labels: [String: String]
     let items: [Item]
 
-    /// Ctrl-C cancels it: half a file is removed, a push leaves no tag.
-    func run(until signals: StopSignals) async throws {
-        let work = Task { try await run() }
-        signals.call { work.cancel() }
-        try await work.value
-    }
-
-    private func run() async throws {
+    /// Cancelled it removes half a file, and a push leaves no tag.
+    func run() async throws {
         var images: [(item: Item, image: ExportedImage)] = []
         for item in items { images.append((item, try await export.image(of: item.stage, adding: labels))) }
         switch target {

@@ -7,8 +7,8 @@ struct MeshLedgerCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "ledger", abstract: "What was published: agreed on by the mesh's voters.",
         discussion: """
-            Nodes that `ledger.voters` of their configs names keep one record of all publications, with etcd. A build
-            that publishes to a registry records each stage there first: of two that build the same stage one wins, and
+            Nodes that `ledger.voters` of their configs names keep one record of all publications, with etcd. A build \
+            that publishes to a registry records each stage there first: of two that build the same stage one wins, and \
             the other goes on with the winner's. Without a majority of the voters building goes on and publishing waits.
 
             EXAMPLES
@@ -16,7 +16,7 @@ struct MeshLedgerCommand: AsyncParsableCommand {
               weft mesh ledger show                     repos that have records
               weft mesh ledger show registry.example.com/shop
               weft mesh ledger show registry.example.com/shop DIGEST
-              weft mesh ledger save ledger.copy         all of it, as a file; every night, say
+              weft mesh ledger save ledger.copy         a copy, for every night
               weft mesh ledger restore ledger.copy      when all voters lost their data
             """,
         subcommands: [
@@ -50,8 +50,8 @@ struct MeshLedgerInitCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "init", abstract: "Make the ledger, once for a mesh.",
         discussion: """
-            Gives the ledger its epoch, a random word that every voter and every repo remembers. A ledger that is there
-            stays as it is. Waits for the voters to agree. Where their configs name `administrators`, one of those has to
+            Gives the ledger its epoch, a random word that every voter and every repo remembers. A ledger that is there \
+            stays as it is. Waits for the voters to agree. Where their configs name `administrators`, one of those has to \
             ask. After all voters lost their data it is `weft mesh ledger restore` that brings the ledger back.
             """)
 
@@ -117,7 +117,7 @@ struct MeshLedgerShowCommand: AsyncParsableCommand {
         }
         let stage = try LedgerRows.stage(digest)
         let rows = try await flags.askVoters { voters in
-            try await LinkLedger(voters, repo: name).publications(of: stage, .agreed).publications.map(LedgerRow.init)
+            try await LinkLedger(voters, repo: name).publications(of: stage).publications.map(LedgerRow.init)
         }
         guard !flags.json else { return try flags.show(rows) }
         Output.line(rows.isEmpty ? "nothing was published under \(stage)" : rows.map(\.text).joined(separator: "\n\n"))

@@ -17,7 +17,7 @@ struct MeshVoterCommand: AsyncParsableCommand {
               weft mesh voter                    voters, and how they are
               weft mesh voter add d              node d keeps the ledger, too
               weft mesh voter remove a           node a keeps it no more
-              weft mesh voter replace a          the disk of a was lost: a begins anew, with the others' data
+              weft mesh voter replace a          a lost its disk: it gets the others' data
               weft mesh voter replace a d        a is gone for good: d takes its place
 
             A node that never was a voter needs a certificate of the ledger: run the command where `weft ca init` ran, or \

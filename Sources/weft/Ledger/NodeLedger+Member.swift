@@ -105,6 +105,7 @@ extension NodeLedger {
 
     func watchHealth(_ client: EtcdClient) async {
         var upkeep = ContinuousClock.now - Self.upkeepPause
+        var isShort = false
         while !Task.isCancelled {
             let member = try? await client.status(of: endpoint, limit: Self.healthLimit)
             let alarms = member?.errors.isEmpty == false ? (try? await client.alarms().map(\.kind)) ?? [] : []
@@ -117,6 +118,7 @@ extension NodeLedger {
             }
             if let voter, let member {
                 settleReserve(voter)
+                isShort = noteRoom(member, voter, wasShort: isShort)
                 await follow(member, voter, client)
                 if upkeep.duration(to: .now) >= Self.upkeepPause, await makesRoom(member, voter, client) {
                     upkeep = .now

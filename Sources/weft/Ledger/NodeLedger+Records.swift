@@ -12,6 +12,8 @@ extension NodeLedger {
     private static let openLooksMax = 10
     /// Between two looks whether it is still the same.
     private static let epochPause = Duration.seconds(5)
+    /// For a member to say which release it is.
+    private static let releaseLimit = Duration.seconds(1)
 
     /// Throws `LedgerError` while there is none to ask. One that was made a moment ago is waited for.
     func current() async throws -> MeshLedger {
@@ -33,6 +35,11 @@ extension NodeLedger {
         // It would find out itself, after etcd's 7 s.
         if health.member?.leader == 0 { throw LedgerError.unavailable("no majority of the voters agrees on a leader") }
         return ledger
+    }
+
+    /// All of a repo's, as the ledger has them, or this node's config while there is none to ask.
+    func names(of repo: String) -> [String] {
+        (state.withLock { $0.ledger?.names } ?? repoNames).names(of: repo)
     }
 
     func keepOpen(_ client: EtcdClient) async {
@@ -63,11 +70,11 @@ extension NodeLedger {
     private func run(_ ledger: MeshLedger, _ client: EtcdClient) async {
         await withTaskGroup(of: Void.self) { group in
             group.addTask { await ledger.run() }
-            group.addTask { [prefix] in
+            group.addTask {
                 while (try? await Task.sleep(for: Self.epochPause)) != nil {
                     // Who does not answer says nothing of it.
                     do {
-                        if try await MeshLedger.epoch(of: client, prefix: prefix) != ledger.epochKnown { return }
+                        guard try await ledger.isCurrent() else { return }
                     } catch { continue }
                 }
             }
@@ -76,7 +83,20 @@ extension NodeLedger {
         }
     }
 
+    /// Members that don't answer are believed.
+    private func requireRelease(_ client: EtcdClient) async throws {
+        for endpoint in endpoints {
+            guard let version = try? await client.status(of: endpoint, limit: Self.releaseLimit).version,
+                !EtcdRelease.isRight(version)
+            else { continue }
+            throw LedgerError.refused(
+                "the ledger can't be in the etcd at \(endpoint), which is \(version) and may lose what was published: install "
+                    + "3.4, or 3.5.3 and newer")
+        }
+    }
+
     private func opened(_ client: EtcdClient) async throws -> MeshLedger {
+        try await requireRelease(client)
         guard let found = try await MeshLedger.epoch(of: client, prefix: prefix) else {
             throw LedgerError.notInitialised
         }
@@ -88,7 +108,27 @@ extension NodeLedger {
             logger.notice("the ledger was restored", metadata: ["epoch": "\(found)", "before": "\(known)"])
         }
         if known != found { try epoch.write(found) }
-        return MeshLedger(client, epoch: found, prefix: prefix)
+        return try await opened(client, epoch: found)
+    }
+
+    /// With the names that repos have for all voters, and their records under those.
+    private func opened(_ client: EtcdClient, epoch: String) async throws -> MeshLedger {
+        // An etcd that somebody else runs has no voters of ours.
+        let voters = try await voter == nil ? [] : client.members().map(\.name)
+        let agreed = try await MeshLedger.agree(on: repoNames, as: name, among: voters, client, prefix: prefix)
+        if let replaced = agreed.replaced {
+            logger.notice(
+                "repos have other names for the whole mesh from now on: those of this config's `ledger.repos`",
+                metadata: ["names": "\(agreed.names.text)", "before": "\(replaced.text)"])
+        }
+        let ledger = MeshLedger(client, epoch: epoch, names: agreed, prefix: prefix, now: NodeParts.now)
+        try await ledger.gather()
+        if agreed.names.text != repoNames.text {
+            logger.warning(
+                "other `ledger.repos` count than this config's: write the same into all, and restart the nodes",
+                metadata: ["names": "\(agreed.names.text)", "config": "\(repoNames.text)"])
+        }
+        return ledger
     }
 
     func requireClient() throws(LedgerError) -> EtcdClient {
@@ -101,8 +141,10 @@ extension NodeLedger {
     /// - Parameter keys: its own, and those of its predecessors.
     func initialise(_ keys: [String]) async throws -> String {
         guard let key = keys.first else { throw LedgerError.refused("an epoch has a key") }
+        let client = try requireClient()
+        try await requireRelease(client)
         return try await MeshLedger.initialise(
-            requireClient(), epoch: EpochKey.epoch(of: key), keys: keys, prefix: prefix)
+            client, epoch: EpochKey.epoch(of: key), keys: keys, prefix: prefix)
     }
 
     func restore(_ records: [Publication], of repo: String) async throws {

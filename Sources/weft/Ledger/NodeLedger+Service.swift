@@ -5,13 +5,15 @@ import Mesh
 import Peering
 import Settings
 import Synchronization
+import Transport
 
 extension LedgerService {
-    init(_ settings: NodeSettings, _ ledger: NodeLedger, _ view: MeshView) {
+    init(_ settings: NodeSettings, _ ledger: NodeLedger, _ view: MeshView, _ refusals: Refusals) {
         self.init(
             LedgerService.World(
                 voters: { Self.voters(settings, view) }, ledger: { try await ledger.current() },
                 initialise: { try await ledger.initialise($0) },
+                names: { ledger.names(of: $0) },
                 mayPublish: { settings.buildClass($0)?.mayPublish(to: $1) ?? false },
                 administration: LedgerService.Administration(
                     isNamed: !settings.administrators.isEmpty,
@@ -19,6 +21,7 @@ extension LedgerService {
                     status: { await ledger.status() }, admit: { try await ledger.admit($0) },
                     dismiss: { try await ledger.dismiss($0) }, join: { try await ledger.join($0) },
                     restore: { try await ledger.restore($0, of: $1) }, keys: { try await ledger.keys() }),
+                refusals: refusals,
                 proposed: { end in ledger.state.withLock { $0.proposals[end, default: 0] += 1 } }, now: NodeParts.now))
     }
 

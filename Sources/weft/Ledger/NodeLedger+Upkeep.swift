@@ -65,6 +65,18 @@ extension NodeLedger {
         for alarm in alarms where !members.contains(alarm.member) { try await client.disarm(alarm) }
     }
 
+    /// Says once that its records will soon fill the quota, and once that they will not. Gives whether they will.
+    func noteRoom(_ member: MemberStatus, _ voter: NodeVoter, wasShort: Bool) -> Bool {
+        let (used, quota) = (member.databaseBytesInUse, Int64(voter.own.quota))
+        let isShort = MemberUpkeep.isShort(used: used, quota: quota)
+        if isShort, !wasShort {
+            logger.warning("\(ShortRoom.warning)", metadata: ["bytes": "\(used)", "quota": "\(quota)"])
+        } else if wasShort, !isShort {
+            logger.notice("the ledger's records leave room again", metadata: ["bytes": "\(used)"])
+        }
+        return isShort
+    }
+
     /// A disk that is full ends etcd: what is kept for that moment lets it start again.
     func settleReserve(_ voter: NodeVoter) {
         do {

@@ -46,9 +46,14 @@ final class NodeLedger: Sendable {
             voter = NodeVoter(settings, [], VoterSettings(of: peers, store: settings.store), world)
         }
         store = settings.store
+        (name, repoNames) = (settings.name, settings.repoNames)
     }
 
     private let store: String
+    /// This node's.
+    let name: String
+    /// As this node's config has them.
+    let repoNames: RepoNames
 
     private static let ownPrefix = "weft/"
     /// Of an etcd that somebody else runs: its own default, in bytes.
@@ -57,6 +62,9 @@ final class NodeLedger: Sendable {
     var prefix: String { etcd?.prefix ?? Self.ownPrefix }
 
     var endpoint: String { etcd?.urls[0] ?? voter?.clientURL ?? "" }
+
+    /// Of all members that this node knows.
+    var endpoints: [String] { etcd?.urls ?? [endpoint] }
 
     var epoch: EpochFile {
         EpochFile(folder: voter.map { FilePath($0.own.data) } ?? FilePath(store).appending("ledger"))
@@ -74,7 +82,7 @@ final class NodeLedger: Sendable {
                 authorities: try read(files.authority), certificate: try read(files.certificate),
                 key: try read(files.key))
         }
-        return EtcdConfiguration(endpoints: etcd?.urls ?? [endpoint], tls: tls)
+        return EtcdConfiguration(endpoints: endpoints, tls: tls)
     }
 
     /// Runs the member and keeps the ledger open until the task is cancelled; then the member is stopped.

@@ -67,10 +67,7 @@ struct VoterChanges {
         guard let node = nodes.first(where: { $0.name == name }), node.state == .alive || node.state == .suspect,
             let address = PeerAddress(node.peerAddress)
         else { return nil }
-        return await client.answer(of: address) { desk in
-            guard case .status(let status) = try await desk.ledger(LedgerQuery(.status)) else { return nil }
-            return status
-        }
+        return await client.voterStatus(at: address)
     }
 
     // MARK: Changing

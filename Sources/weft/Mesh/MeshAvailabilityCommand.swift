@@ -1,5 +1,6 @@
 // `weft mesh availability`: what nodes say that they hold, as the node that answers heard it.
 import ArgumentParser
+import Authority
 import Availability
 import Digests
 import Mesh
@@ -16,13 +17,13 @@ struct MeshAvailabilityCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "availability", abstract: "Who holds what, as the node that answers heard it.",
         discussion: """
-            Nodes tell each other which steps, layers and blobs they hold; news take a second or two. What was heard is a
+            Nodes tell each other which steps, layers and blobs they hold; news take a second or two. What was heard is a \
             hint where to ask first, never a promise.
 
             EXAMPLES
               weft mesh availability                 how much each node holds
-              weft mesh availability DIGEST          who holds a stage's result, by its digest or tag
-              weft mesh availability sha256:5f2…     who holds a layer (diff id) or a blob
+              weft mesh availability DIGEST       who holds a stage, by digest or tag
+              weft mesh availability sha256:5f2…  who holds a layer (diff id) or a blob
             """)
 
     @Argument(help: ArgumentHelp("Digest of a stage, its tag, or a layer's or blob's.", valueName: "digest"))
@@ -33,7 +34,7 @@ struct MeshAvailabilityCommand: AsyncParsableCommand {
     func run() async throws {
         let isAll = digest == nil
         let answer = try await flags.ask { [digest] client, desk in
-            let names = try digest.map { try Self.names($0, of: client.classes) } ?? []
+            let names = try digest.map { try Self.names($0, of: client.own.classes) } ?? []
             return try await desk.availability(AvailabilityQuery(names: names))
         }
         guard isAll else { return try show(answer.holders) }

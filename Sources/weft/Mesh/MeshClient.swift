@@ -8,48 +8,48 @@ import SystemPackage
 import TLS
 
 struct MeshClient {
+    typealias Warning = @Sendable (String) -> Void
+
     let settings: ClientSettings
-    let name: String
-    /// Of its certificate.
-    let classes: [String]
+    /// As its certificate says.
+    let own: CertifiedPeer
+    let renewal: CertificateRenewal
+    let files: MeshFiles
+    /// With what new links begin.
+    let context: CurrentTLSContext
+    /// Hears what people should know of the certificate.
+    let warn: Warning
     let links: PeerLinks
     let verdicts: StepVerdicts
     private let denials: DenialNews
     /// The fingerprint of its authority: two meshes never have the same.
     let mesh: String
 
-    /// Nil where no config says that there is a mesh.
-    static func open(_ option: String?, _ logger: Logger) throws -> MeshClient? {
-        guard let settings = try SettingsFile.client(option: option) else { return nil }
-        return try MeshClient(settings, logger)
+    /// Nil where no config says that there is a mesh, or only one that can't be used and that nobody named.
+    static func open(_ option: String?, _ logger: Logger, warn: @escaping Warning) throws -> MeshClient? {
+        guard let settings = try SettingsFile.client(option: option, unfit: warn) else { return nil }
+        return try MeshClient(settings, logger, warn: warn)
     }
 
-    init(_ settings: ClientSettings, _ logger: Logger) throws {
+    init(_ settings: ClientSettings, _ logger: Logger, warn: @escaping Warning) throws {
         self.settings = settings
-        let files = MeshFiles(
-            certificate: settings.certificate, key: settings.key, authority: settings.authority, denied: nil)
-        let read = try files.read()
+        self.warn = warn
         let authority = try AuthorityCertificate(file: FilePath(settings.authority))
         mesh = authority.fingerprint
-        (name, classes) = (read.peer.name, read.peer.classes)
-        guard read.peer.classes.contains(settings.buildClass) else {
-            throw UsageError(
-                "`class` of the mesh's config is `\(settings.buildClass)`, and \(settings.certificate) has "
-                    + (read.peer.classes.isEmpty ? "none" : read.peer.classes.joined(separator: ", ")))
-        }
-        if read.peer.validity(at: NodeParts.now() / 1_000) == .expired {
-            throw UsageError(
-                "\(settings.certificate) has expired: `weft ca renew \(name)` makes a new one where the authority's key is"
-            )
-        }
         let denied = DeniedPeers(
             authority, memory: FilePath(settings.certificate).removingLastComponent().appending(DeniedPeers.memoryName),
             logger: logger)
+        renewal = try CertificateRenewal(settings.tls, denied, logger)
+        try renewal.settle()
+        files = MeshFiles(settings.tls)
+        let read = try files.read(for: settings)
+        own = read.peer
         verdicts = try StepVerdicts(files, signer: nil, denial: { denied.current.isDenied($0) }, logger)
+        let name = read.peer.role == .node ? PeerIdentity.guest(of: read.peer.name) : read.peer.name
         let system = MeshSystem(name: name, program: "weft-" + Weft.version, clock: MeshClock(ContinuousClock()))
+        context = try CurrentTLSContext(read.settings(.client))
         links = PeerLinks(
-            system: system, context: try CurrentTLSContext(read.settings(.client)), denied: denied,
-            absenceMax: LastingStages.absenceMax, logger: logger)
+            system: system, context: context, denied: denied, absenceMax: LastingStages.absenceMax, logger: logger)
         let join = Self.join(settings)
         denials = DenialNews(denied, links) { join }
     }
@@ -79,6 +79,7 @@ struct MeshClient {
             group.addTask { [denials, join, links] in
                 // All are asked: one that is denied itself would keep it from us.
                 await denials.compare(with: join, within: Self.denialTimeMax)
+                await keepCertificate()
                 let result: Result<Value, any Error>
                 do { result = .success(try await body()) } catch { result = .failure(error) }
                 await links.system.settle(within: Self.settleTimeMax)
@@ -95,6 +96,14 @@ struct MeshClient {
 
     /// What a node says of itself; nil when it says nothing in time.
     func card(at address: PeerAddress) async -> NodeCard? { await answer(of: address) { try await $0.card() } }
+
+    /// What a node says of its part in the ledger; nil when it says nothing in time.
+    func voterStatus(at address: PeerAddress) async -> VoterStatus? {
+        await answer(of: address) { desk in
+            guard case .status(let status) = try await desk.ledger(LedgerQuery(.status)) else { return nil }
+            return status
+        }
+    }
 
     /// Nil when there is none in time.
     func answer<Value: Sendable>(

@@ -12,7 +12,8 @@ struct MeshCommand: AsyncParsableCommand {
         commandName: "mesh",
         abstract: "Look at a mesh, and drain its nodes.",
         discussion: """
-            The mesh is the one of --mesh FILE, $WEFT_MESH or ~/.weft/mesh.yaml.
+            The mesh is the one of --mesh FILE, $WEFT_MESH or ~/.weft/mesh.yaml; on a node's host of \
+            \(SettingsFile.clientOfHost), too.
 
             EXAMPLES
               weft mesh status             nodes, what they do, and where they are
@@ -24,7 +25,7 @@ struct MeshCommand: AsyncParsableCommand {
               weft mesh drain b --undo     and takes work again
               weft mesh ledger init        once, when the mesh's voters run
               weft mesh ledger show        what was published, and by whom
-              weft mesh voter              who keeps that record; add, remove and replace them
+              weft mesh voter              who keeps that record; add, remove, replace
             """,
         subcommands: [
             MeshStatusCommand.self, MeshMembersCommand.self, MeshAvailabilityCommand.self, MeshHomeCommand.self,
@@ -45,7 +46,7 @@ struct MeshFlags: ParsableArguments {
     ) async throws -> Value {
         var logger = Logger(label: "mesh")
         logger.logLevel = .error
-        guard let client = try MeshClient.open(mesh, logger) else {
+        guard let client = try MeshClient.open(mesh, logger, warn: { Failure.note("Warning: " + $0) }) else {
             throw UsageError(
                 "no mesh is configured: name the config with --mesh FILE or $WEFT_MESH, or put it at ~/.weft/mesh.yaml "
                     + "(`weft ca init` makes one)")
@@ -72,6 +73,8 @@ private struct StatusRow: Encodable {
     let full: Bool
     /// Empty for a node that keeps no ledger.
     let ledger: String
+    /// The ledger's records will soon fill its quota there.
+    let ledgerShort: Bool
 }
 
 struct MeshStatusCommand: AsyncParsableCommand {
@@ -86,6 +89,7 @@ struct MeshStatusCommand: AsyncParsableCommand {
         let rows = try await flags.ask { client, desk in
             try await mapBounded(try await desk.members().rows, atOnce: Self.asksMax) { await Self.row($0, client) }
         }
+        if rows.contains(where: \.ledgerShort) { Failure.note("Warning: " + ShortRoom.warning) }
         guard !flags.json else { return try flags.show(rows) }
         let table = rows.map { row in
             [
@@ -100,15 +104,17 @@ struct MeshStatusCommand: AsyncParsableCommand {
 
     private static func row(_ member: MemberRow, _ client: MeshClient) async -> StatusRow {
         var card: NodeCard?
+        var voter: VoterStatus?
         if member.state == .alive || member.state == .suspect, let address = PeerAddress(member.peerAddress) {
             card = await client.card(at: address)
+            if card?.ledger.isEmpty == false { voter = await client.voterStatus(at: address) }
         }
         return StatusRow(
             name: member.name, state: card == nil && member.state == .alive ? "silent" : "\(member.state)",
             address: member.peerAddress, registry: card?.registryAddress ?? "", zone: member.zone,
             version: card?.version ?? "", slots: card?.slots ?? member.slots, running: card?.running ?? 0,
             waiting: card?.waiting ?? 0, draining: card?.isDraining ?? member.isDraining, full: card?.isFull ?? false,
-            ledger: card?.ledger ?? "")
+            ledger: card?.ledger ?? "", ledgerShort: voter?.isShort ?? false)
     }
 }
 

@@ -6,7 +6,7 @@ import SystemPackage
 
 extension MeshFiles {
     func signer(_ read: Read) throws -> StepVerdicts.Signer {
-        guard let signer = StepVerdicts.Signer(key: try NodeKey(file: FilePath(key)), certificate: read.leaf) else {
+        guard let signer = StepVerdicts.Signer(key: read.key, certificate: read.leaf) else {
             throw UsageError("\(key) is not the key of \(certificate): `weft ca renew` makes a new pair")
         }
         return signer

@@ -13,13 +13,13 @@ struct MeshFiles {
 
     /// What one reading of the files gave.
     struct Read {
-        let certificate: [UInt8]
-        let key: [UInt8]
+        let identity: TLSSettings.Identity
         let authority: [UInt8]
+        /// DER.
         let leaf: [UInt8]
         let peer: CertifiedPeer
-
-        var identity: TLSSettings.Identity { TLSSettings.Identity(certificates: certificate, key: key) }
+        /// That of the certificate.
+        let key: NodeKey
 
         func settings(_ side: TLSSettings.Side) -> TLSSettings {
             TLSSettings.peers(side, identity: identity, authorities: authority)
@@ -27,11 +27,11 @@ struct MeshFiles {
     }
 
     func read() throws -> Read {
-        let file = try CertificateFile(FilePath(certificate))
+        let pair = try PeerFiles(certificate: FilePath(certificate), key: FilePath(key)).readPair()
         return Read(
-            certificate: Array(try CertificateFiles.read(FilePath(certificate)).utf8),
-            key: Array(try CertificateFiles.read(FilePath(key)).utf8),
-            authority: Array(try CertificateFiles.read(FilePath(authority)).utf8), leaf: file.leafDER, peer: file.leaf)
+            identity: TLSSettings.Identity(certificates: Array(pair.pem.utf8), key: Array(try pair.key.pem().utf8)),
+            authority: Array(try CertificateFiles.read(FilePath(authority)).utf8), leaf: pair.certificate.leafDER,
+            peer: pair.certificate.leaf, key: pair.key)
     }
 
     /// Throws where the certificate is another one's.
@@ -41,6 +41,22 @@ struct MeshFiles {
             throw UsageError(
                 "\(certificate) is for the \(read.peer.role.rawValue) `\(read.peer.name)`, and `name` of the config is "
                     + "`\(name)`")
+        }
+        return read
+    }
+
+    /// Throws where the certificate is not good for builds as the config wants them.
+    func read(for settings: ClientSettings) throws -> Read {
+        let read = try read()
+        guard read.peer.classes.contains(settings.buildClass) else {
+            throw UsageError(
+                "`class` of the mesh's config is `\(settings.buildClass)`, and \(certificate) has "
+                    + (read.peer.classes.isEmpty ? "none" : read.peer.classes.joined(separator: ", ")))
+        }
+        guard read.peer.validity(at: Clock.seconds) != .expired else {
+            throw UsageError(
+                "\(certificate) has expired: `weft ca renew \(read.peer.name)` makes a new one where the "
+                    + "authority's key is")
         }
         return read
     }
@@ -59,4 +75,8 @@ extension MeshFiles {
     init(_ tls: TLSFiles) {
         self.init(certificate: tls.certificate, key: tls.key, authority: tls.authority, denied: tls.denied)
     }
+}
+
+extension ClientSettings {
+    var tls: TLSFiles { TLSFiles(certificate: certificate, key: key, authority: authority) }
 }

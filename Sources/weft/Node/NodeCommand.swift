@@ -17,7 +17,7 @@ struct NodeCommand: AsyncParsableCommand {
               weft ca init --node a=10.0.0.1 --node b=10.0.0.2 --client ci
                                         certificates, and a config for each node
               weft node --config a.yaml
-              weft node --config a.yaml --check   only read the config, and say what it means here
+              weft node --config a.yaml --check   only say what the config means here
             """)
 
     @Option(help: ArgumentHelp("The node's config.", valueName: "file"), completion: .file())

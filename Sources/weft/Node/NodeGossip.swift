@@ -25,8 +25,7 @@ struct NodeGossip {
         guard let name = NodeName(settings.name) else { throw UsageError("\(settings.name) is no name of a node") }
         self.name = name
         signer = CertifiedRecords(
-            key: try NodeKey(file: FilePath(trust.files.key)),
-            authority: try AuthorityCertificate(file: FilePath(trust.files.authority)))
+            key: trust.key, authority: try AuthorityCertificate(file: FilePath(trust.files.authority)))
         let clock = ContinuousClock()
         let start = clock.now
         let reading: @Sendable () -> Membership.ClockReading = {

@@ -4,7 +4,6 @@ import Logging
 import Membership
 import Mesh
 import Peering
-import SystemPackage
 
 extension NodeProcess {
     /// Between two looks at whether the certificate is to be renewed.
@@ -13,11 +12,12 @@ extension NodeProcess {
     private static let renewalStart = Duration.seconds(3)
 
     func keepCertificate() async {
+        let ask = CertificateRenewal.asking(over: links)
         var pause = Self.renewalStart
         while (try? await Task.sleep(for: pause)) != nil {
             pause = Self.renewalInterval
             do {
-                switch try await trust.certificates.renew(asking: view.nearest, over: links) {
+                switch try await trust.certificates.renew(from: view.nearest, ask) {
                 case .notDue: break
                 case .renewed(let peer, let giver):
                     logger.notice(
@@ -40,7 +40,7 @@ extension NodeProcess {
     private func reload() -> Bool {
         do {
             let read = try trust.reload()
-            gossip.rekey(read.leaf, try NodeKey(file: FilePath(trust.files.key)))
+            gossip.rekey(read.leaf, read.key)
             try ownRegistry.reload()
             logger.notice("certificates were read again", metadata: ["until": "\(read.peer.notAfter)"])
             return true

@@ -13,6 +13,7 @@ import Registry
 import Settings
 import Stages
 import SystemPackage
+import Transport
 
 extension NodeProcess {
     static let program = "weft-" + Weft.version
@@ -26,6 +27,8 @@ extension NodeProcess {
         card.transfers = UInt32(clamping: settings.capacity.transfers)
         card.memoryBytes = UInt64(clamping: settings.capacity.memory)
         card.version = program
+        // Builds that ask another node first must hear of the ledger, too.
+        if case .etcd = settings.ledger { card.isVoter = true }
         return card
     }
 
@@ -35,7 +38,8 @@ extension NodeProcess {
             name: settings.name, version: program, zone: settings.zone, peerAddress: peers.advertise.description,
             registryAddress: settings.registry.advertise.description, slots: capacity.slots,
             transfers: capacity.transfers, memoryBytes: Int64(capacity.memory), reserveBytes: Int64(capacity.reserve),
-            classSlots: settings.classes.map { ClassSlots(buildClass: $0.name, slots: capacity.slots(of: $0)) })
+            classSlots: settings.classes.map { ClassSlots(buildClass: $0.name, slots: capacity.slots(of: $0)) },
+            locksAddress: settings.locks?.reachable(from: peers.advertise)?.description ?? "")
     }
 
     static func claims(_ name: NodeName, _ links: PeerLinks, _ view: MeshView) -> ClaimKeeper {
@@ -60,7 +64,7 @@ extension NodeProcess {
 
     static func surroundings(
         _ settings: NodeSettings, _ view: MeshView, _ gossip: NodeGossip, _ trust: NodeTrust, _ bounds: StepBounds,
-        _ claims: ClaimKeeper, _ ledger: NodeLedger
+        _ claims: ClaimKeeper, _ ledger: NodeLedger, _ refusals: Refusals
     ) -> NodeHost.Surroundings {
         NodeHost.Surroundings(
             rows: { view.rows.map { MemberRow($0) } },
@@ -73,10 +77,10 @@ extension NodeProcess {
                 }
             }, availability: gossip.availability, certificate: { trust.certificates.answer($0, from: $1) },
             draining: { isDraining in gossip.card.change { $0.isDraining = isDraining } },
-            mayAdminister: { peer in settings.administrators.contains { $0.names(peer) } },
+            mayAdminister: { peer in settings.administrators.contains { $0.names(peer) } }, refusals: refusals,
             share: { bounds.share(of: $0) }, policy: { bounds.policy(of: $0) },
             scope: { name in StepScope(buildClass: name, trusted: settings.buildClass(name)?.reuse ?? []) },
-            verdicts: trust.verdicts, claims: claims, ledger: LedgerService(settings, ledger, view),
+            verdicts: trust.verdicts, claims: claims, ledger: LedgerService(settings, ledger, view, refusals),
             ledgerWord: { ledger.word })
     }
 }

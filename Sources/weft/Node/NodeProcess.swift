@@ -78,7 +78,7 @@ struct NodeProcess {
         let beliefs = GossipBeliefs(gossip.availability)
         layers = PeerLayers(
             store: store, links: links, threads: threads, nodes: { view.nearest }, beliefs: beliefs,
-            distrust: trust.distrust, logger: logger)
+            distrust: trust.distrust, atOnce: settings.capacity.transfers, logger: logger)
         blobs = BlobService(store: store, threads: threads, arriving: layers.arriving)
         ownRegistry = try NodeRegistry(
             settings.registry, authority: tls.authority, refusal: { trust.denied.refusal(of: $0) },
@@ -96,7 +96,8 @@ struct NodeProcess {
             Self.facts(settings, peers), store: store,
             runner: Self.runner(store, registry, threads, layers, trust.verdicts, logger), layers: layers,
             contexts: PeerContexts(store: store, links: links, nodes: { view.nearest }), threads: threads,
-            surroundings: Self.surroundings(settings, view, gossip, trust, bounds, claims, ledger), logger: logger)
+            surroundings: Self.surroundings(settings, view, gossip, trust, bounds, claims, ledger, refusals),
+            logger: logger)
         desk = NodeDesk.open(host, on: system)
     }
 }

@@ -21,6 +21,8 @@ struct NodeRegistry {
     private let authority: String?
     private let settings: RegistrySettings
     private let rights: SettingsRights
+    /// Of the listener, and of the service behind it.
+    private let refusals: Refusals
 
     /// Threads that compress one layer.
     private static let compressionCores = 2
@@ -38,13 +40,16 @@ struct NodeRegistry {
         tls = try settings.tls.map { try CurrentTLSContext(Self.tls($0, authority)) }
         let contents = StoredContents(store: store, cores: Self.compressionCores)
         rights = SettingsRights(try Self.rights(settings)) { refusal($0) == nil ? Self.names(in: $0) : [] }
-        let own = [settings.advertise, settings.listen] + settings.names
+        let own = settings.addresses
+        let refusals = Refusals(at: "registry", logger: logger)
+        self.refusals = refusals
         service = RegistryService(
             contents: contents, missing: missing, rights: rights, upstreams: Set(settings.upstreams.map(\.name)),
             isOwn: { name in
                 guard let address = Endpoint(registry: name) else { return false }
                 return own.contains(address) || members().contains(address.description)
-            }, threads: threads, log: { logger.warning("\($0)") })
+            }, threads: threads, log: { logger.warning("\($0)") },
+            refused: { refusals.note(.init($0), of: $1.address, $2) })
         forPeers = RegistryService(
             contents: contents, rights: NodeRights(), threads: threads, log: { logger.warning("\($0)") })
     }
@@ -106,6 +111,18 @@ struct NodeRegistry {
     func listen(_ settings: RegistrySettings, logger: Logger) async throws -> Listener {
         try await Listener.bind(
             address: settings.listen.host, port: settings.listen.port, tls: tls, service: service, limits: .registry,
-            logger: logger)
+            refusals: refusals, logger: logger)
+    }
+}
+
+extension Refusals.Reason {
+    fileprivate init(_ fault: RegistryFault) {
+        self =
+            switch fault {
+            case .rights: .rights
+            case .name: .name
+            case .body: .body
+            case .crowd: .crowd
+            }
     }
 }

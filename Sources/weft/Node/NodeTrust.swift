@@ -9,15 +9,16 @@ import TLS
 
 struct NodeTrust {
     let files: MeshFiles
-    let certificates: NodeCertificates
+    let certificates: CertificateRenewal
     let denied: DeniedPeers
     /// Who gave wrong bytes, or hardly any.
     let distrust: Distrust
     let verdicts: StepVerdicts
     let server: CurrentTLSContext
     let client: CurrentTLSContext
-    /// The certificate that the node starts with.
+    /// The certificate that the node starts with, and its key.
     let leaf: [UInt8]
+    let key: NodeKey
 
     init(_ settings: NodeSettings, _ tls: TLSFiles, _ logger: Logger) throws {
         let files = MeshFiles(tls)
@@ -25,12 +26,12 @@ struct NodeTrust {
             try AuthorityCertificate(file: FilePath(tls.authority)),
             memory: FilePath(settings.store).appending(DeniedPeers.memoryName), logger: logger)
         try files.readDenied(into: denied)
-        certificates = try NodeCertificates(tls, denied)
+        certificates = try CertificateRenewal(tls, denied, logger)
         try certificates.settle()
         let read = try files.read(ofNode: settings.name)
         server = try CurrentTLSContext(read.settings(.server))
         client = try CurrentTLSContext(read.settings(.client))
-        leaf = read.leaf
+        (leaf, key) = (read.leaf, read.key)
         verdicts = try StepVerdicts(
             files, signer: try files.signer(read), denial: { denied.current.isDenied($0) }, logger)
         distrust = Distrust(logger: logger)

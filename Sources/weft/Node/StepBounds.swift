@@ -23,9 +23,11 @@ struct StepBounds {
         room = RoomKeeper(
             floor: Int64(settings.capacity.floor), threads: threads, free: { store.freeBytes },
             clean: { await cleaning.clean() })
+        // One for each slot: stages that begin together find theirs ready.
+        let ready = NetworkPool.Configuration(size: min(settings.capacity.slots, NetworkPool.sizeMax))
         networks =
             try settings.classes.contains { $0.network == .nat }
-            ? NetworkPool(warn: { logger.warning("\($0)") }) : nil
+            ? NetworkPool(ready, warn: { logger.warning("\($0)") }) : nil
         users = try NodeUsers.make(settings, store.root.string, work: store.work.path.string, logger)
         do {
             memory = try StepsGroup(

@@ -14,6 +14,11 @@ struct HostCleanupCommand: AsyncParsableCommand, EnvironmentCommand {
             Builds and nodes may run meanwhile: what they use stays, as do images of local repos and those with a tag that \
             were pushed to this host's registry. Whatever goes is fetched or made again when a build needs it. A node makes \
             room by itself, in its cache repos, too.
+
+            EXAMPLES
+              weft host cleanup --budget 50GiB             keep the store below 50 GiB
+              weft host cleanup --older-than 7d --images   also old images without a repo
+              weft host cleanup --budget 0B --dry-run      how much could go
             """)
 
     @Option(help: ArgumentHelp("Directory of layers, blobs and caches.", valueName: "path"), completion: .directory)
@@ -25,7 +30,7 @@ struct HostCleanupCommand: AsyncParsableCommand, EnvironmentCommand {
     var budget: Int64?
 
     @Option(
-        help: ArgumentHelp("Space that stays free on the store's file system.", valueName: "size"),
+        help: ArgumentHelp("Space that stays free on the store's file system (default: 5GiB).", valueName: "size"),
         transform: HostSizes.bytes)
     var reserve: Int64 = HostSizes.reserve
 

@@ -1,4 +1,5 @@
 // What can befall a mesh, as a line of a story.
+import Digests
 import Synchronization
 
 package struct Happening: Sendable, CustomStringConvertible {
@@ -84,7 +85,8 @@ extension WholeMesh {
         case .kill(let node, let seconds): nodes[node].crash(for: .seconds(seconds), isDark: false)
         case .powerLoss(let node, let seconds):
             nodes[node].crash(for: .seconds(seconds), isDark: true)
-            world.state.withLock { nodes[node].disk.losePower(&$0.random) }
+            let lost = world.state.withLock { nodes[node].disk.losePower(&$0.random) }
+            world.say("\(nodes[node].name) has lost or torn the layers \(lost.map(\.short))")
         case .stall(let from, let to, let seconds):
             for name in [from, to] { node(name)?.noteTrouble(for: .seconds(seconds)) }
             network.stall(from: from, to: to, for: .seconds(seconds))
@@ -98,7 +100,9 @@ extension WholeMesh {
             nodes[node].disk.setRoom(layers)
             try? await world.clock.sleep(for: .seconds(seconds))
             nodes[node].disk.setRoom(nil)
-        case .rot(let node): world.state.withLock { nodes[node].disk.rot(&$0.random) }
+        case .rot(let node):
+            let rotten = world.state.withLock { nodes[node].disk.rot(&$0.random) }
+            world.say("\(nodes[node].name) has other bytes in the layers \(rotten.map(\.short))")
         }
     }
 }

@@ -78,14 +78,17 @@ package final class SimulatedClient: Sendable {
         let clock = world.clock
         let project = SimulatedProject(drawn, world, builder: name)
         let nodes = MeshNodes(links, join: join, buildClass: Self.buildClass) { try await clock.sleep(for: $0) }
+        let published = PublishedPlaces(world)
         let layers = LayerFetcher(
             world: world, disk: disk, links: links, nodes: { nodes.holders },
-            beliefs: { await self.holders(of: $0, nodes) })
+            beliefs: { await self.holders(of: $0, nodes) }, published: published)
         let repo = SimulatedRepo(world, project, limit: Self.transfers, publisher: publisher) { content, holders in
             for layer in content.layers.map(\.diffID) {
                 let hints = (holders[layer] ?? []).compactMap { nodes.name(of: $0.raw) }
-                guard try await layers.bring(layer, hints: hints) else { throw LostSimulatedLayer(layer: layer) }
+                try await self.upload(layer, hints, layers)
             }
+        } decided: { layers, stage in
+            published.note(layers, in: stage)
         }
         let own = Worker(runner: OwnRunner(client: self, project: project, nodes: nodes, layers: layers))
         func here(_ run: Int) -> NodeArrival {
@@ -123,6 +126,15 @@ package final class SimulatedClient: Sendable {
             Task.isCancelled || tries.mayFail(outcome, world),
             "\(name) failed without a reason: \(outcome.failure ?? "")")
         return outcome
+    }
+
+    /// What the registry has does not come here.
+    private func upload(_ layer: BlobDigest, _ hints: [String], _ layers: LayerFetcher) async throws {
+        let isThere = world.state.withLock { $0.uploaded.contains(layer) }
+        if isThere, !disk.has(layer), await layers.isNamed(layer, hints: hints) { return }
+        guard try await layers.bring(layer, hints: hints) else { throw LostSimulatedLayer(layer: layer) }
+        world.state.withLock { _ = $0.uploaded.insert(layer) }
+        world.say("\(name) uploaded the layer \(layer.short)")
     }
 
     /// As the first node that answers says.

@@ -91,22 +91,24 @@ package final class SimulatedDisk: Sendable {
 
     // MARK: Faults
 
-    /// Of what was written just now some is gone, and some is torn.
-    func losePower(_ random: inout SeededGenerator) {
+    /// Of what was written just now some is gone, and some is torn: these layers.
+    func losePower(_ random: inout SeededGenerator) -> [BlobDigest] {
         let now = clock.now.elapsed
         let young = state.withLock { state in
             state.layers.filter { now - $0.value.writtenAt < Self.syncTime }.keys.sorted()
         }
-        for layer in young where random.chance(60) {
+        return young.filter { layer in
+            guard random.chance(60) else { return false }
             if random.chance(50) { drop(layer) } else { state.withLock { $0.layers[layer]?.isWrong = true } }
+            return true
         }
     }
 
-    /// Some of its layers have other bytes from now on.
-    func rot(_ random: inout SeededGenerator) {
-        for layer in state.withLock({ $0.layers.keys.sorted() }) where random.chance(40) {
-            state.withLock { $0.layers[layer]?.isWrong = true }
-        }
+    /// Some of its layers have other bytes from now on: these.
+    func rot(_ random: inout SeededGenerator) -> [BlobDigest] {
+        let rotten = state.withLock { $0.layers.keys.sorted() }.filter { _ in random.chance(40) }
+        state.withLock { state in for layer in rotten { state.layers[layer]?.isWrong = true } }
+        return rotten
     }
 
     /// Takes so many layers more; nil: as many as come.

@@ -30,7 +30,7 @@ struct StageMaker: Sendable {
         if let digest = order.digest, order.isRemembered, let step = order.step(making: layer) {
             disk.remember(step, as: digest)
         }
-        world.say("\(host) made \(order.title)")
+        world.say("\(host) made \(order.title) with \(layer.map { "the layer \($0.diffID.short)" } ?? "no layer")")
         return StageResult(layer: layer, pulledFrom: nil, duration: start.duration(to: world.clock.now))
     }
 }

@@ -11,6 +11,8 @@ package struct WholeStory: Sendable {
     package var project: DrawnProject?
     package var claimLimits = ClaimLimits()
     package var publisher: WholeMesh.PublisherMaker?
+    /// Before the first build: everybody knows everybody then.
+    package var meetingTime = Duration.seconds(4)
 
     /// Until membership, claims and links have got over the last that happened.
     private static let calmTime = Duration.seconds(20)
@@ -33,17 +35,33 @@ package struct WholeStory: Sendable {
         return story
     }
 
-    /// The world in which it was told.
-    package func tell(seed: UInt64, _ clock: SimulatedClock) async -> SimulatedWorld {
+    /// The world in which it was told. One that has no end was told as far as it came, and that breaks a rule.
+    package func told(seed: UInt64, jobsMax: Int = Simulation.jobsMax) throws -> SimulatedWorld {
+        let begun = Mutex<SimulatedWorld?>(nil)
+        do {
+            return try Simulation.run(seed: seed, jobsMax: jobsMax) { clock in
+                await tell(seed: seed, clock) { world in begun.withLock { $0 = world } }
+            }
+        } catch {
+            guard let world = begun.withLock({ $0 }) else { throw error }
+            world.require(false, "\(error)")
+            return world
+        }
+    }
+
+    /// - Parameter begin: is given the world before anything happens there.
+    package func tell(
+        seed: UInt64, _ clock: SimulatedClock, begin: (SimulatedWorld) -> Void = { _ in }
+    ) async -> SimulatedWorld {
         let mesh = WholeMesh(
             seed: seed, clock, nodes: nodes, faults: faults, claimLimits: claimLimits, publisher: publisher)
         let world = mesh.world
+        begin(world)
         var random = SeededGenerator(seed: seed)
         let project = self.project ?? .drawn(&random)
         let edited = project.edited(&random)
         await mesh.run {
-            // Everybody knows everybody.
-            try? await clock.sleep(for: .seconds(4))
+            try? await clock.sleep(for: meetingTime)
             await withDiscardingTaskGroup { group in
                 for happening in happenings { group.addTask { await mesh.happen(happening) } }
                 await withDiscardingTaskGroup { group in

@@ -8,11 +8,17 @@ import MeshSimulation
 import Reports
 
 struct PublishingStory: Sendable {
+    enum Death: Sendable {
+        case after(milliseconds: Int)
+        /// When so many lines were told.
+        case atLine(Int)
+    }
+
     var project: DrawnProject
     var faults = Faults.none
     var ledgerFaults = LedgerFaults()
-    /// When each builder begins, and when it is killed, in milliseconds.
-    var builders: [(start: Int, killedAfter: Int?)] = []
+    /// When each builder begins, in milliseconds, and when it is killed.
+    var builders: [(start: Int, death: Death?)] = []
     /// When nobody answers for the ledger, in seconds.
     var outage: Range<Int>?
     /// What stands between the builders and the ledger.
@@ -27,7 +33,7 @@ struct PublishingStory: Sendable {
         story.faults.lateAnswers = random.chance(30) ? 3 : 0
         story.ledgerFaults = random.chance(80) ? .many : LedgerFaults()
         story.builders = (0..<2 + random.below(2)).map { _ in
-            (random.below(2_000), random.chance(30) ? random.below(8_000) : nil)
+            (random.below(2_000), random.chance(30) ? Death.after(milliseconds: random.below(8_000)) : nil)
         }
         if random.chance(20) {
             let start = random.below(8)
@@ -45,7 +51,7 @@ struct PublishingStory: Sendable {
             for (number, builder) in builders.enumerated() {
                 group.addTask {
                     try? await clock.sleep(for: .milliseconds(builder.start))
-                    await build("b\(number)", registry, killedAfter: builder.killedAfter)
+                    await build("b\(number)", registry, builder.death)
                 }
             }
             if let outage { group.addTask { await fail(ledger, outage, clock) } }
@@ -71,15 +77,16 @@ struct PublishingStory: Sendable {
     /// The stages that it ended with.
     @discardableResult
     private func build(
-        _ name: String, _ registry: SimulatedRegistry, killedAfter: Int? = nil, isCalm: Bool = false
+        _ name: String, _ registry: SimulatedRegistry, _ death: Death? = nil, isCalm: Bool = false
     ) async -> [StageID] {
         let world = registry.world
-        let builder = SimulatedBuilder(name, registry, ledger: breaking(registry.ledger), hasRightClock: isCalm)
+        let builder = SimulatedBuilder(name, registry, ledger: breaking(registry.ledger), offset: isCalm ? 0 : nil)
         let run = BuildRun(project, world, builder: name, publisher: builder)
         let outcome: BuildOutcome
-        if let killedAfter {
-            outcome = await run.run(cancellingAfter: .milliseconds(killedAfter))
-        } else {
+        switch death {
+        case .after(let milliseconds)?: outcome = await run.run(cancellingAfter: .milliseconds(milliseconds))
+        case .atLine(let line)?: outcome = await run.run(cancellingAtLine: line)
+        case nil:
             outcome = await run.run()
             let failure = outcome.failure ?? ""
             let isExplained = !isCalm && failure.contains("Set the clock that is wrong")

@@ -14,15 +14,22 @@ struct MeshPlan {
     let port: Int
     /// Who keeps the ledger.
     let voters: [PeerOperand]
+    /// The node that has the authority's key and renews certificates; nil: people do.
+    let renewer: String?
+    /// Of builds on nodes' hosts.
+    let nodeClasses: [String]
 
     private static let voterCounts = [0, 1, 3, 5, 7]
     private static let usualVoters = 3
 
     /// - Parameter voters: how many; nil: three, where there are three nodes.
-    init(nodes: [String], clients: [String], port: Int, voters: Int? = nil) throws {
+    init(
+        nodes: [String], clients: [String], port: Int, voters: Int?, renewer: String?, nodeClasses: [String]
+    ) throws {
         self.nodes = try nodes.map { try PeerOperand($0) }
         self.clients = try clients.map { try PeerOperand($0) }
         self.port = port
+        (self.renewer, self.nodeClasses) = (renewer, nodeClasses)
         let count = voters ?? (nodes.count >= Self.usualVoters ? Self.usualVoters : 0)
         guard Self.voterCounts.contains(count), count <= nodes.count else {
             throw UsageError(
@@ -43,10 +50,28 @@ struct MeshPlan {
             let home = try node.home
             guard homes.insert(home).inserted else { throw UsageError("two nodes are reached at \(home).") }
         }
+        if let renewer, !self.nodes.contains(where: { $0.name == renewer }) {
+            throw UsageError("--renewer=\(renewer): no --node has that name.")
+        }
     }
 
     /// On one host, each at a loopback address of its own.
     var isOneHost: Bool { !nodes.isEmpty && nodes.allSatisfy { (try? $0.home.isLoopback) == true } }
+
+    /// Builds on nodes' hosts use the mesh.
+    var nodesBuild: Bool { !nodeClasses.isEmpty }
+
+    /// Who may drain the nodes and make the ledger.
+    var administrator: PeerOperand? { clients.first }
+    /// Who builds; the administrator where there is nobody else.
+    var builder: PeerOperand? { clients.dropFirst().first ?? administrator }
+    /// Clients whose certificates the renewer renews. Not the administrator's: it would be good for ever to who stole its key.
+    var renewedClients: ArraySlice<PeerOperand> { renewer == nil ? [] : clients.dropFirst() }
+
+    /// Seconds; nil: as usual. One that is renewed when it is used must last until it is used again.
+    func lifetime(of client: PeerOperand) -> Int64? {
+        renewedClients.contains { $0.name == client.name } ? PeerRole.node.lifetime : nil
+    }
 
     func config(of node: PeerOperand) throws -> String {
         let home = try node.home
@@ -70,22 +95,42 @@ struct MeshPlan {
                 values["ledger.authority"] = LedgerAuthority.certificateFileName
             }
         }
-        if let first = clients.first { values["administrators"] = "['client:\(first.name)']" }
+        if node.name == renewer {
+            values["tls.authorityKey"] = MeshAuthority.keyFileName
+            if !renewedClients.isEmpty {
+                values["tls.renews"] = "[" + renewedClients.map { "'client:\($0.name)'" }.joined(separator: ", ") + "]"
+            }
+        }
+        if let administrator { values["administrators"] = "['client:\(administrator.name)']" }
         if !home.isIP { values["peers.advertise"] = home.endpoint(port: port) }
         return ConfigText(.node, values: values).text(
             heading: "Config of the weft node \(node.name), for `weft node --config FILE`. Relative paths begin here.")
     }
 
     func config(ofClient client: PeerOperand) throws -> String {
-        let classes = try client.client().classes
-        let values = [
-            "certificate": "\(client.name).pem", "key": "\(client.name).key",
-            "authority": AuthorityCertificate.fileName, "join": try list(nodes),
-            "class": classes.first ?? "default",
-        ]
-        return ConfigText(.client, values: values).text(
+        try config(
+            of: client.client(), joining: nodes,
             heading: "How `weft build` finds its mesh: as ~/.weft/mesh.yaml, by --mesh FILE, or by $WEFT_MESH. "
                 + "Relative paths begin here.")
+    }
+
+    /// They ask their own node first.
+    func config(ofBuildsOn node: PeerOperand) throws -> String {
+        try config(
+            of: node.node(classes: nodeClasses), joining: [node] + nodes.filter { $0.name != node.name },
+            heading: "How `weft build` on the host of the node \(node.name) finds the mesh: as "
+                + "\(SettingsFile.clientOfHost), or by --mesh FILE. Relative paths begin here.")
+    }
+
+    private func config(
+        of subject: CertificateSubject, joining nodes: [PeerOperand], heading: String
+    ) throws -> String {
+        let values = [
+            "certificate": "\(subject.name).pem", "key": "\(subject.name).key",
+            "authority": AuthorityCertificate.fileName, "join": try list(nodes),
+            "class": subject.classes.first ?? PeerOperand.usualClass,
+        ]
+        return ConfigText(.client, values: values).text(heading: heading)
     }
 
     /// A flow list; in quotes where brackets of IPv6 would end it.

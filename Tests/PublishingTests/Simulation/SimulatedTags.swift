@@ -23,10 +23,18 @@ struct SimulatedTags: StageTags {
     let simulated: SimulatedRegistry
     /// Milliseconds.
     let offset: Int64
+    /// How long whoever has the parts of a publication takes to give them.
+    var partsTime = Duration.zero
     let listings = Listings()
 
     let name = DrawnProject.repo
-    let registry = "registry.example.com"
+    /// Builds have left it that ask no ledger.
+    static let strangersTag = "client-id-werf-1"
+
+    /// Of 100 tags: the registry makes them, and says that it failed.
+    private static let unsaidPuts = 10
+
+    private struct Unsaid: Error {}
 
     private var world: SimulatedWorld { simulated.world }
 
@@ -46,9 +54,11 @@ struct SimulatedTags: StageTags {
         }
     }
     func lastListed() async -> TagListing? { listings.last }
+    func hasStrangers(_ listing: TagListing) -> Bool { listing.others.contains(Self.strangersTag) }
     func tagged(_ id: StageID) async throws -> BlobDigest? { try await ask { simulated.manifest(at: id.description) } }
     func put(_ manifest: EncodedDocument, at id: StageID) async throws {
         try await ask { simulated.put(manifest.digest, at: id) }
+        if world.chance(Self.unsaidPuts) { throw Unsaid() }
     }
     func putMarker(_ tag: String) async throws { try await ask { simulated.putMarker(tag) } }
 
@@ -70,6 +80,7 @@ struct SimulatedTags: StageTags {
     /// Only who made a large manifest has its bytes.
     func completed(_ publication: Publication) async throws -> EncodedDocument? {
         let isOwn = publication.nonce.hasPrefix(builder + "-")
+        if partsTime > .zero { try await world.clock.sleep(for: partsTime) }
         return try await ask {
             guard isOwn || !publication.image.manifestBytes.isEmpty else { return nil }
             return simulated.image(publication.manifest).map {
@@ -78,5 +89,5 @@ struct SimulatedTags: StageTags {
         }
     }
 
-    func clockOffset() async throws -> Int64 { try await ask { offset } }
+    func clockOffsets() async throws -> [String: Int64] { try await ask { ["registry": offset] } }
 }

@@ -26,33 +26,51 @@ struct MeshAdvice {
             let lines = try mesh.nodes.map { node in
                 "  scp -r \(folder(.node, node))/. root@\(try node.home):/etc/weft/\n"
             }
+            let builds = mesh.nodesBuild ? "`weft build` on these hosts uses the mesh, too.\n" : ""
             return "\nCopy each node's folder to its host (make /etc/weft first, mode 0700):\n" + lines.joined()
                 + "and start it there:\n  weft node --config /etc/weft/node.yaml\n"
                 + "or as a service, with cluster-config/weft-node.service:\n  systemctl enable --now weft-node\n"
+                + builds
         }
     }
 
     private var ledger: String {
-        guard !mesh.voters.isEmpty, let first = mesh.clients.first else { return "" }
+        guard !mesh.voters.isEmpty, let administrator = mesh.administrator else { return "" }
         return
             "\nWhen they run, make the ledger, once (\(mesh.voters.map(\.name).joined(separator: ", ")) keep it, with etcd):\n"
-            + "  weft mesh ledger init --mesh \(folder(.client, first))/mesh.yaml\n"
+            + "  weft mesh ledger init --mesh \(folder(.client, administrator))/mesh.yaml\n"
     }
 
     private var clients: String {
-        guard let first = mesh.clients.first else { return "\nA client: weft ca issue client NAME\n" }
-        return "\nBuild with it:\n  weft build --mesh \(folder(.client, first))/mesh.yaml\n"
+        guard let builder = mesh.builder else { return "\nA client: weft ca issue client NAME\n" }
+        return "\nBuild with it:\n  weft build --mesh \(folder(.client, builder))/mesh.yaml\n"
             + "or copy the folder to ~/.weft on the host that builds: `weft build` looks there.\n"
     }
 
     private var rest: String {
         """
 
-        Keep \(files.path)/\(MeshAuthority.keyFileName) here, and keep it safe: who has it can make nodes and clients.
-        Certificates of nodes last 30 days, of clients one. `weft ca renew --all` makes new ones; or give the key to
-        one node (tls.authorityKey in its config), which renews the nodes' certificates by itself.
+        Keep \(files.path)/\(MeshAuthority.keyFileName) here, and keep it safe: who has it can make nodes and clients,
+        and lift every denial. Against a thief only a new authority helps (`weft ca init --force`).
+        \(renewal)
 
         """
+    }
+
+    private var renewal: String {
+        guard let renewer = mesh.renewer else {
+            return """
+                Certificates of nodes last 30 days, of clients one. `weft ca renew --all` makes new ones; or give the key to
+                one node (tls.authorityKey in its config; `weft ca init --renewer` does it), which renews them.
+                """
+        }
+        let voters = "\nThose that voters have of the ledger end after a year: `weft ca renew --all` makes new ones."
+        let clients = mesh.renewedClients.isEmpty ? "" : "; a client's when it is used in its last ten days"
+        let administrator = mesh.administrator.map {
+            "\nThat of \($0.name), who may administer the nodes, ends after a day: `weft ca renew \($0.name)` makes a new one."
+        }
+        return "Node \(renewer) has it, too, and renews these certificates\(clients)." + (administrator ?? "")
+            + (mesh.voters.isEmpty ? "" : voters)
     }
 
     private func folder(_ role: PeerRole, _ operand: PeerOperand) -> String {

@@ -4,6 +4,7 @@ import LedgerTesting
 import Ledgers
 import MeshSimulation
 import Planning
+import Stages
 import Synchronization
 
 @testable import Publishing
@@ -12,6 +13,10 @@ final class SimulatedRegistry: Sendable {
     struct Image: Sendable {
         let summary: StageSummary
         let manifestBytes: [UInt8]
+        /// The stage that it was built on; a record names all that it was made of.
+        var parent: StageID?
+        /// As it was ordered; nil where nobody builds on it.
+        var content: StageContent?
     }
 
     private struct Tag {
@@ -70,7 +75,7 @@ final class SimulatedRegistry: Sendable {
         world.require(before == nil || before == manifest, "the tag \(id) was overwritten")
         guard before == nil else { return }
         world.say("\(id) holds \(manifest.hex.prefix(8))")
-        world.add(id)
+        world.add(id, content: image(manifest)?.content ?? StageContent(root: .scratch))
     }
 
     func putMarker(_ tag: String) {
@@ -82,6 +87,9 @@ final class SimulatedRegistry: Sendable {
         world.say("the tag \(tag) is made")
         world.require(!isLoss, "a build was told that this is published: \(tag)")
     }
+
+    /// As somebody who cleans the repo does.
+    func remove(_ id: StageID) { state.withLock { $0.tags[id.description] = nil } }
 
     // MARK: Rules
 
@@ -112,7 +120,7 @@ final class SimulatedRegistry: Sendable {
             case .recorded(let publication):
                 checkParents(publication, lists)
                 let rivals = lists[publication.id.digest, default: []].filter {
-                    $0.state != .rejected && $0.parents.map(\.id) == publication.parents.map(\.id)
+                    $0.state.isUsable && parent($0) == parent(publication)
                 }
                 world.require(rivals.isEmpty, "\(publication.id) can be chosen beside \(rivals.map(\.id))")
                 lists[publication.id.digest, default: []].append(publication)
@@ -121,17 +129,21 @@ final class SimulatedRegistry: Sendable {
                 let isLoss = lists[id.digest]?[place].state == .tagged && state == .rejected
                 world.require(!isLoss, "\(id) was published, and is given up")
                 lists[id.digest]?[place].state = state
+            case .forgotten(let id): lists[id.digest]?.removeAll { $0.id == id }
             }
         }
     }
+
+    private func parent(_ publication: Publication) -> StageID? { image(publication.manifest)?.parent }
 
     /// A child stands on what its parent's publication holds.
     private func checkParents(_ child: Publication, _ lists: [StageDigest: [Publication]]) {
         for parent in child.parents {
             let known = lists[parent.id.digest]?.first { $0.id == parent.id }
             world.require(
-                known.map { $0.state != .rejected && $0.manifest == parent.manifest } ?? false,
+                known.map { $0.state.isUsable && $0.manifest == parent.manifest } ?? false,
                 "\(child.id) stands on \(parent.id), which is not published")
+            guard parent.id == self.parent(child) else { continue }
             world.require(
                 child.image.diffIDs.starts(with: known?.image.diffIDs ?? []), "\(child.id) stands on lost layers")
         }

@@ -28,16 +28,22 @@ struct SimulatedBuilder: Publisher {
     /// As `--publish-timeout`.
     private static let patience = Duration.seconds(300)
 
-    /// - Parameter ledger: nil: the registry's.
-    init(_ builder: String, _ registry: SimulatedRegistry, ledger: (any Ledger)? = nil, hasRightClock: Bool = false) {
+    /// - Parameters:
+    ///   - ledger: nil: the registry's.
+    ///   - offset: milliseconds by which the host's clock is wrong; nil: drawn.
+    init(
+        _ builder: String, _ registry: SimulatedRegistry, ledger: (any Ledger)? = nil, offset: Int64? = nil,
+        partsTime: Duration = .zero
+    ) {
         let world = registry.world
-        let offset = hasRightClock ? 0 : Int64(world.below(2 * Self.offsetMax) - Self.offsetMax)
+        let offset = offset ?? Int64(world.below(2 * Self.offsetMax) - Self.offsetMax)
+        let told = ToldLedger(ledger: ledger ?? registry.ledger, builder: builder, world: world)
         self.builder = builder
         self.registry = registry
-        own = SimulatedTags(builder: builder, simulated: registry, offset: offset)
+        own = SimulatedTags(builder: builder, simulated: registry, offset: offset, partsTime: partsTime)
         agreement = Agreement(
             tags: own,
-            ledger: PatientLedger(ledger ?? registry.ledger, limit: Self.patience, clock: world.clock) {
+            ledger: PatientLedger(told, limit: Self.patience, clock: world.clock) {
                 world.say("\(builder): \($0)")
             },
             locks: OwnLocks(), project: "shop", isSharedUnknown: false, now: { world.milliseconds + offset },
@@ -77,7 +83,8 @@ struct SimulatedBuilder: Publisher {
         let summary = StageSummary(
             manifestDigest: BlobDigest(of: bytes), configDigest: BlobDigest(of: name), createdAt: nil, byteCount: 1,
             commit: "", contentDigest: nil, diffIDs: below + order.content.layers.map(\.diffID), boot: nil)
-        return SimulatedRegistry.Image(summary: summary, manifestBytes: bytes)
+        return SimulatedRegistry.Image(
+            summary: summary, manifestBytes: bytes, parent: order.parent, content: order.content)
     }
 }
 

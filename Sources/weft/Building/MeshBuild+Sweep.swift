@@ -1,0 +1,33 @@
+// Once an hour a build tells the ledger what was cleaned away from its repo (design 5.7).
+import Images
+import Ledgers
+import Peering
+import Publishing
+import Reports
+import Settings
+
+extension MeshBuild {
+    /// A build is right without it: what goes wrong is said in the log, and tried again an hour later.
+    func sweep(_ repo: any RejectingRepo) async {
+        do {
+            let name = try parts.repository().description
+            let times = SweepTimes(ledger: ledgerFolder)
+            guard !parts.signals.isStopped, try times.isDue(RepoID(name: name)) else { return }
+            let sweeping = Task { try await sweep(repo, named: name, times) }
+            parts.signals.call { sweeping.cancel() }
+            try await sweeping.value
+        } catch {
+            parts.report(
+                .detail("the ledger was not told all that was cleaned away from \(parts.flags.repo): \(error)"))
+        }
+    }
+
+    private func sweep(_ repo: any RejectingRepo, named name: String, _ times: SweepTimes) async throws {
+        try await times.look(at: RepoID(name: name)) { [client] in
+            let voters = LedgerVoters(client.links, join: client.join)
+            guard try await voters.find() == .voters else { return nil }
+            let records = LinkLedger(voters, repo: name, buildClass: client.settings.buildClass)
+            return { last in try await repo.sweep(records, after: last) }
+        }
+    }
+}

@@ -1,0 +1,14 @@
+// A ledger whose records will soon fill its quota: what a voter's log and `weft mesh status` say while it still takes some.
+import Etcd
+import Mesh
+
+enum ShortRoom {
+    static let warning =
+        "the ledger's records fill more than \(MemberUpkeep.usedPercentMax) % of its quota: raise `ledger.quota` of all voters' "
+        + "configs, or soon nothing can be published"
+}
+
+extension VoterStatus {
+    /// False where there is no quota of ours: in an etcd that somebody else runs.
+    var isShort: Bool { quotaBytes > 0 && MemberUpkeep.isShort(used: usedBytes, quota: quotaBytes) }
+}

@@ -1,0 +1,64 @@
+// Who publishes waits for a ledger that takes nothing for a while, and not for ever.
+import Digests
+import Ledgers
+import MeshSimulation
+import Synchronization
+import Testing
+
+@Suite struct `A patient ledger` {
+    /// How a proposal ends when the ledger has room again after so many questions; what was said meanwhile.
+    private static func publish(fullFor count: Int) throws -> (end: String, news: [LedgerNews]) {
+        try Simulation.run(seed: 1) { clock in
+            let news = Mutex<[LedgerNews]>([])
+            let ledger = PatientLedger(FullLedger(for: count), limit: .seconds(60), clock: clock) { said in
+                news.withLock { $0.append(said) }
+            }
+            let end: String
+            do {
+                let proposed = try await ledger.propose(Samples.publication("a"), on: .init(0))
+                end = "\(proposed)"
+            } catch { end = "\(error)" }
+            return (end, news.withLock { $0 })
+        }
+    }
+
+    /// Voters make room within a minute.
+    @Test func `waits for one that is full`() throws {
+        let (end, news) = try Self.publish(fullFor: 2)
+        #expect(end == "won")
+        #expect(news.count == 2 && news.last == .goesOn(after: .milliseconds(600)))
+    }
+
+    @Test func `says what to do about one that stays full`() throws {
+        let (end, _) = try Self.publish(fullFor: .max)
+        #expect(end.contains("`ledger.quota`") && end.contains("--publish-timeout"), "\(end)")
+    }
+}
+
+private final class FullLedger: Ledger {
+    private let left: Mutex<Int>
+
+    /// It has room after so many questions.
+    init(for count: Int) { left = Mutex(count) }
+
+    private func requireRoom() throws {
+        let isFull = left.withLock { left in
+            left -= 1
+            return left >= 0
+        }
+        if isFull { throw LedgerError.full }
+    }
+
+    func publications(of digest: StageDigest) async throws -> PublicationList {
+        try requireRoom()
+        return PublicationList([], version: .init(0))
+    }
+    func propose(_ publication: Publication, on version: PublicationList.Version) async throws -> Proposed {
+        try requireRoom()
+        return .won
+    }
+    func mark(_ publication: Publication, as state: Publication.State) async throws -> Publication.State {
+        try requireRoom()
+        return state
+    }
+}

@@ -1,0 +1,56 @@
+// The stories of whole meshes, by seed.
+import Projects
+
+extension SeededStory {
+    /// Several people build, and each step is made once.
+    package static let calmMesh = SeededStory { seed in
+        var random = SeededGenerator(seed: seed)
+        return try WholeStory.drawn(&random, isWild: false).told(seed: seed)
+    }
+
+    /// The same while nodes, links, clocks and disks fail.
+    package static let wildMesh = SeededStory { seed in
+        var random = SeededGenerator(seed: seed)
+        return try WholeStory.drawn(&random, isWild: true).told(seed: seed)
+    }
+
+    /// One node is killed after any of the lines that are told of the builds while nothing happens.
+    package static let killedNode = SeededStory { seed in
+        var story = WholeStory()
+        story.project = DrawnProject(
+            .unstaged("tool", .base("alpine"), .run("make"), .copy("files")),
+            .staged("app", .base("alpine"), .run("install"), .run("test")).needing(0, .imageName))
+        let calm = try story.told(seed: seed)
+        let first = calm.lines.firstIndex { $0.hasSuffix("builds") } ?? 0
+        let last = calm.lines.firstIndex { $0.hasSuffix("all done") } ?? 0
+        // Of some seeds one client is done before the other begins.
+        calm.require(first > 0 && last > first + 20, "the builds take the lines \(first) to \(last) only")
+        guard calm.violations.isEmpty else { return calm }
+        var random = SeededGenerator(seed: seed)
+        let line = first + random.below(last - first)
+        story.happenings = [Happening(atLine: line, .kill(node: random.below(story.nodes), seconds: 2))]
+        return try story.told(seed: seed)
+    }
+
+    /// All links of a client end together: each stage is handed from node to node until the last one is known to be lost.
+    package static let awayClient = SeededStory { seed in
+        var story = WholeStory()
+        (story.nodes, story.clients) = (6, 1)
+        story.happenings = (0..<story.nodes).map { Happening(at: 3, .stall(from: "c0", to: "n\($0)", seconds: 10)) }
+        let world = try story.told(seed: seed)
+        let end = world.lines.first { $0.contains("c0 ended") && $0.contains(": node n") }
+        world.require(end == nil, "a client whose network came back was given up: \(end ?? "")")
+        return world
+    }
+
+    /// Of fifty nodes; as long as hundreds of the others.
+    package static let greatMesh = SeededStory { seed in
+        var random = SeededGenerator(seed: seed)
+        var story = WholeStory.drawn(&random, isWild: false)
+        story.nodes = 50
+        // By then all have agreed on homes for so long that no step may be built twice.
+        story.meetingTime = .seconds(20)
+        // Links grow with the square of the nodes, and each has to be kept alive.
+        return try story.told(seed: seed, jobsMax: 20 * Simulation.jobsMax)
+    }
+}

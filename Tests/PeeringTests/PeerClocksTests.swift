@@ -1,0 +1,35 @@
+// Clocks of nodes, as a host sees them that is linked with them.
+import Foundation
+import HTTPMessages
+import HTTPTypes
+import Testing
+
+@testable import Peering
+
+@Suite struct `Clocks of linked nodes` {
+    private static var now: Int64 { Int64(Date().timeIntervalSince1970 * 1_000) }
+
+    @Test func `are compared with the host's own, each once`() async throws {
+        let nodes = try TestNodes()
+        let right = try await nodes.add("right")
+        let ahead = try await nodes.add("ahead") { _, answer in
+            var answer = answer
+            answer.head.headerFields[.date] = HTTPDate.text(Self.now / 1_000 + 600)
+            return answer
+        }
+        let own = try await nodes.add("own")
+        try await nodes.running {
+            for address in [right.address, right.otherAddress, ahead.address] {
+                _ = try await own.links.node(at: address)
+            }
+            let offsets = own.links.clockOffsets(now: Self.now)
+            #expect(offsets.count == 2)
+            #expect(offsets["right"] == 0)
+            #expect((-600_000 ... -500_000).contains(offsets["ahead"] ?? 0))
+            // The host's clock is set while the links go on.
+            let later = own.links.clockOffsets(now: Self.now + 900_000)
+            #expect((200_000...300_000).contains(later["ahead"] ?? 0))
+            #expect((800_000...900_000).contains(later["right"] ?? 0))
+        }
+    }
+}

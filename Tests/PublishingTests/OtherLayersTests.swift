@@ -1,0 +1,21 @@
+// Two builds that made one stage with different layers: the second uses what the first published.
+import Digests
+import MeshSimulation
+import Stages
+import Testing
+
+@Suite struct `A stage whose layers another build made otherwise` {
+    /// Files bear the time at which a step wrote them: that it ran twice is no trouble of the user's.
+    @Test func `is used without a warning`() throws {
+        let (isAdopted, warnings) = try CalmStory.tell { registry in
+            func publish(_ builder: String) async throws -> Bool {
+                let layer = LayerName(diffID: BlobDigest(of: Array(builder.utf8)), byteCount: 1)
+                let order = CalmStory.order("a", layers: [layer])
+                return try await SimulatedBuilder(calm: builder, registry).publish(order).isAdopted
+            }
+            _ = try await publish("a")
+            return (try await publish("b"), registry.world.lines.filter { $0.contains("warning") })
+        }
+        #expect(isAdopted && warnings == [])
+    }
+}

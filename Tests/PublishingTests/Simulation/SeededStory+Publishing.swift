@@ -1,0 +1,30 @@
+// The stories of publishing, by seed.
+import MeshSimulation
+import Synchronization
+
+extension SeededStory {
+    /// Several hosts publish the same stages at once.
+    static let publishing = SeededStory { seed in
+        var random = SeededGenerator(seed: seed)
+        let story = PublishingStory.drawn(&random)
+        return try Simulation.run(seed: seed) { clock in await story.tell(seed: seed, clock) }
+    }
+
+    /// The same with everything that can happen to nodes, links, clocks and disks.
+    static let publishingInWildMesh = SeededStory { seed in
+        var random = SeededGenerator(seed: seed)
+        var story = WholeStory.drawn(&random, isWild: true)
+        let shared = Mutex<SimulatedRegistry?>(nil)
+        story.publisher = { world, client in
+            let registry = shared.withLock { shared in
+                let registry = shared ?? .drawn(seed, world)
+                shared = registry
+                return registry
+            }
+            return SimulatedBuilder(client, registry, offset: 0)
+        }
+        let world = try story.told(seed: seed)
+        shared.withLock { $0 }?.checkHistory()
+        return world
+    }
+}

@@ -1,0 +1,50 @@
+// When a host looks for stages that were cleaned away: once an hour for each repo.
+import Digests
+import Foundation
+import Ledgers
+import SystemPackage
+import Testing
+
+@testable import weft
+
+@Suite struct `Times of sweeps` {
+    @Test func `are an hour apart, for each repo, and the first is not at once`() throws {
+        let folder = FileManager.default.temporaryDirectory.appending(path: "weft-\(UUID().uuidString)")
+        defer { try? FileManager.default.removeItem(at: folder) }
+        let times = SweepTimes(ledger: FilePath(folder.path))
+        let (shop, other) = (RepoID(name: "shop"), RepoID(name: "other"))
+        #expect(try [shop, other, shop].map(times.isDue) == [false, false, false])
+        for seconds in [-3_700.0, 3_700] {
+            let file = folder.appending(path: "swept/\(shop)").path
+            try FileManager.default.setAttributes(
+                [.modificationDate: Date(timeIntervalSinceNow: seconds)], ofItemAtPath: file)
+            #expect(try [shop, other, shop].map(times.isDue) == [true, false, false])
+        }
+    }
+
+    @Test func `go on where the last one ended`() throws {
+        let folder = FileManager.default.temporaryDirectory.appending(path: "weft-\(UUID().uuidString)")
+        defer { try? FileManager.default.removeItem(at: folder) }
+        let times = SweepTimes(ledger: FilePath(folder.path))
+        let (shop, last) = (RepoID(name: "shop"), StageID(digest: StageDigest(of: ["a"]), timestamp: 1))
+        #expect(try !times.isDue(shop) && times.last(of: shop) == nil)
+        try times.note(last, of: shop)
+        let file = folder.appending(path: "swept/\(shop)").path
+        try FileManager.default.setAttributes(
+            [.modificationDate: Date(timeIntervalSinceNow: -3_700)], ofItemAtPath: file)
+        #expect(try times.isDue(shop) && times.last(of: shop) == last)
+        try times.note(nil, of: shop)
+        #expect(times.last(of: shop) == nil)
+    }
+
+    /// Voters are looked for in the same time.
+    @Test(.timeLimit(.minutes(1))) func `end when nobody answers`() async throws {
+        let times = SweepTimes(ledger: FilePath(FileManager.default.temporaryDirectory.path))
+        await #expect(throws: LedgerError.self) {
+            try await times.look(at: RepoID(name: "shop"), timeMax: .milliseconds(1)) {
+                try await Task.sleep(for: .seconds(86_400))
+                return nil
+            }
+        }
+    }
+}
