@@ -2,8 +2,8 @@
 import ArgumentParser
 import Etcd
 import Foundation
+import LoadMeasuring
 import Logging
-import Synchronization
 
 @main
 struct LedgerLoad: AsyncParsableCommand {
@@ -26,7 +26,7 @@ struct LedgerLoad: AsyncParsableCommand {
     @Argument var way: Way
     @Option(help: "http://HOST:PORT of a member of etcd; may be repeated.")
     var endpoint: [String] = []
-    @Option(help: "HOST:PORT/PATH of a repo in a registry, for `tag` and `lock`.")
+    @Option(help: "HOST:PORT/PATH of a repo: the ledger's records are of it, and `tag` and `lock` make its tags.")
     var repo: String?
     @Option(help: "http://HOST:PORT of a server of locks, for `lock`.")
     var locks: String?
@@ -50,7 +50,7 @@ struct LedgerLoad: AsyncParsableCommand {
 
     private func loadLedger(_ logger: Logger) async throws {
         let client = try EtcdClient(EtcdConfiguration(endpoints: endpoint))
-        let stages = try await StageLoad(client, name: name)
+        let stages = try await StageLoad(client, repo: repo, name: name)
         let tags = try await way == .tag ? repo.asyncMap { try await TagLoad($0, logger) } : nil
         let report = try await withThrowingTaskGroup(of: Void.self) { group in
             group.addTask { await stages.run() }
@@ -70,39 +70,8 @@ struct LedgerLoad: AsyncParsableCommand {
         try await client.shutdown()
     }
 
-    /// Does `work` for the numbers from 0 on, so many at a time, and reports it in JSON: seconds.
     private func measured(_ work: @escaping @Sendable (Int) async throws -> Void) async throws -> String {
-        let tally = Tally()
-        let clock = ContinuousClock()
-        let start = clock.now
-        let end = count > 0 ? nil : start + .seconds(seconds)
-        let countMax = count > 0 ? count : .max
-        try await withThrowingDiscardingTaskGroup { load in
-            for _ in 0..<inFlight {
-                load.addTask {
-                    while end.map({ clock.now < $0 }) ?? true {
-                        let number = tally.next.wrappingAdd(1, ordering: .relaxed).oldValue
-                        guard number < countMax else { return }
-                        let begun = clock.now
-                        try await work(number)
-                        let took = begun.duration(to: clock.now)
-                        tally.times.withLock { $0.append(took) }
-                    }
-                }
-            }
-        }
-        return Self.report(tally.times.withLock { $0 }.sorted(), start.duration(to: clock.now))
-    }
-
-    private final class Tally: Sendable {
-        let next = Atomic(0)
-        let times = Mutex<[Duration]>([])
-    }
-
-    private static func report(_ times: [Duration], _ took: Duration) -> String {
-        let place = { (part: Double) in times.isEmpty ? 0 : times[Int(Double(times.count - 1) * part)] / .seconds(1) }
-        return "{\"count\": \(times.count), \"seconds\": \(took / .seconds(1)), \"median\": \(place(0.5)), "
-            + "\"late\": \(place(0.99)), \"latest\": \(place(1))}"
+        try await MeasuredLoad(inFlight: inFlight, count: count, seconds: seconds).report(work)
     }
 }
 

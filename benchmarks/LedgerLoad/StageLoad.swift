@@ -20,20 +20,21 @@ struct StageLoad: Sendable {
     /// Read before anything was published: a stage that has no publication yet is published on it.
     private let first: PublicationList.Version
 
-    init(_ client: EtcdClient, name: String) async throws {
+    /// - Parameter repo: whose records they are; nil: one that no build calls so.
+    init(_ client: EtcdClient, repo: String?, name: String) async throws {
         self.client = client
         self.name = name
         _ = try await MeshLedger.initialise(client, epoch: Self.epoch)
         mesh = MeshLedger(client, epoch: Self.epoch)
-        ledger = mesh.repo(RepoID(name: "load"))
-        first = try await ledger.publications(of: StageDigest(of: [name]), .agreed).version
+        ledger = mesh.repo(RepoID(name: repo ?? "load"))
+        first = try await ledger.publications(of: StageDigest(of: [name])).version
     }
 
     /// Until its task is cancelled.
     func run() async { await mesh.run() }
 
     func list(_ number: Int) async throws -> PublicationList {
-        try await patiently { try await ledger.publications(of: digest(number), .agreed) }
+        try await patiently { try await ledger.publications(of: digest(number)) }
     }
 
     func create(_ number: Int) async throws {

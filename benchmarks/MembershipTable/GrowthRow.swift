@@ -1,5 +1,6 @@
 // One row of the growth table: how soon a death and a new card are known, and what it costs.
 import Foundation
+import GrowthTables
 import Membership
 import MembershipSimulation
 
@@ -105,11 +106,15 @@ struct GrowthRow {
             + "| \(text(news)) | \(text(idleBytes, digits: 0)) | \(text(busyBytes, digits: 0)) "
             + "| \(text(cpu, digits: 0)) | \(residentMegabytes) |"
     }
+}
 
-    /// Of this process.
-    private var residentMegabytes: Int {
-        let text = (try? String(contentsOfFile: "/proc/self/statm", encoding: .utf8)) ?? ""
-        let pages = text.split(separator: " ").dropFirst().first.flatMap { Int($0) } ?? 0
-        return pages * 4096 / 1_000_000
+extension Picture {
+    init(_ rows: [GrowthRow]) {
+        self.init(
+            sizes: rows.map(\.size),
+            seconds: [
+                Series("death known to all", rows.map(\.all)), Series("to the median node", rows.map(\.median)),
+                Series("to the first", rows.map(\.first)), Series("news known to all", rows.map(\.news)),
+            ], bytes: [Series("idle", rows.map(\.idleBytes))])
     }
 }

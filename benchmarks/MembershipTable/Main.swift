@@ -1,5 +1,6 @@
 // Prints how membership does as the mesh grows, as tables and a picture: MembershipTable [--quick] [--sizes 10,100] [--picture FILE].
 import Foundation
+import GrowthTables
 import Membership
 import MembershipSimulation
 
@@ -69,14 +70,3 @@ struct Options {
         }
     }
 }
-
-extension [Double] {
-    var median: Double { isEmpty ? .nan : sorted()[count / 2] }
-}
-
-func text(_ value: Double, digits: Int = 1) -> String {
-    value.isNaN ? "none" : String(format: "%.\(digits)f", value)
-}
-
-/// A line at once, so that a long run shows how far it is.
-func say(_ line: String) { FileHandle.standardOutput.write(Data((line + "\n").utf8)) }

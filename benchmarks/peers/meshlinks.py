@@ -1,7 +1,20 @@
-"""What a link of a node carries, beside docker-registry: the cases `layer` and `start` of benchmarks/peers/mesh."""
-import hashlib, os, resource, subprocess
+"""What a link of a node carries, beside docker-registry: the cases `layer`, `calls` and `start` of benchmarks/peers/mesh."""
+import contextlib, hashlib, json, os, resource, shutil, subprocess
 import meshnodes, rounds
 from meshnodes import MIB
+
+
+def prepare(bench):
+    """Throws where there is no core for each side, and builds the load program before anything is measured."""
+    if not {0, 1} <= os.sched_getaffinity(0):
+        raise meshnodes.Unfit('this needs the cores 0 and 1')
+    return bench.load_program
+
+
+def load(bench, *words):
+    """What benchmarks/MeshLoad on core 1 says, and the CPU that it took."""
+    sample = rounds.run(rounds.Command(['taskset', '-c', '1', bench.load_program, *words]), 'MeshLoad')
+    return {**json.loads(sample.output), 'cpu': sample.cpu}
 
 
 # ---- a layer beside docker-registry
@@ -88,7 +101,7 @@ class Get:
         seconds = max(float(one[1]) for one in times) - min(float(one[0]) for one in times)
         gigabytes = self.count * size / 1e9
         return {'seconds': seconds, 'rate': gigabytes / seconds, 'cpu': (self.server.cpu_seconds() - cpu) / gigabytes,
-                'curl_cpu': (children_cpu() - own) / gigabytes}
+                'client_cpu': (children_cpu() - own) / gigabytes}
 
 
 def children_cpu():
@@ -96,11 +109,62 @@ def children_cpu():
     return usage.ru_utime + usage.ru_stime
 
 
+@contextlib.contextmanager
+def memory(folder, size):
+    """A folder whose files are in memory alone."""
+    os.makedirs(folder)
+    subprocess.run(['mount', '-t', 'tmpfs', '-o', f'size={size}', 'weft-bench', folder], check=True)
+    try:
+        yield folder
+    finally:
+        subprocess.run(['umount', '-l', folder])
+
+
+class Fetch:
+    """weft's own client on core 1, which gets the blob into files below `place` and compares it with its digest. `repo`: from a
+    registry."""
+
+    def __init__(self, bench, mesh, server, digest, place, repo=None):
+        self.bench, self.server, self.folder = bench, server, f'{place}/fetched'
+        self.words = ['fetch', digest, f'--size={bench.sizes["blob"]}', f'--mesh={mesh.client("a")}', f'--folder={self.folder}',
+                      *([f'--repo={repo}'] if repo else [])]
+
+    def check(self, digest):
+        """Each run does."""
+
+    def measure(self, size):
+        os.makedirs(self.folder)
+        try:
+            cpu, gigabytes = self.server.cpu_seconds(), size / 1e9
+            found = load(self.bench, *self.words)
+            return {'seconds': found['seconds'], 'rate': gigabytes / found['seconds'],
+                    'cpu': (self.server.cpu_seconds() - cpu) / gigabytes, 'client_cpu': found['cpu'] / gigabytes}
+        finally:
+            shutil.rmtree(self.folder)
+
+
+WEFT, DOCKER = 'weft, mutual TLS, HTTP/2', 'docker-registry, mutual TLS'
+
+
+def getters(bench, mesh, node, own, secure, plain, digest, places):
+    """(server, client) → what gets the blob. `places`: {client: folder}."""
+    blob = f'blobs/{digest}'
+    gets = {(WEFT, 'curl'): Get(mesh, node, own, '--http2'),
+            (WEFT, 'two curls'): Get(mesh, node, own, '--http2', 2),
+            (f'{DOCKER}, HTTP/2', 'curl'): Get(mesh, secure, f'{secure.base}/{blob}', '--http2'),
+            (f'{DOCKER}, HTTP/2', 'two curls'): Get(mesh, secure, f'{secure.base}/{blob}', '--http2', 2),
+            (f'{DOCKER}, HTTP/1.1', 'curl'): Get(mesh, secure, f'{secure.base}/{blob}', '--http1.1'),
+            ('docker-registry, plain TCP, HTTP/1.1', 'curl'): Get(mesh, plain, f'{plain.base}/{blob}', '--http1.1')}
+    for client, place in places.items():
+        gets[WEFT, client] = Fetch(bench, mesh, node, digest, place)
+        gets[f'{DOCKER}, HTTP/1.1', client] = Fetch(bench, mesh, secure, digest, place, repo=f'{secure.address}/bench')
+    return gets
+
+
 def layer(bench):
-    if not {0, 1} <= os.sched_getaffinity(0):
-        raise meshnodes.Unfit('this needs the cores 0 and 1')
+    prepare(bench)
     size, servers = bench.sizes['blob'], []
-    with bench.mesh('a', slots=1, cores={'a': '0'}) as mesh:
+    with bench.mesh('a', slots=1, cores={'a': '0'}) as mesh, memory(bench.path('memory'), 2 * size) as in_memory:
         try:
             path, digest = make_blob(bench)
             node, own = mesh.nodes['a'], f'https://{mesh.nodes["a"].address}:{meshnodes.PORT}/weft/blobs/{digest}'
@@ -109,32 +173,51 @@ def layer(bench):
                 servers.append(Registry(mesh, bench.path('registry'), port, tls))
                 servers[-1].put(mesh, path, digest)
             os.remove(path)
-            (secure, plain), blob = servers, f'blobs/{digest}'
-            gets = {'weft, mutual TLS, HTTP/2': Get(mesh, node, own, '--http2'),
-                    'weft, mutual TLS, HTTP/2, two at once': Get(mesh, node, own, '--http2', 2),
-                    'docker-registry, mutual TLS, HTTP/2': Get(mesh, secure, f'{secure.base}/{blob}', '--http2'),
-                    'docker-registry, mutual TLS, HTTP/2, two at once': Get(mesh, secure, f'{secure.base}/{blob}', '--http2', 2),
-                    'docker-registry, mutual TLS, HTTP/1.1': Get(mesh, secure, f'{secure.base}/{blob}', '--http1.1'),
-                    'docker-registry, plain TCP, HTTP/1.1': Get(mesh, plain, f'{plain.base}/{blob}', '--http1.1')}
+            gets = getters(bench, mesh, node, own, *servers, digest,
+                           {'weft, verified, to memory': in_memory, 'weft, verified, to disk': bench.path('disk')})
             for get in gets.values():
                 get.check(digest)
-            found = bench.each('layer', list(gets), lambda name: gets[name].measure(size))
+            found = bench.each('layer', list(gets), lambda pair: gets[pair].measure(size))
         finally:
             for server in servers:
                 server.end()
-    base = rounds.median(found['weft, mutual TLS, HTTP/2'], 'rate')
-    rows = [{'server': name, 'rate': rounds.median(samples, 'rate'), 'ratio': rounds.median(samples, 'rate') / base, 'samples': samples}
-            for name, samples in found.items()]
+    rows = [{'server': server, 'client': client, 'rate': rounds.median(samples, 'rate'),
+             'ratio': rounds.median(samples, 'rate') / rounds.median(found[WEFT, client], 'rate'), 'samples': samples}
+            for (server, client), samples in found.items()]
     table = rounds.markdown_table(
-        ['Server', 'GB/s', 'Min', 'Max', 'of weft\'s', 'Server CPU s for a GB', 'curl CPU s for a GB'],
-        [[row['server'], *rounds.spread(row['samples'], 'rate'), f"{row['ratio']:.2f}",
-          *(f"{rounds.median(row['samples'], key):.2f}" for key in ('cpu', 'curl_cpu'))] for row in rows])
+        ['Server', 'Client', 'GB/s', 'Min', 'Max', 'of weft\'s', 'Server CPU s for a GB', 'Client CPU s for a GB'],
+        [[row['server'], row['client'], *rounds.spread(row['samples'], 'rate'), f"{row['ratio']:.2f}",
+          *(f"{rounds.median(row['samples'], key):.2f}" for key in ('cpu', 'client_cpu'))] for row in rows], text_columns=2)
     return {'rows': rows, 'text': rounds.section(
-        'A layer beside docker-registry', table, f'{size // MIB} MiB, page cache to curl, a core each side. To reach: weft ≥ 0.7 GB/s, and '
+        'A layer beside docker-registry', table, f'{size // MIB} MiB from the page cache of a server, a core each side. curl throws away '
+        'what it gets; weft writes it to files and compares it with its digest. To reach, verified and to memory: weft ≥ 0.7 GB/s, and '
         '≥ 2 times docker-registry behind TLS.')}
 
 
-# ---- start and calls
+# ---- calls over one link
+
+def calls(bench):
+    prepare(bench)
+    with bench.mesh('a', slots=1, cores={'a': '0'}) as mesh:
+        node, client = mesh.nodes['a'], mesh.client('a')
+
+        def measure(count):
+            cpu = node.cpu_seconds()
+            found = load(bench, 'calls', f'--mesh={client}', f'--in-flight={count}', f'--seconds={bench.sizes["seconds"]}')
+            return {**found, 'rate': found['count'] / found['seconds'], 'node_cpu': (node.cpu_seconds() - cpu) / found['count'],
+                    'client_cpu': found['cpu'] / found['count']}
+        found = bench.each('calls', (1, 64), measure)
+    table = rounds.markdown_table(
+        ['At once', 'Calls a second', 'Min', 'Max', 'Median µs', '95 % within µs', 'Node CPU µs of one', 'Client CPU µs of one'],
+        [[str(count), *rounds.spread(samples, 'rate', '{:.0f}'),
+          *(f'{rounds.median(samples, key) * 1e6:.0f}' for key in ('median', 'slow', 'node_cpu', 'client_cpu'))]
+         for count, samples in found.items()])
+    return {'rows': [{'at_once': count, 'samples': samples} for count, samples in found.items()], 'text': rounds.section(
+        'Calls over one link', table, f'For {bench.sizes["seconds"]} s a client asks a node for its card, over one link that is there before, with '
+        'certificates on both sides; a core each side.')}
+
+
+# ---- whole commands
 
 def start(bench):
     calls = bench.sizes['calls']

@@ -1,4 +1,4 @@
-"""A mesh on this host for benchmarks/peers/mesh: nodes, their certificates and stores, a client that builds nothing itself.
+"""A mesh on this host for benchmarks/peers/mesh and ledger: nodes, their certificates and stores, a client that builds nothing itself.
 
     with meshnodes.Mesh(program, folder, 'abc', slots=4) as mesh:
         sample = mesh.build(project, 'wait-*')
@@ -226,7 +226,7 @@ class Node:
                 'peers': {'listen': f'{self.address}:{PORT}', 'join': [f'{one}:{PORT}' for one in join]},
                 'registry': {'listen': f'{self.address}:{REGISTRY_PORT}'},
                 'metrics': {'listen': f'{self.address}:{METRICS_PORT}'},
-                'capacity': {'slots': self.slots, 'memory': '1GiB', 'reserve': '64MiB'}}
+                'capacity': {'slots': self.slots, 'memory': '1GiB', 'reserve': '64MiB'}, **self.mesh.settings}
 
     def start(self, join):
         path = f'{self.mesh.folder}/{self.name}.yaml'
@@ -288,10 +288,12 @@ def end_process(pid):
 
 class Mesh:
     """`joined` False: nodes that know nothing of each other. `space` is where the client is, and what addresses nodes have.
-    `wires` is where nodes are. `cores`: {node: numbers for taskset}. `quota`: cores that each node and its steps may use together."""
+    `wires` is where nodes are. `cores`: {node: numbers for taskset}. `quota`: cores that each node and its steps may use together.
+    `settings`: more of every node's config."""
 
-    def __init__(self, program, folder, names, slots, joined=True, space=None, wires=None, cores=None, quota=None):
+    def __init__(self, program, folder, names, slots, joined=True, space=None, wires=None, cores=None, quota=None, settings=None):
         self.program, self.folder, self.joined, self.space = program, os.path.abspath(folder), joined, space
+        self.settings = settings or {}
         self.nodes = {}
         os.makedirs(f'{self.folder}/stores')
         try:
@@ -329,15 +331,16 @@ class Mesh:
                        'work': {'here': here}}, file, indent=1)
         return path
 
-    def command(self, project, *images, via=(), store='client'):
+    def command(self, project, *images, via=(), store='client', repo=':local'):
         """`weft build` of these images, or all, by a client that has `store`."""
         inside = self.space.words() if self.space else []
-        return [*inside, self.program, 'build', *images, '--dir', project, '--mesh', self.client(*via), '--repo', ':local',
+        return [*inside, self.program, 'build', *images, '--dir', project, '--mesh', self.client(*via), '--repo', repo,
                 '--parallel-tasks-limit=-1', '--backend-storage-path', f'{self.folder}/{store}', '--home-dir', f'{self.folder}/{store}-home']
 
-    def build(self, project, *images, via=(), store='client', log=None):
+    def build(self, project, *images, log=None, **more):
+        """`more`: of `command`."""
         try:
-            sample = rounds.run(rounds.Command(self.command(project, *images, via=via, store=store)), 'weft build', log)
+            sample = rounds.run(rounds.Command(self.command(project, *images, **more)), 'weft build', log)
         except SystemExit as reason:
             raise SystemExit(f'{reason}\n{self.log_ends()}')
         sample.built = built_by(sample.output + sample.errors)
@@ -467,20 +470,20 @@ def built_by(text):
 
 class Project:
     """A git repository with images on busybox. `images`: {name: lines after the first two}; `files`: {path: bytes}; `below`: {name: the
-    image that this one stands on, instead of busybox}."""
+    image that this one stands on, instead of busybox}; `head`: other first lines for those that stand on none."""
 
     HEAD = 'FROM scratch\nCOPY busybox /bin/busybox\n'
     HEAD_ON_IMAGE = 'ARG BELOW\nFROM $BELOW\n'
     IMAGE = '---\nimage: {name}\ndockerfile: Dockerfile.{name}\nstaged: false\n'
     BELOW = 'dependencies:\n- image: {image}\n  imports:\n  - type: ImageName\n    targetBuildArg: BELOW\n'
 
-    def __init__(self, folder, images, files=None, below=None):
+    def __init__(self, folder, images, files=None, below=None, head=HEAD):
         below = below or {}
         self.folder = os.path.abspath(folder)
         os.makedirs(self.folder)
         shutil.copyfile(shutil.which('busybox'), f'{self.folder}/busybox')
         os.chmod(f'{self.folder}/busybox', 0o755)
-        texts = {f'Dockerfile.{name}': '\n'.join([self.HEAD_ON_IMAGE if name in below else self.HEAD, *lines, ''])
+        texts = {f'Dockerfile.{name}': '\n'.join([self.HEAD_ON_IMAGE if name in below else head, *lines, ''])
                  for name, lines in images.items()}
         texts['werf.yaml'] = 'configVersion: 1\nproject: bench\n' + ''.join(
             self.IMAGE.format(name=name) + (self.BELOW.format(image=below[name]) if name in below else '') for name in images)

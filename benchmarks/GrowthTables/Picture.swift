@@ -1,11 +1,13 @@
-// Draws the growth table as an SVG: seconds until a death and news are known, over the nodes.
+// Draws a table of growing meshes as an SVG: seconds and bytes over the nodes.
 import Foundation
 
-struct Picture {
-    private struct Series {
+package struct Picture {
+    /// A curve: one value for each size.
+    package struct Series {
         let name: String
-        let colour: String
         let values: [Double]
+
+        package init(_ name: String, _ values: [Double]) { (self.name, self.values) = (name, values) }
     }
 
     private let sizes: [Double]
@@ -14,20 +16,15 @@ struct Picture {
 
     // Readable on white and on black, as the other pictures.
     private static let ink = "#808080"
+    private static let colours = ["#e8590c", "#1c8adb", "#2f9e44", "#9c5fd6", "#c2255c"]
     private static let panel = (width: 330.0, height: 240.0)
 
-    init(_ rows: [GrowthRow]) {
-        sizes = rows.map { Double($0.size) }
-        seconds = [
-            Series(name: "death known to all", colour: "#e8590c", values: rows.map(\.all)),
-            Series(name: "to the median node", colour: "#1c8adb", values: rows.map(\.median)),
-            Series(name: "to the first", colour: "#2f9e44", values: rows.map(\.first)),
-            Series(name: "news known to all", colour: "#9c5fd6", values: rows.map(\.news)),
-        ]
-        bytes = [Series(name: "idle", colour: "#e8590c", values: rows.map(\.idleBytes))]
+    /// `sizes` are the nodes of each mesh; `bytes` are those that a node sends in a second.
+    package init(sizes: [Int], seconds: [Series], bytes: [Series]) {
+        (self.sizes, self.seconds, self.bytes) = (sizes.map { Double($0) }, seconds, bytes)
     }
 
-    var svg: String {
+    package var svg: String {
         """
         <svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 900 330" font-family="sans-serif" font-size="11">
         \(panel("Seconds, virtual", seconds, at: 45))
@@ -58,9 +55,10 @@ struct Picture {
         let points = zip(sizes, series.values).filter { $0.1.isFinite }
             .map { "\(round(x($0.0))),\(round(Self.panel.height * (1 - $0.1 / ceiling)))" }
         let y = 12.0 + Double(number) * 15
+        let colour = Self.colours[number % Self.colours.count]
         return
-            "<polyline fill=\"none\" stroke-width=\"2\" stroke=\"\(series.colour)\" points=\"\(points.joined(separator: " "))\"/>"
-            + "<text x=\"12\" y=\"\(y)\" fill=\"\(series.colour)\">\(series.name)</text>"
+            "<polyline fill=\"none\" stroke-width=\"2\" stroke=\"\(colour)\" points=\"\(points.joined(separator: " "))\"/>"
+            + "<text x=\"12\" y=\"\(y)\" fill=\"\(colour)\">\(series.name)</text>"
     }
 
     private func x(_ size: Double) -> Double {
