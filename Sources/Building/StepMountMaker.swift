@@ -180,6 +180,8 @@ struct StepMountMaker {
 
     /// A script with its own interpreter line stands in a folder of its own, as in BuildKit.
     private func add(script: [UInt8], _ name: String, to set: inout StepMountSet) throws {
+        // It is written on this host, and orders need not come from a Dockerfile.
+        guard RunWork.isScriptName(name) else { throw BuildingError("the name of its script is no name of a file") }
         let folder = try place.makeFolder("pipes")
         let file = try FileDescriptor.open(
             folder.appending(name), .writeOnly, options: [.create, .exclusiveCreate, .closeOnExec],

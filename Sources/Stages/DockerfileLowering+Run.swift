@@ -51,6 +51,13 @@ extension DockerfileLowering {
         if !run.devices.isEmpty {
             throw StagingError(place: place, reason: "RUN --device is not supported by this version")
         }
+        if let name = run.executableHeredoc?.name, !RunWork.isScriptName(name) {
+            throw StagingError(
+                place: place,
+                reason:
+                    "a here-document that begins with #! is a file with its name, and \"\(name)\" can't be one: call it EOF"
+            )
+        }
         // In shell form nothing is a command, too: the shell gets an empty text.
         if run.command.arguments.isEmpty, !run.command.prependsShell {
             throw StagingError(place: place, reason: "RUN has no command")
@@ -74,5 +81,12 @@ extension DockerfileLowering {
             guard let value = given.max(by: { $0.key < $1.key })?.value, !value.isEmpty else { return [] }
             return [name.uppercased(), name].filter { walk.scope.environment[$0] == nil }.map { $0 + "=" + value }
         }
+    }
+}
+
+extension RunWork {
+    /// Whether a file with that name lies in the folder of scripts, and nowhere else.
+    package static func isScriptName(_ name: String) -> Bool {
+        !["", ".", ".."].contains(name) && !name.utf8.contains { $0 == 0 || $0 == UInt8(ascii: "/") }
     }
 }

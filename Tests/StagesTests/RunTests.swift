@@ -99,6 +99,12 @@ import Testing
         #expect(refusal("FROM base\nRUN []\n") == "Dockerfile:2:1: RUN has no command")
     }
 
+    @Test(arguments: ["../../etc/cron.d/x", "a/b", "/x", "..", "."])
+    func `a script is a file in its folder`(name: String) {
+        let said = refusal("FROM base\nRUN <<\(name)\n#!/bin/sh\ntrue\n\(name)\n")
+        #expect(said.hasPrefix("Dockerfile:2:1: ") && said.hasSuffix("call it EOF"))
+    }
+
     @Test func `what this version doesn't do is refused`() {
         for flag in ["--security=insecure", "--device=a", "--mount=type=ssh,required"] {
             #expect(refusal("FROM base\nRUN \(flag) x\n").hasPrefix("Dockerfile:2:1: "))
