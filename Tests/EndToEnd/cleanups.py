@@ -1,5 +1,6 @@
 """`weft host cleanup`, and a node's own: what builds and images need stays, whatever else goes comes again."""
 import glob, json, os, subprocess, time
+from mesh_faults import small_disk
 from mesh_world import SLOTS, Mesh
 from services import wait_until
 from world import SHELL, busybox, finish, image, long, werf
@@ -94,6 +95,20 @@ def hollow(world, name, more=''):
 
 def big_layers(node):
     return set(glob.glob(f'{node.store}/layers/*/fs/big'))
+
+
+def test_a_node_without_room_does_not_wait_for_its_leases(world):
+    """It would take no stage for two hours."""
+    long()
+    mesh = Mesh(world, 'a', start=False, capacity={'slots': SLOTS, 'memory': '1GiB', 'reserve': '30MiB'})
+    small_disk(world, mesh['a'], 64)
+    mesh.start()
+    dockerfile = SHELL.replace('FROM scratch', 'FROM scratch AS made') + 'RUN head -c 36m /dev/zero > /big; touch /x\nFROM scratch\nCOPY --from=made /x /x\n'
+    ours = world.project({'busybox': busybox(), 'Dockerfile': dockerfile, 'werf.yaml': werf(image('app'))})
+    mesh.build(ours)
+    assert mesh.status()['a']['full']
+    age(mesh['a'].store)
+    wait_until(lambda: not mesh.status()['a']['full'], 'room', CLEANING_SECONDS_MAX, pause=1)
 
 
 def test_a_node_keeps_its_store_within_its_size(world):

@@ -69,6 +69,15 @@ package final class Pins: Sendable {
         }
     }
 
+    /// Gives up all leases of this process before their time. What is held stays.
+    package func endLeases() throws {
+        try state.withLock { state in
+            state.layers.forgetLeases(endedAt: .max)
+            state.others.forgetLeases(endedAt: .max)
+            try rewrite(&state)
+        }
+    }
+
     // MARK: Holds
 
     /// The items stay while the result lives, for as long as that is. No use of them is noted: a lease does that.
@@ -117,6 +126,10 @@ package final class Pins: Sendable {
         guard state.lineCount > Self.linesMax, state.lineCount > 2 * state.count else { return }
         state.layers.forgetLeases(endedAt: now)
         state.others.forgetLeases(endedAt: now)
+        try rewrite(&state)
+    }
+
+    private func rewrite(_ state: inout State) throws {
         let leases =
             state.layers.leases.map { PinLine.lease(.layer($0), until: $1) }
             + state.others.leases.map { PinLine.lease($0, until: $1) }

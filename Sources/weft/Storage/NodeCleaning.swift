@@ -1,6 +1,7 @@
 // Cleaning of a node's store by its config: now and then, and whenever steps took the room.
 import BlobStore
 import Building
+import Cleaning
 import Logging
 import Reports
 import Settings
@@ -8,6 +9,7 @@ import Synchronization
 
 struct NodeCleaning {
     private let cleaning: StoreCleaning
+    private let pins: Pins
     private let request: CleaningRequest
     private let threads: BlockingThreads
     private let logger: Logger
@@ -19,6 +21,7 @@ struct NodeCleaning {
     init(of store: Store, by settings: NodeSettings, on threads: BlockingThreads, _ logger: Logger) {
         let capacity = settings.capacity
         cleaning = StoreCleaning(store, caches: settings.registry.caches)
+        pins = store.pins
         request = CleaningRequest(budget: capacity.disk.map { Int64($0) }, reserve: Int64(capacity.reserve))
         self.threads = threads
         self.logger = logger
@@ -35,22 +38,33 @@ struct NodeCleaning {
     /// False while somebody else cleans the store.
     func clean() async -> Bool {
         do {
-            let report = try await withTaskExecutorPreference(threads) {
-                try cleaning.clean(request) { try Task.checkCancellation() }
+            guard var report = try await round() else { return false }
+            // The node takes no stage now, and would not for the hours that its leases last. A build that still misses one of
+            // these layers has it made again.
+            if report.available < request.reserve, report.kept[.pinned] != nil {
+                try pins.endLeases()
+                report = try await round() ?? report
             }
-            guard let report else { return false }
-            size.bytes.withLock { $0 = report.bytesBefore - report.freedBytes }
-            note(report)
+            noteShortfall(report)
         } catch is CancellationError {
             return false
         } catch { logger.warning("the disk was not cleaned", metadata: ["reason": "\(error)"]) }
         return true
     }
 
-    private func note(_ report: CleaningReport) {
+    private func round() async throws -> CleaningReport? {
+        let report = try await withTaskExecutorPreference(threads) {
+            try cleaning.clean(request) { try Task.checkCancellation() }
+        }
+        guard let report else { return nil }
+        size.bytes.withLock { $0 = report.bytesBefore - report.freedBytes }
         if report.freedBytes > 0 {
             logger.info("room was made on the disk", metadata: ["freed": "\(ReadableNumber.bytes(report.freedBytes))"])
         }
+        return report
+    }
+
+    private func noteShortfall(_ report: CleaningReport) {
         guard report.shortfall > 0 || !report.failures.isEmpty else { return }
         logger.warning(
             "the disk is fuller than the config allows",
