@@ -6,6 +6,7 @@ import Etcd
 /// weft/l/CLIENT/PROJECT.DIGEST/lease        there while that holder's lease lives: the address that he called from
 /// weft/l/CLIENT/PROJECT.DIGEST/wait/NAME    there while that acquirer goes on asking
 /// weft/l/@ADDRESS/CLIENT/PROJECT.DIGEST     there until whoever took it from that address gives it back, or is forgotten
+/// weft/l/@@ADDRESS/CLIENT/PROJECT.DIGEST    there from then on, as long as it is known that he gave it back
 /// ```
 /// Only etcd counts the time: leases and waits go with their leases. Whoever changes hands compares the holder's key with the
 /// one that he read, so of two that were quick one finds it changed.
@@ -19,6 +20,8 @@ struct LockKeys: Sendable {
     static func all(_ prefix: String, of client: String) -> KeyRange { range("\(prefix)l/\(client)/") }
     /// Of those that were taken from an address and not given back. No client id has this sign.
     static func taken(_ prefix: String, from address: String) -> KeyRange { range("\(prefix)l/@\(address)/") }
+    /// Of those that were given back a short while ago.
+    static func released(_ prefix: String, by address: String) -> KeyRange { taken(prefix, from: "@" + address) }
 
     init(_ lock: LockID, prefix: String) {
         self.prefix = prefix
@@ -105,7 +108,11 @@ struct LockKeys: Sendable {
         var change = Transaction([isUnchanged(found)], then: [write(record, memory)])
         guard record.holders == 0 else { return change }
         change.success.append(.delete(.one(lease)))
-        if !found.address.isEmpty { change.success.append(.delete(.one(taken(from: found.address)))) }
+        guard !found.address.isEmpty else { return change }
+        change.success += [
+            .delete(.one(taken(from: found.address))),
+            .put(key: taken(from: "@" + found.address), value: [], lease: memory),
+        ]
         return change
     }
 

@@ -16,11 +16,13 @@ package final class MeshLeases: LeaseKeeper {
     let late = Mutex<[LockID: String]>([:])
     private let isInTrouble = Atomic(false)
 
-    /// What one key takes of the database, its history included. A lock that is held has three, a released one has one.
+    /// What one key takes of the database, its history included. A lock that is held has three, a released one has two.
     private static let keyBytes: Int64 = 1_024
     /// What one fleet may have of all keys, and what one host may take and not give back: others need locks, too.
     private static let fleetShare: Int64 = 2
     private static let hostShare: Int64 = 20
+    /// What one host may have given back within the time that this is known: many builds may come from one address.
+    private static let releasedShare: Int64 = 5
     /// Counting them takes some milliseconds, whenever a stage's first lock is taken.
     private static let keysMost: Int64 = 100_000
     /// Others that were quicker, or a voter that fell silent.
@@ -104,6 +106,9 @@ package final class MeshLeases: LeaseKeeper {
         if isNew {
             bounds.append((LockKeys.all(prefix), keysMax))
             bounds.append((LockKeys.all(prefix, of: lock.client), keysMax / Self.fleetShare))
+            if !address.isEmpty {
+                bounds.append((LockKeys.released(prefix, by: address), keysMax / Self.releasedShare))
+            }
         }
         if !address.isEmpty { bounds.append((LockKeys.taken(prefix, from: address), keysMax / Self.hostShare)) }
         guard !bounds.isEmpty else { return }

@@ -167,11 +167,24 @@ struct `Leases of a mesh` {
         }
     }
 
+    @Test func `leave room for others, however many one host gives back`() async throws {
+        // Room for 60 keys: a host may have given back twelve locks.
+        try await Self.withLeases(quota: 60 * 20 * 1_024) { leases, _, _ in
+            let wish = try Self.wish(from: "10.0.0.1")
+            for number in 0..<12 {
+                let lock = try Self.lock(1, of: "invented-\(number)")
+                try await leases.release(lock, uuid: try await leases.acquire(lock, wish).uuid)
+            }
+            await #expect(throws: LockFault.self) { try await leases.acquire(try Self.lock(2), wish) }
+            _ = try await leases.acquire(try Self.lock(2), try Self.wish(from: "10.0.0.2"))
+        }
+    }
+
     @Test func `leave room for others, whatever fleets one host invents`() async throws {
         // Room for 60 keys: a host may have three locks that it does not give back.
         try await Self.withLeases(quota: 60 * 20 * 1_024) { leases, client, _ in
             let (wish, other) = (try Self.wish(from: "10.0.0.1"), try Self.wish(from: "10.0.0.2"))
-            // Those that are given back don't count.
+            // Those that are given back don't count as such.
             for number in 0..<6 {
                 let lock = try Self.lock(number)
                 try await leases.release(lock, uuid: try await leases.acquire(lock, wish).uuid)
