@@ -18,16 +18,25 @@ struct SweepTimes {
     /// - Parameter ledger: where this host remembers things of the mesh's ledger.
     init(ledger: FilePath) { folder = ledger.appending("swept") }
 
-    /// True once an hour, and not at first: a host that is made anew for each build would look in every one.
-    func isDue(_ repo: RepoID) throws -> Bool {
+    /// Of hosts that build for the first time one in so many looks: there may be no others, and each would be too many.
+    private static let newHosts: UInt64 = 32
+
+    /// True once an hour, and at first by chance.
+    func isDue(_ repo: RepoID, chance: UInt64 = .random(in: .min ... .max)) throws -> Bool {
         let file = folder.appending(repo.text).string
         let last = (try? FileManager.default.attributesOfItem(atPath: file))?[.modificationDate] as? Date
         // The clock may have been set back since.
         if let last, abs(last.timeIntervalSinceNow) < Self.interval { return false }
         try FileManager.default.createDirectory(
             atPath: folder.string, withIntermediateDirectories: true, attributes: [.posixPermissions: 0o700])
-        try note(self.last(of: repo), of: repo)
-        return last != nil
+        try note(last == nil ? Self.place(by: chance) : self.last(of: repo), of: repo)
+        return last != nil || chance.isMultiple(of: Self.newHosts)
+    }
+
+    /// Where a host begins that knows of no look: nobody comes to the end of a large repo from its first record, and nobody
+    /// to its first records from elsewhere.
+    private static func place(by chance: UInt64) -> StageID? {
+        chance % (2 * newHosts) == newHosts ? StageID(digest: StageDigest(of: ["\(chance)"]), timestamp: 1) : nil
     }
 
     /// The last record that was looked at; nil where the next look begins anew.
