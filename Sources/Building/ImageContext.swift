@@ -255,23 +255,16 @@ package final class ImageContext: ContextNames, Sendable {
             let entry = ContextEntry(
                 path: path, kind: file.kind.shipped, digest: digest.blob,
                 objectID: file.isFiltered ? nil : file.id.bytes, modified: time)
-            shipped.append(ShippedFile(entry: entry, source: .committed(file), context: self))
+            shipped.append(ShippedFile(entry: entry, source: .committed(file, tree.contents)))
         }
         let contents = try added?.contents(of: selection.added) ?? []
         for ((file, content), time) in zip(zip(selection.added, contents), times.added) {
-            guard let digest = content.digest else { continue }
+            guard let digest = content.digest, let added else { continue }
             let entry = ContextEntry(path: file.path, kind: file.kind.shipped, digest: digest.blob, modified: time)
-            shipped.append(ShippedFile(entry: entry, source: .added(file), context: self))
+            shipped.append(ShippedFile(entry: entry, source: .onDisk(file, added)))
         }
         let folders = times.folders.map { ContextFolder(path: $0.key, modified: $0.value) }
         return (shipped, folders.sorted { $0.path.lexicographicallyPrecedes($1.path) })
-    }
-
-    func read(_ source: ShipmentReading.Source, into sink: inout some FileSink) throws {
-        switch source {
-        case .committed(let files): try tree.contents.read(files, into: &sink)
-        case .added(let files): try added?.read(files, into: &sink)
-        }
     }
 
     // MARK: Giterminism

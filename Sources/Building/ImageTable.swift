@@ -13,6 +13,7 @@ package final class ImageTable: Sendable {
     private let hashes: BlobHashes
     private let hasher: TreeHasher
     private let environment: [String: String]
+    let remotes: RemoteFiles
     private let contexts = Mutex<[Int: ImageContext]>([:])
     private let ahead = Mutex<[Int: NameAhead]>([:])
     /// By path: many images may be targets of one file, and each is asked for more than once.
@@ -20,7 +21,7 @@ package final class ImageTable: Sendable {
 
     package init(
         images: [DockerfileImage], tree: ProjectTree, files: ProjectFileSet, hashes: BlobHashes,
-        hasher: TreeHasher, environment: [String: String]
+        hasher: TreeHasher, environment: [String: String], remotes: RemoteFiles
     ) {
         self.images = images
         self.tree = tree
@@ -28,6 +29,7 @@ package final class ImageTable: Sendable {
         self.hashes = hashes
         self.hasher = hasher
         self.environment = environment
+        self.remotes = remotes
         files.dockerfiles.expect(Set(images.map(Self.dockerfilePath)).sorted())
     }
 

@@ -28,7 +28,10 @@ extension NodeRunner {
             if work.unpacksArchives { request.unpacking = Self.unpacking }
             try FileCopier.copy(request, into: target) { try Task.checkCancellation() }
         }
-        for remote in work.remoteFiles { try await add(remote, work, target) }
+        for remote in work.remoteFiles {
+            let file = try await inputs.file(remote, of: order.stage, into: place.unusedPath("remote"))
+            try add(file, of: remote, work, target)
+        }
     }
 
     private func request(_ work: CopyWork, _ sources: [CopySource]) throws -> CopyRequest {
@@ -59,8 +62,7 @@ extension NodeRunner {
     private static var unpacker: ArchiveUnpacker { ArchiveUnpacker { try Task.checkCancellation() } }
 
     /// ADD of an address: the file as it is, under the address's last name; mode 0600 unless asked otherwise.
-    private func add(_ remote: RemoteFile, _ work: CopyWork, _ target: RootDirectory) async throws {
-        let file = try await remotes.file(remote.url, checksum: remote.checksum)
+    private func add(_ file: FetchedFile, of remote: RemoteFile, _ work: CopyWork, _ target: RootDirectory) throws {
         guard remote.content == nil || remote.content == file.digest else {
             throw BuildingError("\(remote.url) holds other bytes than when the build began: build again")
         }

@@ -14,7 +14,6 @@ package struct NodeRunner: StageRunner {
     let store: Store
     let supply: LayerSupply
     let runtimes: RuntimeChoice
-    let remotes: RemoteFiles
     let inputs: any StageInputs
     let policy: StepPolicy
     let scope: StepScope
@@ -24,13 +23,12 @@ package struct NodeRunner: StageRunner {
     private let mountPoints: MountPoints
 
     package init(
-        store: Store, supply: LayerSupply, runtimes: RuntimeChoice, remotes: RemoteFiles, inputs: any StageInputs,
+        store: Store, supply: LayerSupply, runtimes: RuntimeChoice, inputs: any StageInputs,
         threads: BlockingThreads, stateRoot: String, policy: StepPolicy = .owner, witness: (any StepWitness)? = nil
     ) {
         self.store = store
         self.supply = supply
         self.runtimes = runtimes
-        self.remotes = remotes
         self.inputs = inputs
         (self.policy, scope) = (policy, .owner)
         memory = StepMemory(store: store, witness: witness)
@@ -40,7 +38,7 @@ package struct NodeRunner: StageRunner {
     }
 
     private init(_ other: NodeRunner, inputs: any StageInputs, policy: StepPolicy, scope: StepScope) {
-        (store, supply, runtimes, remotes) = (other.store, other.supply, other.runtimes, other.remotes)
+        (store, supply, runtimes) = (other.store, other.supply, other.runtimes)
         memory = other.memory
         (threads, stateRoot, mountPoints) = (other.threads, other.stateRoot, other.mountPoints)
         self.inputs = inputs

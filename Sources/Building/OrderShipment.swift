@@ -15,63 +15,71 @@ package struct OrderShipment: Sendable {
 
     /// Where the bytes of `wanted` come from, as few readings as can be.
     package func readings(of wanted: [BlobDigest]) -> [ShipmentReading] {
-        var committed: [Int: (files: [TreeFile], digests: [BlobDigest], context: ImageContext)] = [:]
-        var added: [ShipmentReading] = []
+        var committed: [(file: TreeFile, digest: BlobDigest, contents: any FileContents)] = []
+        var others: [ShipmentReading] = []
         for digest in wanted {
-            guard let file = sources[digest] else { continue }
-            switch file.source {
-            case .committed(let tree):
-                committed[0, default: ([], [], file.context)].files.append(tree)
-                committed[0]?.digests.append(digest)
-            case .added(let one):
-                added.append(ShipmentReading(digests: [digest], context: file.context, source: .added([one])))
+            switch sources[digest]?.source {
+            case .committed(let file, let contents): committed.append((file, digest, contents))
+            case .onDisk(let file, let folder):
+                others.append(ShipmentReading(digests: [digest], source: .onDisk(file, folder)))
+            case nil: break
             }
         }
-        return committed.values.map {
-            ShipmentReading(digests: $0.digests, context: $0.context, source: .committed($0.files))
-        } + added
+        // A project has one commit.
+        guard let contents = committed.first?.contents else { return others }
+        let source = ShipmentReading.Source.committed(committed.map(\.file), contents)
+        return [ShipmentReading(digests: committed.map(\.digest), source: source)] + others
+    }
+
+    fileprivate mutating func add(_ shipped: [ShippedFile], in folders: [ContextFolder], as patterns: [String]) {
+        contexts.append(ShippedContext(patterns: patterns, entries: shipped.map(\.entry), folders: folders))
+        for file in shipped where sources.updateValue(file, forKey: file.entry.digest) == nil {
+            files.append(file.entry.digest)
+        }
     }
 }
 
 /// Files that are read in one go.
 package struct ShipmentReading: Sendable {
-    enum Source: Sendable {
-        case committed([TreeFile])
-        case added([AddedFiles.File])
+    fileprivate enum Source: Sendable {
+        case committed([TreeFile], any FileContents)
+        case onDisk(AddedFiles.File, AddedFiles)
     }
 
     /// In the order in which they are read.
     package let digests: [BlobDigest]
-    fileprivate let context: ImageContext
     fileprivate let source: Source
 
     /// Blocks its thread.
-    package func read(into sink: inout some FileSink) throws { try context.read(source, into: &sink) }
+    package func read(into sink: inout some FileSink) throws {
+        switch source {
+        case .committed(let files, let contents): try contents.read(files, into: &sink)
+        case .onDisk(let file, let folder): try folder.read([file], into: &sink)
+        }
+    }
 }
 
-/// A file of a context.
+/// A file of a context, or of the web.
 struct ShippedFile: Sendable {
     enum Source: Sendable {
-        case committed(TreeFile)
-        case added(AddedFiles.File)
+        case committed(TreeFile, any FileContents)
+        case onDisk(AddedFiles.File, AddedFiles)
     }
 
     let entry: ContextEntry
     let source: Source
-    let context: ImageContext
 }
 
 extension ImageTable {
-    /// Everything of the project that the stage of `order` looks at. Blocks its thread.
-    package func shipment(for order: StageOrder) throws -> OrderShipment {
+    /// Everything of the project and of the web that the stage of `order` looks at. Blocks its thread.
+    package func shipment(for order: StageOrder) async throws -> OrderShipment {
         var shipment = OrderShipment()
         for patterns in order.work.contextPatterns {
             let (files, folders) = try context(of: order.stage.image).shipped(patterns)
-            shipment.contexts.append(
-                ShippedContext(patterns: patterns, entries: files.map(\.entry), folders: folders))
-            for file in files where shipment.sources.updateValue(file, forKey: file.entry.digest) == nil {
-                shipment.files.append(file.entry.digest)
-            }
+            shipment.add(files, in: folders, as: patterns)
+        }
+        for remote in order.work.remoteFiles {
+            shipment.add(try await shipped(remote, for: order.title), in: [], as: remote.patterns)
         }
         for id in order.work.secretIDs {
             guard let bytes = try secret(id, of: order.stage.image) else { continue }
@@ -79,11 +87,27 @@ extension ImageTable {
         }
         return shipment
     }
+
+    private func shipped(_ remote: RemoteFile, for title: StageTitle) async throws -> [ShippedFile] {
+        let fetched: FetchedFile
+        do {
+            fetched = try await remotes.file(remote.url, checksum: remote.checksum)
+        } catch  where !(error is CancellationError) {
+            throw BuildingError("\(title.place): \(error)")
+        }
+        let folder = AddedFiles(project: fetched.folder, context: "", paths: [""])
+        return try folder.files().map { file in
+            let entry = ContextEntry(path: file.path, kind: .file, digest: fetched.digest, modified: fetched.modified)
+            return ShippedFile(entry: entry, source: .onDisk(file, folder))
+        }
+    }
 }
 
 extension StageWork {
-    /// Whether it can't be made without files of the project.
-    package var takesProjectFiles: Bool { !contextPatterns.isEmpty }
+    /// Whether it can't be made without files that the build's own host has.
+    package var takesProjectFiles: Bool { !contextPatterns.isEmpty || !remoteFiles.isEmpty }
+
+    fileprivate var remoteFiles: [RemoteFile] { if case .copy(let copy) = self { copy.remoteFiles } else { [] } }
 
     /// What is asked of the context, each list once.
     fileprivate var contextPatterns: [[String]] {

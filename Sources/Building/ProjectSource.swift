@@ -8,19 +8,15 @@ package import Stages
 package struct ProjectSource: ImageSource {
     private let images: ImageTable
     private let bases: BaseImages
-    private let remotes: RemoteFiles
     private let platform: Platform
     private let hasFromStage: Bool
 
     /// Rounds of looking for base images: a base's ONBUILD may name others, and theirs again.
     private static let baseRoundsMax = 32
 
-    package init(
-        images: ImageTable, bases: BaseImages, remotes: RemoteFiles, platform: Platform, hasFromStage: Bool
-    ) {
+    package init(images: ImageTable, bases: BaseImages, platform: Platform, hasFromStage: Bool) {
         self.images = images
         self.bases = bases
-        self.remotes = remotes
         self.platform = platform
         self.hasFromStage = hasFromStage
     }
@@ -75,7 +71,7 @@ package struct ProjectSource: ImageSource {
         var contents: [String: BlobDigest] = [:]
         for use in first.unknownRemotes where contents[use.url] == nil {
             do {
-                contents[use.url] = try await remotes.file(use.url, checksum: nil).digest
+                contents[use.url] = try await images.remotes.file(use.url, checksum: nil).digest
             } catch  where !(error is CancellationError) {
                 throw BuildingError("\(use.place): \(error)")
             }

@@ -2,18 +2,31 @@
 package import BlobStore
 import Digests
 package import Registry
+import Stages
 import Synchronization
 import SystemPackage
 
-/// What was fetched lies in the process's work area until its end.
-package final class RemoteFiles: Sendable {
-    struct File: Sendable {
-        /// Holds nothing else.
-        let folder: FilePath
-        let name: String
-        let digest: BlobDigest
-    }
+/// A file of the web on this disk.
+package struct FetchedFile: Sendable {
+    /// Holds nothing else.
+    let folder: FilePath
+    let name: String
+    let digest: BlobDigest
+    /// Unix seconds.
+    let modified: Int64
 
+    /// As BuildKit gives it.
+    static let mode: CInterop.Mode = 0o600
+}
+
+extension RemoteFile {
+    /// Under which it goes to a node, as a context of one file: those of a Dockerfile don't begin with an empty one.
+    var patterns: [String] { ["", url] }
+}
+
+/// Only who asked for the build fetches: a node that did would show strangers its loopback, its network and the metadata of its
+/// cloud. What was fetched lies in the process's work area until its end.
+package final class RemoteFiles: Sendable {
     /// An address may be asked for with a checksum here and without one there: other redirects are followed then.
     private struct Key: Hashable, Sendable {
         let url: String
@@ -23,14 +36,14 @@ package final class RemoteFiles: Sendable {
     private let store: Store
     private let source: HTTPSource
     private let flights = KeyedFlights<Key>()
-    private let known = Mutex<[Key: File]>([:])
+    private let known = Mutex<[Key: FetchedFile]>([:])
 
     package init(store: Store, sharing client: RegistryClient) {
         self.store = store
         source = HTTPSource(sharing: client)
     }
 
-    func file(_ url: String, checksum: BlobDigest?) async throws -> File {
+    func file(_ url: String, checksum: BlobDigest?) async throws -> FetchedFile {
         let key = Key(url: url, checksum: checksum)
         return try await flights.run(key) {
             if let file = known.withLock({ $0[key] }) { return file }
@@ -40,7 +53,7 @@ package final class RemoteFiles: Sendable {
         }
     }
 
-    private func fetch(_ key: Key) async throws -> File {
+    private func fetch(_ key: Key) async throws -> FetchedFile {
         let folder = store.work.temporaryPath("remote")
         try HostFolder.make(folder)
         do {
@@ -51,10 +64,11 @@ package final class RemoteFiles: Sendable {
             }
             let named = folder.appending(fetched.name)
             try HostFolder.rename(draft, to: named)
-            try HostFolder.setMode(named, 0o600)
+            try HostFolder.setMode(named, FetchedFile.mode)
             // As BuildKit: the server's time, or none, so that the same file is the same in every build.
-            try HostFolder.setTime(named, CheckoutTimes.past(fetched.lastModified ?? 0, now: CheckoutTimes.now))
-            return File(folder: folder, name: fetched.name, digest: fetched.digest)
+            let modified = CheckoutTimes.past(fetched.lastModified ?? 0, now: CheckoutTimes.now)
+            try HostFolder.setTime(named, modified)
+            return FetchedFile(folder: folder, name: fetched.name, digest: fetched.digest, modified: modified)
         } catch {
             HostFolder.removeTree(folder)
             throw error

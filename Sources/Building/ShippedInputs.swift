@@ -37,6 +37,20 @@ package struct ShippedInputs: StageInputs {
             folders: Dictionary(folders) { first, _ in first })
     }
 
+    package func file(_ remote: RemoteFile, of stage: StageIndex, into directory: FilePath) throws -> FetchedFile {
+        let entries = contexts.first { $0.patterns == remote.patterns }?.entries ?? []
+        // Its mode is set by its name: no link may stand there, or on the way.
+        guard entries.count == 1, let entry = entries.first, entry.kind == .file else {
+            throw BuildingError(
+                "the order came without the file that ADD takes from the web, and nodes fetch none: install this node's "
+                    + "version of weft where the build was begun")
+        }
+        try writeContext(of: stage, remote.patterns, into: directory)
+        let name = String(decoding: entry.path, as: UTF8.self)
+        try HostFolder.setMode(directory.appending(name), FetchedFile.mode)
+        return FetchedFile(folder: directory, name: name, digest: entry.digest, modified: entry.modified ?? 0)
+    }
+
     package func secret(_ id: String, of stage: StageIndex) throws -> [UInt8]? {
         secrets.first { $0.id == id }?.bytes
     }

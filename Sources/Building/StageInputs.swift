@@ -5,6 +5,8 @@ package import SystemPackage
 package protocol StageInputs: Sendable {
     /// Writes what `patterns` take of the context of the stage's image into `directory`, which is made.
     func writeContext(of stage: StageIndex, _ patterns: [String], into directory: FilePath) throws
+    /// What ADD takes from the web: where this process has it, or written into `directory`, which is made then.
+    func file(_ remote: RemoteFile, of stage: StageIndex, into directory: FilePath) async throws -> FetchedFile
     /// The bytes of a secret; nil when the image has none with that id.
     func secret(_ id: String, of stage: StageIndex) throws -> [UInt8]?
     /// Whether the step, or all of its image, is to have the network of the host that builds it.
@@ -19,6 +21,12 @@ extension StageInputs {
 extension ImageTable: StageInputs {
     package func writeContext(of stage: StageIndex, _ patterns: [String], into directory: FilePath) throws {
         try context(of: stage.image).write(patterns, into: directory)
+    }
+
+    package func file(
+        _ remote: RemoteFile, of stage: StageIndex, into directory: FilePath
+    ) async throws -> FetchedFile {
+        try await remotes.file(remote.url, checksum: remote.checksum)
     }
 
     package func secret(_ id: String, of stage: StageIndex) throws -> [UInt8]? { try secret(id, of: stage.image) }

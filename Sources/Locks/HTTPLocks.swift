@@ -4,17 +4,21 @@ package import Digests
 package struct HTTPLocks: PublishLock, LeasedLocks {
     private let server: LockServer
     private let client: ClientIDChoice
+    private let majority: @Sendable (StageDigest) async throws -> Void
     let times: LeaseTimes
     let report: @Sendable (LockNews) -> Void
 
     /// - Parameters:
     ///   - tags: of the repo that is published to: everybody finds the id of its space of locks there.
     ///   - now: unix milliseconds.
+    ///   - majority: of voters that are the server, waits until they have one. Without it they say that every lock is taken.
     package init(
         _ server: LockServer, tags: any ClientIDTags, times: LeaseTimes = LeaseTimes(),
-        now: @escaping @Sendable () -> Int64, report: @escaping @Sendable (LockNews) -> Void
+        now: @escaping @Sendable () -> Int64, report: @escaping @Sendable (LockNews) -> Void,
+        majority: @escaping @Sendable (StageDigest) async throws -> Void = { _ in }
     ) {
         self.server = server
+        self.majority = majority
         self.times = times
         self.report = report
         client = ClientIDChoice(tags, pause: times.clientIDPause, now: now) { try await server.newClientID() }
@@ -32,6 +36,8 @@ package struct HTTPLocks: PublishLock, LeasedLocks {
     func acquire(_ name: String) async throws -> LockHandle? {
         try await server.acquire(name, client: try await client.id())
     }
+
+    func waitForKeeper(of digest: StageDigest) async throws { try await majority(digest) }
 
     func renew(_ handle: LockHandle) async throws { try await server.renew(handle, client: try await client.id()) }
 

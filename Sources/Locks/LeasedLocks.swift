@@ -14,6 +14,8 @@ protocol LeasedLocks: Sendable {
     func acquire(_ name: String) async throws -> LockHandle?
     func renew(_ handle: LockHandle) async throws
     func release(_ handle: LockHandle) async throws
+    /// After a try that gave no lock: returns when another one makes sense, and throws when none does.
+    func waitForKeeper(of digest: StageDigest) async throws
 }
 
 /// For whoever watches the build.
@@ -35,6 +37,8 @@ struct LockTrouble: Error, Hashable {
 }
 
 extension LeasedLocks {
+    func waitForKeeper(of digest: StageDigest) async throws {}
+
     func lease(project: String, digest: StageDigest) async throws -> any HeldLock {
         let name = lockName(project: project, digest: digest)
         let clock = ContinuousClock()
@@ -56,6 +60,7 @@ extension LeasedLocks {
                 throw failure(name, trouble ?? LockTrouble("no answer"))
             }
             if next.isNew { report(news(name, trouble)) }
+            try await waitForKeeper(of: digest)
             try await clock.sleep(for: next.pause)
         }
     }

@@ -83,7 +83,7 @@ extension RemoteWorker {
 
     private func shipped(_ order: StageOrder, _ watcher: String) async throws -> (ShippedOrder, OrderShipment) {
         let shipment = try await withTaskExecutorPreference(build.threads) { [build] in
-            try build.shipment(order)
+            try await build.shipment(order)
         }
         let (rooted, layers) = try await rooted(order)
         let shipped = ShippedOrder(

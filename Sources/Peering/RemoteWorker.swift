@@ -30,7 +30,7 @@ package struct RemoteWorker: WorkerLink {
         package let links: PeerLinks
         package let supply: LayerSupply
         /// What an order takes from the project. Blocks its thread.
-        package let shipment: @Sendable (StageOrder) throws -> OrderShipment
+        package let shipment: @Sendable (StageOrder) async throws -> OrderShipment
         package let store: Store
         package let threads: BlockingThreads
         /// The name of a node by its number.
@@ -44,7 +44,7 @@ package struct RemoteWorker: WorkerLink {
 
         package init(
             name: String, links: PeerLinks, supply: LayerSupply,
-            shipment: @escaping @Sendable (StageOrder) throws -> OrderShipment, store: Store,
+            shipment: @escaping @Sendable (StageOrder) async throws -> OrderShipment, store: Store,
             threads: BlockingThreads, nodeName: @escaping @Sendable (UInt32) -> String?,
             newName: @escaping @Sendable () -> String, buildClass: String,
             verdicts: StepVerdicts

@@ -37,7 +37,7 @@ extension Agreement {
             try await ledger.mark(publication, as: .tagged)
         } else if try await ledger.mark(publication, as: .rejected) == .rejected {
             // A builder that was only slow hears of it from the ledger, and publishes anew.
-            tellRejected(publication.id, reason: "its publication was cut short, and parts of it are gone")
+            tellRejected(publication.id, reason: "its publication was cut short, and parts of it are gone or of no use")
             try await putRejected(publication.id)
         }
     }
@@ -45,7 +45,12 @@ extension Agreement {
     private func finish(_ publication: Publication) async throws -> Bool {
         if let found = try await tags.tagged(publication.id) { return found == publication.manifest }
         guard let manifest = try await completed(publication) else { return false }
-        try await makeTag(publication.id, manifest)
+        do {
+            try await makeTag(publication.id, manifest)
+        } catch let error as RegistryError where error.isBroken || error.kind == .tooLarge {
+            // It takes these bytes from nobody, and they would stand in the way of all others.
+            return false
+        }
         report(.detail("finished the publication \(publication.id), which was cut short"))
         return true
     }

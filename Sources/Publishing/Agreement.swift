@@ -206,7 +206,7 @@ struct Agreement: Sendable {
         guard try await tags.summary(published.id).diffIDs != image.diffIDs else { return }
         let theirs = published.facts.manifestDigest?.description ?? published.id.description
         report(
-            .detail(
+            .warning(
                 "another build published the stage \(order.title) first, and its image is used: \(theirs) instead of "
                     + "\(image.manifest). Steps that run at different times give different layers; `weft build --verify` says "
                     + "whether their files differ, too"))

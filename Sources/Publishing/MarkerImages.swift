@@ -86,7 +86,7 @@ extension RegistryClient {
     }
 
     /// A repository comes into being with its first push: until then it has no tags.
-    func tagsOrNone(of repository: RepositoryName) async throws -> [String] {
+    package func tagsOrNone(of repository: RepositoryName) async throws -> [String] {
         do {
             return try await tags(of: repository)
         } catch let error as RegistryError where error.isNotFound {

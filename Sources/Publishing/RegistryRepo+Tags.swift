@@ -95,7 +95,7 @@ extension RegistryRepo: StageTags {
             return nil
         }
         guard BlobDigest(of: bytes) == publication.manifest,
-            case .image(let manifest) = try ManifestDocument(bytes, contentType: nil)
+            case .image(let manifest)? = try? ManifestDocument(bytes, contentType: nil)
         else { return nil }
         return (manifest, bytes)
     }
@@ -104,5 +104,12 @@ extension RegistryRepo: StageTags {
         var offsets = nodesClockOffsets()
         offsets[repository.registry] = try await client.clockReading(of: repository)?.certainOffset
         return offsets
+    }
+}
+
+extension RegistryRepo {
+    /// Whether a repo with these tags is published to by a mesh's ledger.
+    package static func hasLedger(_ tags: [String]) -> Bool {
+        tags.contains { $0.hasPrefix(Agreement.ledgerTagPrefix) }
     }
 }

@@ -107,3 +107,12 @@ package struct Timing: Sendable {
         now = { start.duration(to: clock.now) }
     }
 }
+
+extension RegistryConfiguration {
+    /// The same for who asks as anybody.
+    package var withoutCredentials: RegistryConfiguration {
+        var copy = self
+        copy.credentials = NoCredentials()
+        return copy
+    }
+}

@@ -23,7 +23,7 @@ import SystemPackage
 struct NodeParts {
     let store: Store
     let client: RegistryClient
-    let remotes: RemoteFiles
+    private let remotes: RemoteFiles
     let flags: RepoFlags
     let threads: BlockingThreads
     let signals: StopSignals
@@ -220,7 +220,7 @@ struct NodeParts {
             client: client, repository: place.repository, project: place.project, platform: Self.platform, now: Self.now
         )
         return RegistryRepo(
-            place, locks: try lockPlace.locks(markers, voters: lockServers, report: report),
+            place, locks: try lockPlace.locks(markers, voters: lockServers, ledger: ledger, report: report),
             ledger: try ledger ?? FileLedger(root: store.root, repo: RepoID(name: place.repository.description)),
             supply: supply, platform: Self.platform,
             cleanup: meta.cleanupDisabled ? nil : CleanupTags(commit: keepsCommits ? opened.commit : nil),
@@ -232,7 +232,7 @@ struct NodeParts {
         let bases = BaseImages(
             registry: client, own: try ownStages(opened.project), platform: Self.platform)
         return ProjectSource(
-            images: table, bases: bases, remotes: remotes, platform: Self.platform, hasFromStage: hasFromStage)
+            images: table, bases: bases, platform: Self.platform, hasFromStage: hasFromStage)
     }
 
     /// Where names of contents that were computed before are kept.
@@ -246,14 +246,14 @@ struct NodeParts {
             threadCount: ProcessInfo.processInfo.activeProcessorCount, index: FileIndex(cacheDirectory: folder))
         return ImageTable(
             images: images.map { backendNetwork?.given(to: $0) ?? $0 }, tree: opened.tree, files: opened.files,
-            hashes: hashes, hasher: hasher, environment: ProcessInfo.processInfo.environment)
+            hashes: hashes, hasher: hasher, environment: ProcessInfo.processInfo.environment, remotes: remotes)
     }
 
     func runner(_ table: ImageTable, _ supply: LayerSupply) -> NodeRunner {
         let preferred = ProcessInfo.processInfo.environment["WEFT_OCI_RUNTIME"]
         let runtimes = RuntimeChoice(preferred: preferred) { [report] in report(.warning($0)) }
         return NodeRunner(
-            store: store, supply: supply, runtimes: runtimes, remotes: remotes, inputs: table, threads: threads,
+            store: store, supply: supply, runtimes: runtimes, inputs: table, threads: threads,
             stateRoot: stateRoot(of: store.work.path),
             policy: StepPolicy(network: .ownOrHost(networks), limits: StepLimits()))
     }

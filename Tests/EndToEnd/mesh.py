@@ -355,6 +355,23 @@ def test_a_base_that_only_the_client_can_pull(world):
     assert not found, f'the password is on a node: {found}'
 
 
+def test_credentials_of_a_node_are_not_for_orders(world):
+    """Its host has them for upstreams: any client could name a repo that they open."""
+    mesh = Mesh(world, 'a', start=False)
+    registry = mesh.registry(locked=True)
+    word = base64.b64encode(f'{registry.USER}:{registry.PASSWORD}'.encode()).decode()
+    # The home of the client, and of the node.
+    os.makedirs(world.path('user/.docker'))
+    with open(world.path('user/.docker/config.json'), 'w') as file:
+        json.dump({'auths': {registry.host: {'auth': word}}}, file)
+    mesh['a'].settings = {'registry': {'listen': '127.0.0.1:5080', 'upstreams': [
+        {'name': 'own.example', 'url': f'http://{registry.host}', 'allow': ['**']}]}}
+    mesh.start()
+    ours = world.project({'Dockerfile': f'FROM {push_shell(registry, busybox())}\nRUN touch /x\n', 'werf.yaml': werf(image('app'))})
+    assert set(built_by(mesh.build(ours, '--insecure-registry'))) == {'a'}
+    assert 'HTTP 401' in mesh['a'].log, mesh['a'].log[-2000:]
+
+
 def test_two_bases_that_only_the_client_can_pull(world):
     """Stages of one shard stand on one each: neither costs a try."""
     mesh = Mesh(world, 'a')

@@ -85,7 +85,7 @@ def test_two_builds_publish_once(world):
     for word in range(3):
         ours.write({'word': f'{word}\n'})
         ours.commit()
-        reports, runs = reports_of(start_both(mesh, ours, repo, '--log-verbose'))
+        reports, runs = reports_of(start_both(mesh, ours, repo))
         assert_once(registry.tags('shop'))
         assert_equal(reports)
         assert_in_registry(registry, reports[0])
@@ -146,6 +146,32 @@ def test_without_a_majority_publishing_waits(world):
     assert_once(registry.tags('shop'))
 
 
+def test_without_a_majority_locks_of_the_mesh_are_not_waited_for_longer(world):
+    """The voter that is left says of every lock that it is taken."""
+    mesh = with_ledger(world, locks={'listen': '0.0.0.0:55581'})
+    registry = mesh.registry()
+    ours = project(world, push_shell(registry, busybox()))
+    for name in 'ab':
+        mesh[name].kill()
+    world.fails(ours, 'build', 'plain', *mesh.flags(via='c'), f'--repo={registry.host}/shop', '--insecure-registry',
+                '--synchronization=mesh', '--publish-timeout=4s', says=['publishing waits', '--publish-timeout'])
+    assert not registry.stages('shop'), registry.stages('shop')
+
+
+def test_a_new_host_waits_for_a_silent_mesh(world):
+    """It knows of the ledger by the repo alone."""
+    mesh = with_ledger(world, 'a', 'a')
+    registry = mesh.registry()
+    ours = project(world, push_shell(registry, busybox()))
+    repo = [f'--repo={registry.host}/shop', '--insecure-registry']
+    mesh.build(ours, 'plain', *repo)
+    mesh['a'].kill()
+    ours.write({'word': 'second\n'})
+    ours.commit()
+    world.fails(ours, 'build', 'plain', *mesh.flags(), *repo, '--publish-timeout=2s', store=world.path('store-new'),
+                says=['builds alone', 'publishing waits'])
+
+
 def test_who_may_not_publish_is_refused(world):
     mesh = with_ledger(world)
     registry = mesh.registry()
@@ -189,6 +215,20 @@ def test_what_a_registry_lost_comes_from_a_node(world):
     assert path.endswith(image['DockerTag']), f'{path} was given up for {image["DockerTag"]}: {registry.tags("shop")}'
     for blob in (manifest['config'], *manifest['layers']):
         registry.blob('shop', blob['digest'])
+
+
+def test_a_record_whose_manifest_the_registry_does_not_take(world):
+    """It keeps nobody from publishing other bytes."""
+    mesh = with_ledger(world, 'a', 'a')
+    registry = mesh.registry()
+    ours = project(world, push_shell(registry, busybox()))
+    relay = mesh.relay(registry, refuse_stages)
+    repo = [f'--repo={relay.host}/shop', '--insecure-registry']
+    world.fails(ours, 'build', 'plain', *mesh.flags(), *repo, says='HTTP 403')
+    refused, _ = relay.failed[-1]
+    relay.fault = lambda method, path: (413, False) if (method, path) == ('PUT', refused) else None
+    tag = mesh.build(ours, 'plain', *repo).report['Images']['plain']['DockerTag']
+    assert not refused.endswith(tag) and refused.rpartition('/')[2] + '-rejected' in registry.tags('shop'), registry.tags('shop')
 
 
 def test_a_slow_registry(world):

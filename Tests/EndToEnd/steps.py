@@ -1,8 +1,8 @@
 """What single steps do: files of the web, caches, mounts, owners, as BuildKit does them."""
-import threading
+import os, threading
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from full_disk import disk
-from mesh_world import Mesh
+from mesh_world import CLIENT, Mesh, built_by, within
 from world import SHELL, busybox, image, need, werf
 
 HANG_SECONDS_MAX = 30
@@ -67,6 +67,32 @@ def test_a_changed_address_is_added_again(world):
     made.write({'Dockerfile': text + 'RUN echo gone\n'})
     made.commit()
     world.fails(made, 'build', says=['Dockerfile:4:1', '404'])
+
+
+def test_nodes_get_an_address_from_the_client(world):
+    """Only the client reaches the server, and only the node its own metrics; each build gets what the address holds then."""
+    mesh = Mesh(world, 'a')
+    web = within(mesh.space(CLIENT), lambda: Web(world))
+    for staged in (False, True):
+        made = world.project({'busybox': busybox(), 'werf.yaml': werf(image('app', staged=staged))}, folder=f'staged-{staged}')
+        for word in ('one', 'two'):
+            web.answers['/a%20b'] = f'{word} {staged}\n'.encode()
+            made.write({'Dockerfile': SHELL + f'ENV A={word}\nADD {web.address}/a%20b /\nRUN echo $(stat -c "%a %Y" /a*; cat /a*)\n'})
+            made.commit()
+            run = mesh.build(made)
+            expect(run, f'600 0 {word} {staged}')
+            assert set(built_by(run)) == {'a'}, built_by(run)
+    assert len(web.seen) == 4, f'fetched once in each build: {web.seen}'
+    made.write({'Dockerfile': SHELL + 'ADD http://127.0.0.1:5070/metrics /m\nRUN cat /m\n'})
+    made.commit()
+    run = world.fails(made, 'build', *mesh.flags(), says=['Dockerfile:4:1', '127.0.0.1:5070'])
+    assert 'weft_refused_total' not in run.all, run
+
+
+def test_a_script_is_no_file_of_the_host(world):
+    name = '../' * 12 + world.path('planted')[1:]
+    world.fails(project(world, f'RUN <<{name}\n#!/bin/sh\ntrue\n{name}\n'), 'build', says=['Dockerfile:4:1', 'call it EOF'])
+    assert not os.path.exists(world.path('planted'))
 
 
 def test_an_address_of_a_staged_image(world):

@@ -107,7 +107,7 @@ struct BuildSession {
             Worker(runner: parts.runner(table, supply)), slots: limit ?? Self.slots, transfers: Self.transfersMax,
             supply,
             table)
-        let ledger = parts.isLocal ? nil : try await mesh.ledger(of: parts.repository().description)
+        let ledger = parts.isLocal ? nil : try await mesh.ledger(of: parts.repository())
         let patience = try flags.publishPatience()
         let repo = MeshRepo(
             repo: try parts.repo(

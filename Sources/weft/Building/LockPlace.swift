@@ -1,6 +1,7 @@
 // Where locks of publications are held: --synchronization or `locks` of a client's config, with werf's values.
 import Foundation
 import Images
+import Ledgers
 import Locks
 import Publishing
 import Reports
@@ -60,8 +61,9 @@ struct LockPlace {
     /// - Parameters:
     ///   - markers: of the repo that is published to.
     ///   - voters: where those of the mesh serve locks.
+    ///   - ledger: theirs, which waits for them as long as publishing may.
     func locks(
-        _ markers: MarkerImages, voters: @escaping @Sendable () async throws -> [String],
+        _ markers: MarkerImages, voters: @escaping @Sendable () async throws -> [String], ledger: (any Ledger)?,
         report: @escaping @Sendable (BuildEvent) -> Void
     ) throws -> any PublishLock {
         let news: @Sendable (LockNews) -> Void = { news in
@@ -73,7 +75,9 @@ struct LockPlace {
         switch address {
         case .local: return try files()
         case .mesh:
-            return HTTPLocks(LockServer(ofMesh: voters), tags: markers, now: NodeParts.now, report: news)
+            return HTTPLocks(LockServer(ofMesh: voters), tags: markers, now: NodeParts.now, report: news) {
+                _ = try await ledger?.publications(of: $0)
+            }
         case .server(let address):
             return HTTPLocks(LockServer(address), tags: markers, now: NodeParts.now, report: news)
         case .kubernetes(let address):

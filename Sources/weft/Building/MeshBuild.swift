@@ -3,12 +3,14 @@ import BlobStore
 import Building
 import Digests
 import Foundation
+import Images
 import Ledgers
 import Locks
 import Logging
 import Mesh
 import Peering
 import Publishing
+import Registry
 import Reports
 import Scheduling
 import Settings
@@ -40,7 +42,7 @@ struct MeshBuild {
     ) async throws -> Coordinator.Nodes {
         let (nodes, name) = (nodes, UUID().uuidString.lowercased())
         let build = RemoteWorker.Build(
-            name: name, links: client.links, supply: supply, shipment: { try table.shipment(for: $0) },
+            name: name, links: client.links, supply: supply, shipment: { try await table.shipment(for: $0) },
             store: parts.store, threads: parts.threads,
             nodeName: { nodes.name(of: $0) }, newName: { UUID().uuidString.lowercased() },
             buildClass: client.settings.buildClass, verdicts: client.verdicts)
@@ -68,18 +70,20 @@ struct MeshBuild {
     var ledgerFolder: FilePath { parts.store.root.appending("ledgers").appending(client.mesh) }
 
     /// The mesh's ledger of `repo`; nil where the mesh has none. When no node says whether it has one, it has one if it had:
-    /// this host remembers the epoch.
-    func ledger(of repo: String) async throws -> LinkLedger? {
+    /// this host remembers the epoch, or the repo does.
+    func ledger(of repo: RepositoryName) async throws -> LinkLedger? {
         let voters = LedgerVoters(client.links, join: client.join)
         let memory = EpochFile(folder: ledgerFolder)
         let known = try memory.read()
+        func isMarked() async throws -> Bool { RegistryRepo.hasLedger(try await parts.client.tagsOrNone(of: repo)) }
         switch try await voters.find() {
         case .voters: break
-        case .none: return nil
-        case .silence: guard known != nil else { return nil }
+        // A node that has just begun says so, too, until it has heard of the voters.
+        case .none: guard known != nil, try await isMarked() else { return nil }
+        case .silence: if known == nil, try await !isMarked() { return nil }
         }
         return LinkLedger(
-            voters, repo: repo, buildClass: client.settings.buildClass, epoch: known ?? "",
+            voters, repo: repo.description, buildClass: client.settings.buildClass, epoch: known ?? "",
             learned: { try memory.write($0) })
     }
 

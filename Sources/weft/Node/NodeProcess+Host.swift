@@ -58,7 +58,7 @@ extension NodeProcess {
         return NodeRunner(
             store: store,
             supply: LayerSupply(store: store, registry: registry, published: NoStages(), elsewhere: layers),
-            runtimes: runtimes, remotes: RemoteFiles(store: store, sharing: registry), inputs: NoInputs(),
+            runtimes: runtimes, inputs: NoInputs(),
             threads: threads, stateRoot: NodeParts.stateRoot(of: store.work.path), witness: verdicts)
     }
 
@@ -99,5 +99,8 @@ private struct NoStages: PublishedLayers {
 /// Orders bring their own.
 private struct NoInputs: StageInputs {
     func writeContext(of stage: StageIndex, _ patterns: [String], into directory: FilePath) throws {}
+    func file(_ remote: RemoteFile, of stage: StageIndex, into directory: FilePath) throws -> FetchedFile {
+        throw UsageError("a node fetches nothing from the web")
+    }
     func secret(_ id: String, of stage: StageIndex) throws -> [UInt8]? { nil }
 }

@@ -52,7 +52,7 @@ extension NodeProcess {
             await end(listeners)
             group.cancelAll()
         }
-        try? await registry.shutdown()
+        for client in [registry, bases] { try? await client.shutdown() }
         try? FileManager.default.removeItem(atPath: NodeParts.stateRoot(of: store.work.path))
         bounds.memory?.remove()
         try? store.close()

@@ -27,7 +27,10 @@ struct NodeProcess {
     let logger: Logger
     let trust: NodeTrust
     let store: Store
+    /// For upstreams, with this host's credentials.
     let registry: RegistryClient
+    /// For bases, without any: an order may name every repo. What asks for credentials comes from the order's client.
+    let bases: RegistryClient
     let threads: BlockingThreads
     let links: PeerLinks
     let view: MeshView
@@ -62,7 +65,8 @@ struct NodeProcess {
         try NodeParts.endDead(of: store) { event in
             if case .warning(let text) = event { logger.warning("\(text)") }
         }
-        registry = RegistryClient(try NodeParts.registry(of: settings))
+        let configuration = try NodeParts.registry(of: settings)
+        (registry, bases) = (RegistryClient(configuration), RegistryClient(configuration.withoutCredentials))
 
         let refusals = Refusals(at: "peers", logger: logger)
         self.refusals = refusals
@@ -94,7 +98,7 @@ struct NodeProcess {
         locks = try NodeLocks(settings, ledger, logger)
         host = NodeHost(
             Self.facts(settings, peers), store: store,
-            runner: Self.runner(store, registry, threads, layers, trust.verdicts, logger), layers: layers,
+            runner: Self.runner(store, bases, threads, layers, trust.verdicts, logger), layers: layers,
             contexts: PeerContexts(store: store, links: links, nodes: { view.nearest }), threads: threads,
             surroundings: Self.surroundings(settings, view, gossip, trust, bounds, claims, ledger, refusals),
             logger: logger)
