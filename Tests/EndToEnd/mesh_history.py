@@ -15,6 +15,8 @@ DISK_MIB = 320
 ANSWER_SECONDS_MAX = 90
 # Between two faults: a leader's death is over so soon that otherwise faults alone would be tried.
 PUBLICATIONS_BETWEEN = 11
+# Of clocks, in seconds.
+JUMPS = (3600, -120)
 
 
 class Proposers:
@@ -37,7 +39,7 @@ class Proposers:
                     [*mesh.inside(space), PROPOSERS, 'propose', f'--name=p{number}', f'--certificate={place}.pem', f'--key={place}.key',
                      f'--authority={mesh.tls}/authority.pem', '--repo=registry.example.com/shop', f'--until={self.end}',
                      *[f'--join={node.address}:{PORT}' for node in nodes]],
-                    stdin=subprocess.DEVNULL, stdout=history, stderr=log, env=mesh.environment()))
+                    stdin=subprocess.DEVNULL, stdout=history, stderr=log, env=mesh.environment(**mesh.clock(0, space))))
         self.wait_for_answers()
 
     def publications(self):
@@ -84,9 +86,14 @@ class Faults:
             self.mesh[name].kill()
         def undo():
             for name in names:
-                jump = self.random.choice([0, 0, 3600, -120])
-                self.mesh[name].start(**(self.mesh.clock(jump) if jump else {}))
+                self.mesh[name].start(**self.mesh.clock(self.random.choice([0, 0, *JUMPS]), name))
         return undo
+
+    def jump(self, names):
+        """While they run; so does the clock of half of the proposers."""
+        for name in [*names, FAR]:
+            self.mesh.clock(self.random.choice(JUMPS), name)
+        return lambda: [self.mesh.clock(0, name) for name in [*names, FAR]]
 
     def stop(self, names, only_member=False):
         processes = [int(re.findall(r'member runs.*?process=(\d+)', self.mesh[name].log)[-1]) for name in names]
@@ -131,7 +138,8 @@ class Faults:
             ('others are killed', self.kill, minority), ('the disk of the leader is full', self.fill, [leader]),
             ('others are stopped', self.stop, minority), ('the others are cut off, a majority', self.cut, others),
             ('the member of the leader is stopped', lambda names: self.stop(names, only_member=True), [leader]),
-            ('nobody hears others', self.mute, minority), ('the disks of others are full', self.fill, minority)]
+            ('nobody hears others', self.mute, minority), ('the disks of others are full', self.fill, minority),
+            ('clocks jump', self.jump, [leader, *minority])]
         title, fault, names = kinds[number % len(kinds)]
         return f'{title}: {" ".join(names)}', fault, names
 
@@ -142,6 +150,8 @@ def told(world, voters, count, hold, has_disks=True):
     if has_disks:
         for node in mesh.nodes.values():
             small_disk(world, node, DISK_MIB)
+    for name in voters:
+        mesh[name].start(**mesh.clock(0, name))
     mesh.start()
     made = mesh.weft('mesh', 'ledger', 'init', timeout=70)
     assert made.code == 0, made

@@ -1,5 +1,5 @@
 """A mesh on one host: each node, and the client, in a network namespace of its own, joined by a bridge in another one."""
-import ctypes, glob, json, os, re, signal, subprocess, threading, time
+import ctypes, glob, json, os, re, signal, subprocess, sys, threading, time
 from services import Registry, Relay, wait_until
 from world import Missing, Skipped, finish, need
 
@@ -12,15 +12,25 @@ CLONE_NEWNET = 0x40000000
 NOWHERE = '02:de:ad:00:00:01'
 STOP_SECONDS_MAX = 10
 MEMBERS_SECONDS_MAX = 20
-# A clock that is off by $CLOCK_OFFSET seconds, for what asks the C library.
+# A clock that is off by the seconds that the file $CLOCK_OFFSET holds at each moment, for what asks the C library. etcd does not.
 CLOCK = r'''
 #define _GNU_SOURCE
+#include <fcntl.h>
 #include <stdlib.h>
+#include <sys/mman.h>
 #include <sys/syscall.h>
 #include <sys/time.h>
 #include <time.h>
 #include <unistd.h>
-static long offset(void) { const char *text = getenv("CLOCK_OFFSET"); return text ? atol(text) : 0; }
+static const volatile long *seconds;
+__attribute__((constructor)) static void begin(void) {
+    const char *path = getenv("CLOCK_OFFSET");
+    int file = path ? open(path, O_RDONLY) : -1;
+    if (file < 0) return;
+    seconds = mmap(0, sizeof(long), PROT_READ, MAP_SHARED, file, 0);
+    close(file);
+}
+static long offset(void) { return seconds ? *seconds : 0; }
 int clock_gettime(clockid_t id, struct timespec *now) {
     int code = syscall(SYS_clock_gettime, id, now);
     if (!code && (id == CLOCK_REALTIME || id == CLOCK_REALTIME_COARSE)) now->tv_sec += offset();
@@ -245,12 +255,15 @@ class Mesh:
         assert answer.returncode == 0, f'weft ca {command}: {answer.stdout}{answer.stderr}'
         return answer.stdout
 
-    def clock(self, seconds):
-        """An environment whose programs believe that it is so much later."""
+    def clock(self, seconds, name=None):
+        """An environment whose programs believe that it is so much later. With a name it is set for those that run, too."""
+        offset = self.world.path(f'mesh/clock-{name or seconds}')
+        with open(os.open(offset, os.O_WRONLY | os.O_CREAT), 'wb') as file:
+            file.write(seconds.to_bytes(8, sys.byteorder, signed=True))
         library = self.world.path('mesh/clock.so')
         if not os.path.exists(library):
             subprocess.run([need('cc'), '-shared', '-fPIC', '-O1', '-x', 'c', '-o', library, '-'], input=CLOCK, text=True, check=True)
-        return {'LD_PRELOAD': library, 'CLOCK_OFFSET': str(seconds)}
+        return {'LD_PRELOAD': library, 'CLOCK_OFFSET': offset}
 
     def traffic(self, name=CLIENT):
         """Bytes that came in, and bytes that went out."""

@@ -32,9 +32,10 @@ def test_stages_that_differ_are_explained(world):
 
 
 def test_another_node_makes_them_again(world):
+    """Asked for by the client's config, for all of its builds."""
     mesh = Mesh(world, 'ab')
     ours = project(world)
-    run = world.run(ours, 'build', '--verify', *mesh.flags())
+    run = world.run(ours, 'build', *mesh.flags(work={'verify': True}))
     assert run.code == 1 and '"one": other contents, from byte 0 on' in run.all, run
     for name in 'ab':
         assert f'gave the same files again on {name}' in run.all, f'nothing was made again on {name}: {run}'

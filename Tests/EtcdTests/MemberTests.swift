@@ -22,6 +22,32 @@ struct `A member` {
         }
     }
 
+    /// etcd keeps 5,000 entries before its last snapshot for those who are behind; who needs older ones is sent the database.
+    @Test func `that missed more than the log has begins from a snapshot, and again from its own`() async throws {
+        try await RealCluster.run(3, change: { $0.snapshotCount = 100 }) { cluster in
+            let leader = try #require(try await cluster.leader())
+            let behind = (leader + 1) % 3
+            let (client, own) = (try cluster.client([leader]), try cluster.client([behind]))
+            cluster.send(SIGSTOP, to: behind)
+            let (writers, each) = (40, 150)
+            try await withThrowingDiscardingTaskGroup { group in
+                for writer in 0..<writers {
+                    group.addTask { for key in 0..<each { try await client.put([1, UInt8(writer), UInt8(key)], [2]) } }
+                }
+            }
+            for _ in 0..<2 {
+                let process = cluster.process(behind)
+                cluster.send(SIGKILL, to: behind)
+                while cluster.process(behind) == process { try await ContinuousClock().sleep(for: .milliseconds(20)) }
+                try await cluster.waitUntilReady()
+                let found = try await own.get(Get(.all(startingWith: [1]), isCountOnly: true))
+                #expect(found.count == Int64(writers * each))
+            }
+            #expect(cluster.log.contains { $0.hasPrefix("m\(behind) ") && $0.contains("applying snapshot") })
+            for client in [client, own] { try await client.shutdown() }
+        }
+    }
+
     @Test func `is stopped with the task that runs it`() async throws {
         let process = try await RealCluster.run { cluster in try #require(cluster.process(0)) }
         #expect(kill(process, 0) != 0 && errno == ESRCH)

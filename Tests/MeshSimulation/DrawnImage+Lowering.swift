@@ -49,14 +49,18 @@ extension DrawnImage {
             rule: origins.map { stepRule(work, $0) } ?? stagedRule(number, text, source, index), origins: origins)
     }
 
+    private static let secret = RunMount.secret(
+        id: "key", target: "/key", environment: nil, required: true, mode: 0o400, uid: 0, gid: 0)
+
     private func work(_ drawn: DrawnStage, _ source: StageIndex?, _ text: String) -> StageWork {
         switch drawn.work {
         case .base, .config: .config
         case .run:
             .run(
                 RunWork(
-                    arguments: [text], environment: [], workingDirectory: "/", user: "", mounts: [],
-                    network: .none, hosts: [], script: nil, scriptName: nil))
+                    arguments: [text], environment: [], workingDirectory: "/", user: "",
+                    mounts: drawn.hasSecret ? [Self.secret] : [], network: .none, hosts: [], script: nil,
+                    scriptName: nil))
         case .copy(_, let isLinked):
             .copy(
                 CopyWork(

@@ -20,6 +20,8 @@ package struct DrawnStage: Hashable, Sendable {
     package var on: Int?
     /// It is the first of a Dockerfile stage that stands on another one: named by the name of what it is built on.
     package var begins: Bool
+    /// Of a RUN.
+    package var hasSecret = false
 
     private init(_ work: Work, _ text: String, on: Int?, begins: Bool = false) {
         (self.work, self.text, self.on, self.begins) = (work, text, on, begins)

@@ -54,6 +54,35 @@ import Testing
     }
 }
 
+@Suite struct `A stage that its node does not begin` {
+    private static func story(hasSecret: Bool) throws -> TwoNodes {
+        var step = DrawnStage.run("a")
+        step.hasSecret = hasSecret
+        return try TwoNodes(DrawnProject(.unstaged("app", .base("alpine"), step)), steps: ["app/RUN1"])
+    }
+
+    @Test func `is taken back and made by an idle one`() throws {
+        var story = try Self.story(hasSecret: false)
+        let job = try #require(story.shards.first?.first)
+        story.send(.tick, at: 1)
+        try #require(story.recalled == [job])
+        story.send(.jobFailed(job, message: "", .returned), at: 1)
+        try #require(story.shards.count == 2)
+        #expect(story.shards[1][0].node != job.node)
+        story.make(story.shards[1][0])
+        #expect(try #require(story.outcome).failure == nil)
+    }
+
+    @Test func `stays there with its secret, and is not copied when it takes long`() throws {
+        var story = try Self.story(hasSecret: true)
+        let job = try #require(story.shards.first?.first)
+        story.send(.tick, at: 1)
+        story.send(.began(job), at: 1)
+        story.send(.tick, at: 600)
+        #expect(story.recalled.isEmpty && story.shards.count == 1)
+    }
+}
+
 @Suite struct `A node that refuses what it had begun` {
     @Test func `is asked no more, and another gets it`() throws {
         var story = try TwoNodes(DrawnProject(.unstaged("app", .base("alpine"), .run("a"))), steps: [])

@@ -17,6 +17,7 @@ struct TwoNodes {
     var publishesLate = false
     private var publishing: [(job: BuildMachine.Job, order: PublishOrder)] = []
     private(set) var stopped: Set<BuildMachine.Job> = []
+    private(set) var recalled: [BuildMachine.Job] = []
     private(set) var outcome: BuildOutcome?
     private var layerCount = 0
 
@@ -92,7 +93,8 @@ struct TwoNodes {
             case .keep: send(.kept, at: seconds)
             case .end(let outcome): self.outcome = outcome
             case .stop(let job): stopped.insert(job)
-            case .describe, .recall, .report: break
+            case .recall(let job): recalled.append(job)
+            case .describe, .report: break
             }
         }
     }
