@@ -1,7 +1,7 @@
 // A story that can be told of any seed: tests tell it of some, and Tests/Simulation/run of thousands.
 
 package struct SeededStory: Sendable {
-    private let tell: @Sendable (_ seed: UInt64) throws -> SimulatedWorld
+    package let tell: @Sendable (_ seed: UInt64) throws -> SimulatedWorld
 
     /// - Parameter tell: gives the world in which the story of a seed was told; throws when it had no end.
     package init(_ tell: @escaping @Sendable (_ seed: UInt64) throws -> SimulatedWorld) { self.tell = tell }

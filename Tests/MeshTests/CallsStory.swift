@@ -171,3 +171,9 @@ extension CallsStory {
         return "made: \(heard) lines"
     }
 }
+
+/// What a story came to.
+struct Told: Sendable {
+    let violations: [String]
+    let lines: [String]
+}

@@ -1,89 +1,38 @@
 // The real coordinator and worker in simulated worlds, seed by seed: whatever happens, the rules hold and it ends.
-import Mesh
 import MeshSimulation
-import Scheduling
-import Stages
 import Testing
 
+/// Tests/Simulation/run tells thousands of each, in a release build.
 @Suite struct `Seeded builds` {
+    private static func check(_ story: SeededStory) { Seeds.check(Seeds.first(50)) { story.trouble(seed: $0) } }
+
     @Test func `without faults everything is built once, and a second build has nothing to do`() {
-        Seeds.check { seed in
-            report(seed) { clock in await Stories.twice(seed, clock, .none) }
-        }
+        Self.check(.builtTwice)
     }
 
     @Test func `broken publications, other builders and lost steps cost work and never a build`() {
-        Seeds.check { seed in
-            report(seed) { clock in await Stories.history(seed, clock, .harmless) }
-        }
+        Self.check(.harmlessHistory)
     }
 
-    @Test func `a build with failures ends with one of them`() {
-        Seeds.check { seed in
-            report(seed) { clock in await Stories.history(seed, clock, .all) }
-        }
-    }
+    @Test func `a build with failures ends with one of them`() { Self.check(.wildHistory) }
 
-    @Test func `a build that keeps going does all that does not depend on a failure`() {
-        Seeds.check { seed in
-            report(seed) { clock in await Stories.failures(seed, clock) }
-        }
-    }
+    @Test func `a build that keeps going does all that does not depend on a failure`() { Self.check(.keptGoing) }
 
-    @Test func `a failure that images share is the end of each of them`() {
-        Seeds.check { seed in
-            report(seed) { clock in await Stories.sharedFailures(seed, clock) }
-        }
-    }
+    @Test func `a failure that images share is the end of each of them`() { Self.check(.sharedFailures) }
 
-    @Test func `a build that is stopped ends, and nothing goes on`() {
-        Seeds.check { seed in
-            report(seed) { clock in await Stories.stopped(seed, clock) }
-        }
-    }
+    @Test func `a build that is stopped ends, and nothing goes on`() { Self.check(.stoppedBuild) }
 
-    @Test func `two builders of one project agree on every image`() {
-        Seeds.check { seed in
-            report(seed) { clock in await Stories.pair(seed, clock) }
-        }
-    }
+    @Test func `two builders of one project agree on every image`() { Self.check(.twoBuilders) }
 
-    @Test func `nodes die and come back, and the build is done all the same`() {
-        Seeds.check { seed in
-            report(seed) { clock in await MeshStories.told(seed, clock) }
-        }
-    }
+    @Test func `nodes die and come back, and the build is done all the same`() { Self.check(.dyingNodes) }
 
-    @Test func `checks build nothing`() {
-        Seeds.check { seed in
-            report(seed) { clock in await Stories.checks(seed, clock) }
-        }
-    }
+    @Test func `checks build nothing`() { Self.check(.checks) }
 
-    @Test func `the same seed gives the same trace`() {
+    @Test func `the same seed gives the same trace`() throws {
         for seed in UInt64(0)..<50 {
-            let traces = (0..<2).map { _ in
-                (try? Simulation.run(seed: seed) { clock in await Stories.history(seed, clock, .all).lines }) ?? []
-            }
+            let traces = try (0..<2).map { _ in try SeededStory.wildHistory.tell(seed).lines }
             #expect(traces[0] == traces[1])
             #expect(!traces[0].isEmpty)
         }
     }
-
-    /// Nil when the story kept all rules; otherwise what it broke, and its last lines.
-    private func report(_ seed: UInt64, _ story: @escaping @Sendable (SimulatedClock) async -> Told) -> String? {
-        do {
-            let told = try Simulation.run(seed: seed, story)
-            guard let violation = told.violations.first else { return nil }
-            return ([violation] + told.lines.suffix(300)).joined(separator: "\n")
-        } catch {
-            return "\(error)"
-        }
-    }
-}
-
-/// What a story came to.
-struct Told: Sendable {
-    let violations: [String]
-    let lines: [String]
 }

@@ -15,7 +15,7 @@ import Testing
             var random = SeededGenerator(seed: seed)
             let story = WholeStory.drawn(&random, isWild: true)
             return try Simulation.run(seed: seed) { clock in await story.tell(seed: seed, clock).lines }
-                + Simulation.run(seed: seed) { clock in await MeshStories.told(seed, clock).lines }
+                + SeededStory.dyingNodes.tell(seed).lines
                 + Simulation.run(seed: seed) { clock in
                     let story = ClaimStory(seed: seed, .wild, clock)
                     await story.run()

@@ -5,8 +5,7 @@ import Stages
 import Testing
 
 @Suite struct `A stage whose layers another build made otherwise` {
-    /// Files bear the time at which a step wrote them: that it ran twice is no trouble of the user's.
-    @Test func `is used without a warning`() throws {
+    @Test func `is used, with a warning that has both digests`() throws {
         let (isAdopted, warnings) = try CalmStory.tell { registry in
             func publish(_ builder: String) async throws -> Bool {
                 let layer = LayerName(diffID: BlobDigest(of: Array(builder.utf8)), byteCount: 1)
@@ -16,6 +15,9 @@ import Testing
             _ = try await publish("a")
             return (try await publish("b"), registry.world.lines.filter { $0.contains("warning") })
         }
-        #expect(isAdopted && warnings == [])
+        #expect(isAdopted && warnings.count == 1)
+        #expect(
+            Set(warnings.joined().split(separator: " ").filter { $0.hasPrefix("sha256:") }.map { $0.prefix(71) }).count
+                == 2)
     }
 }

@@ -5,8 +5,9 @@ import MeshSimulation
 import Testing
 
 @Suite struct `Seeded publishing` {
+    /// Tests/Simulation/run tells thousands.
     @Test func `of several hosts at once gives each stage one publication`() {
-        Self.check(.publishing, SeedRange.first(1_000), "of several hosts at once")
+        Self.check(.publishing, SeedRange.first(50), "of several hosts at once")
     }
 
     /// After each line that is told while nothing else happens: between the push, the record, the tag and the word that it

@@ -6,6 +6,10 @@ import MeshSimulation
 enum StoryTeller {
     /// By the names that Tests/Simulation/run has for them.
     private static let stories: [String: [SeededStory]] = [
+        "Builds": [
+            .builtTwice, .harmlessHistory, .wildHistory, .keptGoing, .sharedFailures, .stoppedBuild, .twoBuilders,
+            .dyingNodes, .checks,
+        ],
         "Mesh": [.calmMesh, .wildMesh, .killedNode, .awayClient],
         "Publishing": [.publishing, .publishingInWildMesh],
         "Great": [.greatMesh],

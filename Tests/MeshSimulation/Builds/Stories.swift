@@ -1,13 +1,12 @@
 // The stories that seeds tell: builds after builds in one world.
 import Mesh
-import MeshSimulation
 import Reports
 import Scheduling
 import Stages
 
 enum Stories {
     /// A build, and the same build again.
-    static func twice(_ seed: UInt64, _ clock: SimulatedClock, _ faults: Faults) async -> Told {
+    static func twice(_ seed: UInt64, _ clock: SimulatedClock, _ faults: Faults) async -> SimulatedWorld {
         var random = SeededGenerator(seed: seed)
         let world = SimulatedWorld(seed: seed, clock: clock, faults: faults)
         let project = DrawnProject.drawn(&random)
@@ -19,11 +18,11 @@ enum Stories {
         let work = again.run.node.runCount + again.run.repo.publicationCount
         if work > 0 { wrong.append("the second build did \(work) things") }
         if ids(again.outcome) != ids(first.outcome) { wrong.append("the second build chose other stages") }
-        return Told(violations: world.violations + wrong, lines: world.lines)
+        return world.noting(wrong)
     }
 
     /// A build in a world where others built before, and much of what they built is gone.
-    static func history(_ seed: UInt64, _ clock: SimulatedClock, _ faults: Faults) async -> Told {
+    static func history(_ seed: UInt64, _ clock: SimulatedClock, _ faults: Faults) async -> SimulatedWorld {
         var random = SeededGenerator(seed: seed)
         let world = SimulatedWorld(seed: seed, clock: clock, faults: faults)
         let project = DrawnProject.drawn(&random)
@@ -35,11 +34,11 @@ enum Stories {
         world.decay(percent: 60)
         let last = await build(project, world, &random, after: [before.run, after.run])
         let wrong = [before, after, last].flatMap { unexplained($0.outcome, world) }
-        return Told(violations: world.violations + wrong, lines: world.lines)
+        return world.noting(wrong)
     }
 
     /// A build that is stopped, or whose task is cancelled, at any moment.
-    static func stopped(_ seed: UInt64, _ clock: SimulatedClock) async -> Told {
+    static func stopped(_ seed: UInt64, _ clock: SimulatedClock) async -> SimulatedWorld {
         var random = SeededGenerator(seed: seed)
         let world = SimulatedWorld(seed: seed, clock: clock, faults: .all)
         let run = BuildRun(DrawnProject.drawn(&random), world, tasksLimit: random.chance(30) ? 1 : nil)
@@ -52,11 +51,11 @@ enum Stories {
             let reasons = ["stopped by the user", "the build was stopped"] + world.faultMessages
             if !reasons.contains(where: failure.contains) { wrong.append("nobody knows this reason: \(failure)") }
         }
-        return Told(violations: world.violations + wrong, lines: world.lines)
+        return world.noting(wrong)
     }
 
     /// A build that keeps going: what does not depend on a failure is done.
-    static func failures(_ seed: UInt64, _ clock: SimulatedClock) async -> Told {
+    static func failures(_ seed: UInt64, _ clock: SimulatedClock) async -> SimulatedWorld {
         var random = SeededGenerator(seed: seed)
         let world = SimulatedWorld(seed: seed, clock: clock, faults: .ofImages)
         let project = DrawnProject.drawn(&random).unshared
@@ -75,11 +74,11 @@ enum Stories {
         if (outcome.failure == nil) != world.faultMessages.isEmpty {
             wrong.append("ended as \(outcome.failure ?? "done") after \(world.faultMessages)")
         }
-        return Told(violations: world.violations + wrong, lines: world.lines)
+        return world.noting(wrong)
     }
 
     /// The same with images that share stages: it ends, and a build after it does the rest.
-    static func sharedFailures(_ seed: UInt64, _ clock: SimulatedClock) async -> Told {
+    static func sharedFailures(_ seed: UInt64, _ clock: SimulatedClock) async -> SimulatedWorld {
         var random = SeededGenerator(seed: seed)
         let world = SimulatedWorld(seed: seed, clock: clock, faults: .ofImages)
         let project = DrawnProject.drawn(&random)
@@ -88,11 +87,11 @@ enum Stories {
         let isWhole = (outcome.failure == nil) == (outcome.records.count == project.images.count)
         let wrong =
             isRight && isWhole ? [] : ["ended as \(outcome.failure ?? "done") with \(outcome.records.count) images"]
-        return Told(violations: world.violations + wrong, lines: world.lines)
+        return world.noting(wrong)
     }
 
     /// Two builders of the same project, at the same time, on one registry.
-    static func pair(_ seed: UInt64, _ clock: SimulatedClock) async -> Told {
+    static func pair(_ seed: UInt64, _ clock: SimulatedClock) async -> SimulatedWorld {
         var random = SeededGenerator(seed: seed)
         let world = SimulatedWorld(seed: seed, clock: clock, faults: .none)
         let project = DrawnProject.drawn(&random)
@@ -101,10 +100,10 @@ enum Stories {
         let outcomes = await [first, second]
         var wrong = outcomes.compactMap(\.failure)
         if ids(outcomes[0]) != ids(outcomes[1]) { wrong.append("the builders chose different stages") }
-        return Told(violations: world.violations + wrong, lines: world.lines)
+        return world.noting(wrong)
     }
 
-    static func checks(_ seed: UInt64, _ clock: SimulatedClock) async -> Told {
+    static func checks(_ seed: UInt64, _ clock: SimulatedClock) async -> SimulatedWorld {
         var random = SeededGenerator(seed: seed)
         let world = SimulatedWorld(seed: seed, clock: clock, faults: .harmless)
         let project = DrawnProject.drawn(&random)
@@ -116,7 +115,7 @@ enum Stories {
         if run.node.runCount + run.repo.publicationCount > 0 { wrong.append("a check built something") }
         let missing = Set(outcome.missing.map(\.title.image))
         if outcome.records.count < project.images.count, missing.isEmpty { wrong.append("nobody says what is missing") }
-        return Told(violations: world.violations + wrong, lines: world.lines)
+        return world.noting(wrong)
     }
 
     // MARK: Parts
@@ -143,4 +142,12 @@ enum Stories {
 private struct StageIDs: Hashable {
     let name: String
     let last: String
+}
+
+extension SimulatedWorld {
+    /// With what only the story's teller sees to be wrong.
+    func noting(_ wrong: [String]) -> SimulatedWorld {
+        for text in wrong { require(false, text) }
+        return self
+    }
 }

@@ -1,6 +1,5 @@
 // Stories of builds over several nodes, which die, come back, drain and join while the build runs.
 import Mesh
-import MeshSimulation
 import Reports
 import Scheduling
 import Stages
@@ -10,7 +9,7 @@ enum MeshStories {
     private static let plansMax = 4
 
     /// Nodes come and go; the build ends with everything done, as on one node.
-    static func told(_ seed: UInt64, _ clock: SimulatedClock) async -> Told {
+    static func told(_ seed: UInt64, _ clock: SimulatedClock) async -> SimulatedWorld {
         var random = SeededGenerator(seed: seed)
         var faults = Faults.harmless
         // Work that a dead node was given ends only when it is stopped.
@@ -34,7 +33,7 @@ enum MeshStories {
             }
             break
         }
-        return Told(violations: world.violations + wrong, lines: world.lines)
+        return world.noting(wrong)
     }
 }
 

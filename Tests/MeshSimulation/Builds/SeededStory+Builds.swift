@@ -1,0 +1,17 @@
+// The stories of the real coordinator and worker that are told of any seed.
+
+extension SeededStory {
+    package static let builtTwice = told { await Stories.twice($0, $1, .none) }
+    package static let harmlessHistory = told { await Stories.history($0, $1, .harmless) }
+    package static let wildHistory = told { await Stories.history($0, $1, .all) }
+    package static let keptGoing = told(Stories.failures)
+    package static let sharedFailures = told(Stories.sharedFailures)
+    package static let stoppedBuild = told(Stories.stopped)
+    package static let twoBuilders = told(Stories.pair)
+    package static let dyingNodes = told(MeshStories.told)
+    package static let checks = told(Stories.checks)
+
+    private static func told(_ story: @escaping @Sendable (UInt64, SimulatedClock) async -> SimulatedWorld) -> Self {
+        SeededStory { seed in try Simulation.run(seed: seed) { clock in await story(seed, clock) } }
+    }
+}
