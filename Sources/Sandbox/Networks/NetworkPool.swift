@@ -15,6 +15,8 @@ package final class NetworkPool: Sendable {
         /// loopback), unique local addresses and metadata services, have CAP_NET_RAW, and get networks that others had
         /// before them.
         package var trustsSteps = false
+        /// A mount below /run that NATs are not to keep, with all that is mounted in it.
+        package var hidden: String?
         /// PATH.
         package var searchPath: String?
         /// The network that NATs go out by; nil for this process's own.
@@ -64,7 +66,8 @@ package final class NetworkPool: Sendable {
         if configuration.trustsSteps { try PooledNetwork.checkNameServers() }
         self.configuration = configuration
         self.warn = warn
-        programs = try NetworkPrograms(searchPath: configuration.searchPath, nat: configuration.nat)
+        programs = try NetworkPrograms(
+            searchPath: configuration.searchPath, nat: configuration.nat, hiding: configuration.hidden)
         wake = try StopSignal()
     }
 

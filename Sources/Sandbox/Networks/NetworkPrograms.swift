@@ -8,6 +8,8 @@ struct NetworkPrograms: Sendable {
     let setpriv: String
     let unshare: String
     let cat: String
+    /// A mount that NATs do not get.
+    private let hidden: String?
 
     /// Debian keeps 65000 to 65533 free of accounts. What has this id owns nothing and may do nothing on this host.
     static let user = "65533"
@@ -15,7 +17,8 @@ struct NetworkPrograms: Sendable {
     static let interface = "eth0"
 
     /// Throws what is missing and how to get it. `searchPath` is PATH.
-    init(searchPath: String? = nil, nat: String? = nil) throws {
+    init(searchPath: String? = nil, nat: String? = nil, hiding hidden: String? = nil) throws {
+        self.hidden = hidden
         func find(_ name: String, _ package: String) throws -> String {
             guard let path = Runtime.find(name, searchPath: searchPath) else {
                 throw SandboxError.host(
@@ -60,16 +63,21 @@ struct NetworkPrograms: Sendable {
         ]
         if v6 { nat.append("--enable-ipv6") }
         nat += [String(holder), Self.interface]
-        return (Self.isTunnelOpen ? [] : withTunnel) + asNobody + ["--inh-caps", "-all", "--no-new-privs"] + nat
+        return withOwnMounts + asNobody + ["--inh-caps", "-all", "--no-new-privs"] + nat
     }
 
-    /// Some hosts keep /dev/net/tun to root. The NAT gets one of its own then, in a mount namespace that it leaves for
-    /// its own one right away: nothing is pinned by it.
-    private var withTunnel: [String] {
-        [
-            unshare, "--mount", "--propagation", "slave", "/bin/sh", "-c",
-            "mount -t tmpfs -o mode=755 weft /dev/net && mknod -m 666 /dev/net/tun c 10 200 && exec \"$@\"", "sh",
-        ]
+    /// What the NAT needs otherwise than this process has it, in a mount namespace that it leaves for its own one right away.
+    private var withOwnMounts: [String] {
+        var commands: [String] = []
+        // It keeps all mounts below /run as they are now, and with those of steps their layers: removed, they would free nothing.
+        if hidden != nil { commands.append("umount --no-mtab --lazy \"$0\"") }
+        // Some hosts keep /dev/net/tun to root.
+        if !Self.isTunnelOpen {
+            commands += ["mount -t tmpfs -o mode=755 weft /dev/net", "mknod -m 666 /dev/net/tun c 10 200"]
+        }
+        guard !commands.isEmpty else { return [] }
+        let script = (commands + ["exec \"$@\""]).joined(separator: " && ")
+        return [unshare, "--mount", "--propagation", "slave", "/bin/sh", "-c", script, hidden ?? "sh"]
     }
 
     private static var isTunnelOpen: Bool {

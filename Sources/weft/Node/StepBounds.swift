@@ -23,12 +23,13 @@ struct StepBounds {
         room = RoomKeeper(
             floor: Int64(settings.capacity.floor), threads: threads, free: { store.freeBytes },
             clean: { await cleaning.clean() })
+        users = try NodeUsers.make(settings, store.root.string, work: store.work.path.string, logger)
         // One for each slot: stages that begin together find theirs ready.
-        let ready = NetworkPool.Configuration(size: min(settings.capacity.slots, NetworkPool.sizeMax))
+        var ready = NetworkPool.Configuration(size: min(settings.capacity.slots, NetworkPool.sizeMax))
+        if users != nil { ready.hidden = NodeUsers.place }
         networks =
             try settings.classes.contains { $0.network == .nat }
             ? NetworkPool(ready, warn: { logger.warning("\($0)") }) : nil
-        users = try NodeUsers.make(settings, store.root.string, work: store.work.path.string, logger)
         do {
             memory = try StepsGroup(
                 stateRoot: NodeParts.stateRoot(of: store.work.path), memory: Int64(settings.capacity.memory))
