@@ -154,14 +154,14 @@ import Testing
         let world = try World()
         try StepUsers.trial(.usual, in: world.path)
         #expect(try world.tree("").isEmpty)
-        // An overlay can't show its files with other owners.
-        for name in ["lower", "upper", "work", "merged"] { try world.folder(name) }
-        let writable = Overlay.Writable(upper: world.path + "/upper", work: world.path + "/work")
-        try Overlay(lower: [world.path + "/lower"], writable: writable).mount(at: world.path + "/merged")
-        defer { try? Overlay.unmount(world.path + "/merged") }
-        let error = #expect(throws: SandboxError.self) { try StepUsers.trial(.usual, in: world.path + "/merged") }
+        // A ramfs can't show its files with other owners; an overlay can on new kernels.
+        try world.folder("memory")
+        let code = unsafe linux_mount("ramfs", world.path + "/memory", 0, nil)
+        try #require(code >= 0)
+        defer { try? Overlay.unmount(world.path + "/memory") }
+        let error = #expect(throws: SandboxError.self) { try StepUsers.trial(.usual, in: world.path + "/memory") }
         #expect(error?.description.contains("can't show its files with other owners") == true)
-        #expect(try world.tree("merged").isEmpty)
+        #expect(try world.tree("memory").isEmpty)
     }
 
     @Test func `are ids in both halves of this host's`() throws {
