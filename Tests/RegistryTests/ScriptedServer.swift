@@ -148,15 +148,20 @@ private struct RequestReader {
 /// Loopback sockets for servers of tests.
 enum Listener {
     typealias Connection = NIOAsyncChannel<ByteBuffer, ByteBuffer>
-    typealias Server = NIOAsyncChannel<Connection, Never>
+    typealias Server = NIOAsyncChannel<any Channel, Never>
 
+    /// Connections are wrapped by who serves them: NIO traps on a `Connection` that came too late for anybody to close it.
     static func bind() async throws -> Server {
         try await ServerBootstrap(group: .singletonMultiThreadedEventLoopGroup)
-            .bind(host: "127.0.0.1", port: 0) { channel in
-                channel.eventLoop.makeCompletedFuture {
-                    try Connection(wrappingChannelSynchronously: channel)
-                }
-            }
+            .childChannelOption(.autoRead, value: false)
+            .bind(host: "127.0.0.1", port: 0) { $0.eventLoop.makeSucceededFuture($0) }
+    }
+
+    private static func opened(_ channel: any Channel) async throws -> Connection {
+        try await channel.eventLoop.submit {
+            try channel.syncOptions?.setOption(.autoRead, value: true)
+            return try Connection(wrappingChannelSynchronously: channel)
+        }.get()
     }
 
     static func serve(
@@ -168,10 +173,10 @@ enum Listener {
     ) async throws {
         try await server.executeThenClose { connections in
             try await withThrowingDiscardingTaskGroup { group in
-                for try await connection in connections {
+                for try await channel in connections {
                     group.addTask {
                         // A client that hangs up is no failure of the server.
-                        try? await connection.executeThenClose { try await talk($0, $1, connection.channel) }
+                        try? await opened(channel).executeThenClose { try await talk($0, $1, channel) }
                     }
                 }
             }
