@@ -156,10 +156,10 @@ struct `A ledger in etcd` {
         try await RealCluster.run { cluster in
             try await RealLedger.run(cluster) { mesh, _ in
                 let ledger = mesh.repo(Self.repo)
-                var version = try await ledger.publications(of: Samples.digest("a")).version
                 for time in 1...Int64(PublicationLimits.publicationsMax + 2) {
+                    // Versions are those of the whole ledger, and this list stays short.
+                    let version = try await ledger.publications(of: Samples.digest("b")).version
                     #expect(try await ledger.append(Samples.publication("a", at: time), on: version) == .won)
-                    version = try await ledger.publications(of: Samples.digest("a")).version
                 }
                 let list = try await ledger.publications(of: Samples.digest("a"))
                 #expect(
