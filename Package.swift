@@ -278,10 +278,6 @@ let benchmarks: [Target] =
         .executableTarget(
             name: "MembershipTable", dependencies: ["GrowthTables", "Membership", "MembershipSimulation"],
             path: "benchmarks/MembershipTable", swiftSettings: .house),
-        .executableTarget(
-            name: "AvailabilityTable",
-            dependencies: ["Availability", "GrowthTables", "Membership", "MembershipSimulation"],
-            path: "benchmarks/AvailabilityTable", swiftSettings: .house),
         .target(
             name: "BenchmarkBodies", dependencies: ["Digests", "FileTrees", "Layers", "ScheduleShapes", .system],
             path: "benchmarks/BenchmarkBodies", swiftSettings: .house),
@@ -296,9 +292,20 @@ let benchmarks: [Target] =
         benchmark(of: "Scheduling"),
     ]
 
+/// Asked for by its own word: it opens a module that nearly all others stand on, and they would be compiled again.
+let gossip: [Target] =
+    Context.environment["WEFT_BENCHMARKS"] != "gossip"
+    ? []
+    : [
+        .executableTarget(
+            name: "AvailabilityTable",
+            dependencies: ["Availability", "GrowthTables", "Membership", "MembershipSimulation"],
+            path: "benchmarks/AvailabilityTable", swiftSettings: .house)
+    ]
+
 /// What StoryTeller and AvailabilityTable look into, like tests: a release build shows it only when it is told to. All others
 /// stay as they are, so that what is compiled is used.
-let opened: [String] = (stories.isEmpty ? [] : ["Publishing"]) + (benchmarks.isEmpty ? [] : ["Availability"])
+let opened: [String] = (stories.isEmpty ? [] : ["Publishing"]) + (gossip.isEmpty ? [] : ["Availability"])
 for target in modules where opened.contains(target.name) {
     target.swiftSettings?.append(.unsafeFlags(["-enable-testing"]))
 }
@@ -321,7 +328,8 @@ let package = Package(
     ]
         + (benchmarks.isEmpty
             ? [] : [.package(url: "https://github.com/ordo-one/benchmark", exact: "1.38.1", traits: [])]),
-    targets: recompiled((stories.isEmpty ? modules : withoutStories(modules) + stories) + fuzzing + benchmarks),
+    targets: recompiled(
+        (stories.isEmpty ? modules : withoutStories(modules) + stories) + fuzzing + benchmarks + gossip),
     swiftLanguageModes: [.v6]
 )
 

@@ -215,5 +215,5 @@ def weft_program(path):
     """The absolute path of a weft that can be run."""
     path = os.path.abspath(path)
     if not os.access(path, os.X_OK):
-        raise SystemExit(f'{path} is not a program: swift build -c release, or name another with --weft')
+        raise SystemExit(f'{path} is not a program: --help says how it is built')
     return path
