@@ -10,12 +10,17 @@ enum StoryTeller {
             .builtTwice, .harmlessHistory, .wildHistory, .keptGoing, .sharedFailures, .stoppedBuild, .twoBuilders,
             .dyingNodes, .checks,
         ],
-        "Mesh": [.calmMesh, .wildMesh, .killedNode, .awayClient],
+        "Mesh": [inTurn(.wildMesh, .calmMesh, .wildMesh, .killedNode, .wildMesh, .awayClient)],
         "Publishing": [.publishing, .publishingInWildMesh],
         "Great": [.greatMesh],
     ]
     /// Lines that say how far it is.
     private static let linesMax = 20
+
+    /// Each seed has one of them.
+    private static func inTurn(_ stories: SeededStory...) -> SeededStory {
+        SeededStory { try stories[Int($0 % UInt64(stories.count))].tell($0) }
+    }
 
     static func main() {
         let words = CommandLine.arguments.dropFirst()
