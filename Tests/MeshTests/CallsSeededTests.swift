@@ -23,7 +23,7 @@ import Testing
         }
         // Every way to end was met; so the rules were tried.
         let met = ends.withLock { Set($0.keys) }
-        if Seeds.all.count >= 200 {
+        if Seeds.all.count >= 1_000 {
             #expect(met.isSuperset(of: ["card", "gossip", "made", "lost", "late", "busy", "cancelled"]))
         }
     }

@@ -3,8 +3,7 @@ import MeshSimulation
 import Testing
 
 enum Seeds {
-    /// Of claims and calls by themselves, in a debug build; stories of whole meshes have both, a thousand times.
-    static var all: Range<UInt64> { first(200) }
+    static var all: Range<UInt64> { first(1_000) }
 
     /// For stories that are long: `count` of them in a plain run.
     static func first(_ count: UInt64) -> Range<UInt64> { SeedRange.first(count) }
