@@ -127,16 +127,17 @@ private struct RequestReader {
     }
 
     mutating func next() -> ServedRequest? {
-        let text = String(decoding: bytes, as: UTF8.self)
-        guard let end = text.range(of: "\r\n\r\n") else { return nil }
-        let lines = text[..<end.lowerBound].split(separator: "\r\n")
+        // The head alone is text. Decoding throws inside at each byte that is no UTF-8, and under tests each throw costs a
+        // backtrace: a body of noise would keep all threads for seconds, past the deadlines of other tests.
+        guard let end = bytes.firstRange(of: "\r\n\r\n".utf8) else { return nil }
+        let lines = String(decoding: bytes[..<end.lowerBound], as: UTF8.self).split(separator: "\r\n")
         let words = lines[0].split(separator: " ").map(String.init)
         var headers: [String: String] = [:]
         for line in lines.dropFirst() {
             let parts = line.split(separator: ":", maxSplits: 1)
             headers[parts[0].lowercased()] = parts.count == 2 ? String(parts[1].drop { $0 == " " }) : ""
         }
-        let start = text[..<end.upperBound].utf8.count
+        let start = end.upperBound
         let length = headers["content-length"].flatMap { Int($0) } ?? 0
         guard bytes.count >= start + length else { return nil }
         let body = Array(bytes[start..<start + length])
