@@ -156,7 +156,8 @@ final class TestNode: Sendable {
     }
 
     func has(_ blob: TestBlob) throws -> Bool {
-        try store.blobs.read(blob.digest, atMost: blob.bytes.count) == blob.bytes
+        // A debug build takes seconds to compare arrays of this size, and keeps a thread from tests that have deadlines.
+        try Data(store.blobs.read(blob.digest, atMost: blob.bytes.count)) == Data(blob.bytes)
     }
 }
 

@@ -27,13 +27,18 @@ struct TestImage {
     }
 }
 
+/// Drawing megabytes keeps a thread of a debug build for seconds. A prime, so that a piece in the wrong place still shows.
+private let period = 65_521
+
 /// Bytes that look like chance and are the same each time.
 func pattern(_ count: Int, seed: UInt64 = 1) -> [UInt8] {
     var state = seed &* 2 &+ 1
-    return (0..<count).map { _ in
+    var bytes = (0..<min(count, period)).map { _ in
         state = state &* 6_364_136_223_846_793_005 &+ 1_442_695_040_888_963_407
         return UInt8(truncatingIfNeeded: state >> 56)
     }
+    while bytes.count < count { bytes += Array(bytes.prefix(count - bytes.count)) }
+    return bytes
 }
 
 extension CalledRegistry {

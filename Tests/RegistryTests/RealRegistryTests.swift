@@ -11,12 +11,15 @@ import Testing
 /// Bytes that don't repeat soon, the same in every run.
 func noise(_ count: Int) -> [UInt8] {
     var state: UInt64 = 0x9E37_79B9_7F4A_7C15
-    return (0..<count).map { _ in
+    // Beyond a prime number of bytes it repeats: a debug build would draw for seconds, past the deadlines of other tests.
+    var bytes = (0..<min(count, 300_007)).map { _ in
         state ^= state << 13
         state ^= state >> 7
         state ^= state << 17
         return UInt8(truncatingIfNeeded: state)
     }
+    while bytes.count < count { bytes += Array(bytes.prefix(count - bytes.count)) }
+    return bytes
 }
 
 func source(_ bytes: [UInt8]) -> BlobSource {

@@ -69,7 +69,9 @@ private let files = FunctionService { request in
     @Test(arguments: ["--http1.1", "--http2"], [true, false])
     func `a part of a file is sent`(version: String, tls: Bool) async throws {
         let file = TestCertificates.shared.folder + "/big"
-        let bytes = Data((0..<6_000_000).map { UInt8(truncatingIfNeeded: $0 &* 31 >> 3) })
+        // A prime number of bytes, again and again.
+        var bytes = Data((0..<8_191).map { UInt8(truncatingIfNeeded: $0 &* 31 >> 3) })
+        while bytes.count < 6_000_000 { bytes += bytes }
         if !FileManager.default.fileExists(atPath: file) {
             try bytes.write(to: URL(fileURLWithPath: file), options: .atomic)
         }
