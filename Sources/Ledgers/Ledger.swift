@@ -44,6 +44,9 @@ package protocol Ledger: Sendable {
     /// It was restored from a copy of the ledger of another epoch.
     func succeeds(_ epoch: String) async throws -> Bool
 
+    /// Throws where nothing could be recorded now, as `propose` would: a ledger that is full still answers who reads.
+    func requireReady() async throws
+
     /// Everything that was recorded before the question is in it.
     func publications(of digest: StageDigest) async throws -> PublicationList
 
@@ -63,6 +66,8 @@ extension Ledger {
     package func epoch() async throws -> String? { nil }
 
     package func succeeds(_ epoch: String) async throws -> Bool { false }
+
+    package func requireReady() async throws {}
 
     /// Tries of one proposal.
     private static var triesMax: Int { 8 }

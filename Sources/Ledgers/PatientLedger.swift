@@ -16,8 +16,13 @@ package final class PatientLedger<Time: Clock>: Ledger where Time.Duration == Du
     private let limit: Duration
     private let clock: Time
     private let tell: @Sendable (LedgerNews) -> Void
-    /// Since when it could not be asked.
-    private let outage = Mutex<Time.Instant?>(nil)
+    private let outage = Mutex<Outage?>(nil)
+
+    private struct Outage {
+        let start: Time.Instant
+        /// Then only a write ends it: a ledger that takes nothing may well be read.
+        var refusesWrites = false
+    }
 
     /// Between two tries; each further pause is twice as long.
     private static var pauseMin: Duration { .milliseconds(200) }
@@ -38,17 +43,21 @@ package final class PatientLedger<Time: Clock>: Ledger where Time.Duration == Du
         try await patiently { try await self.ledger.succeeds(epoch) }
     }
 
+    package func requireReady() async throws {
+        try await patiently(isWrite: true) { try await self.ledger.requireReady() }
+    }
+
     package func publications(of digest: StageDigest) async throws -> PublicationList {
         try await patiently { try await self.ledger.publications(of: digest) }
     }
 
     package func propose(_ publication: Publication, on version: PublicationList.Version) async throws -> Proposed {
-        try await patiently { try await self.ledger.propose(publication, on: version) }
+        try await patiently(isWrite: true) { try await self.ledger.propose(publication, on: version) }
     }
 
     @discardableResult
     package func mark(_ publication: Publication, as state: Publication.State) async throws -> Publication.State {
-        try await patiently {
+        try await patiently(isWrite: true) {
             do {
                 return try await self.ledger.mark(publication, as: state)
             } catch LedgerError.outcomeUnknown(_, let reason) {
@@ -58,16 +67,19 @@ package final class PatientLedger<Time: Clock>: Ledger where Time.Duration == Du
         }
     }
 
-    private func patiently<Value: Sendable>(_ ask: @Sendable () async throws -> Value) async throws -> Value {
+    private func patiently<Value: Sendable>(isWrite: Bool = false, _ ask: @Sendable () async throws -> Value)
+        async throws -> Value
+    {
         var pause = Self.pauseMin
         while true {
             do {
                 let value = try await ask()
-                if let start = outage.withLock({ $0.take() }) { tell(.goesOn(after: start.duration(to: clock.now))) }
+                let ended = outage.withLock { isWrite || $0?.refusesWrites == false ? $0.take() : nil }
+                if let ended { tell(.goesOn(after: ended.start.duration(to: clock.now))) }
                 return value
             } catch let error as LedgerError {
                 guard let reason = error.passingReason else { throw error }
-                let left = limit - waited(reason)
+                let left = limit - waited(reason, isWrite: isWrite)
                 guard left > .zero else {
                     throw LedgerError.unavailable(
                         "\(reason). It was waited for \(limit.components.seconds) s (--publish-timeout); what was built is "
@@ -80,11 +92,12 @@ package final class PatientLedger<Time: Clock>: Ledger where Time.Duration == Du
     }
 
     /// Since the outage began; the first who meets it says so.
-    private func waited(_ reason: String) -> Duration {
+    private func waited(_ reason: String, isWrite: Bool) -> Duration {
         let now = clock.now
         let start = outage.withLock { outage in
-            defer { outage = outage ?? now }
-            return outage
+            let start = outage?.start
+            outage = Outage(start: start ?? now, refusesWrites: isWrite || outage?.refusesWrites == true)
+            return start
         }
         if start == nil { tell(.waits(reason: reason, limit: limit)) }
         return (start ?? now).duration(to: now)

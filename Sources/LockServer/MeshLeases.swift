@@ -159,14 +159,16 @@ package final class MeshLeases: LeaseKeeper {
 
     func find(_ keys: LockKeys) async throws -> LockKeys.Found {
         let answer = try await client.get(Get(keys.all, limit: Int64(LockState.waitingMax + 2)))
-        if isInTrouble.exchange(false, ordering: .relaxed) { log("locks are given and renewed again") }
         return keys.found(answer.pairs)
     }
 
     /// False when a condition did not hold.
     func change(_ transaction: Transaction) async throws -> Bool {
         do {
-            return try await client.transact(transaction).succeeded
+            let isChanged = try await client.transact(transaction).succeeded
+            // Not after a read, which a database that is full answers, too.
+            if isInTrouble.exchange(false, ordering: .relaxed) { log("locks are given and renewed again") }
+            return isChanged
         } catch let error as EtcdError where error.isNotFound {
             heldMemory.renew()
             releasedMemory.renew()

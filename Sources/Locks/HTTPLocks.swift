@@ -4,21 +4,21 @@ package import Digests
 package struct HTTPLocks: PublishLock, LeasedLocks {
     private let server: LockServer
     private let client: ClientIDChoice
-    private let majority: @Sendable (StageDigest) async throws -> Void
+    private let readiness: @Sendable () async throws -> Void
     let times: LeaseTimes
     let report: @Sendable (LockNews) -> Void
 
     /// - Parameters:
     ///   - tags: of the repo that is published to: everybody finds the id of its space of locks there.
     ///   - now: unix milliseconds.
-    ///   - majority: of voters that are the server, waits until they have one. Without it they say that every lock is taken.
+    ///   - readiness: of voters that are the server, waits until they can write. Until then they say that every lock is taken.
     package init(
         _ server: LockServer, tags: any ClientIDTags, times: LeaseTimes = LeaseTimes(),
         now: @escaping @Sendable () -> Int64, report: @escaping @Sendable (LockNews) -> Void,
-        majority: @escaping @Sendable (StageDigest) async throws -> Void = { _ in }
+        readiness: @escaping @Sendable () async throws -> Void = {}
     ) {
         self.server = server
-        self.majority = majority
+        self.readiness = readiness
         self.times = times
         self.report = report
         client = ClientIDChoice(tags, pause: times.clientIDPause, now: now) { try await server.newClientID() }
@@ -37,7 +37,7 @@ package struct HTTPLocks: PublishLock, LeasedLocks {
         try await server.acquire(name, client: try await client.id())
     }
 
-    func waitForKeeper(of digest: StageDigest) async throws { try await majority(digest) }
+    func waitForKeeper() async throws { try await readiness() }
 
     func renew(_ handle: LockHandle) async throws { try await server.renew(handle, client: try await client.id()) }
 

@@ -15,7 +15,7 @@ protocol LeasedLocks: Sendable {
     func renew(_ handle: LockHandle) async throws
     func release(_ handle: LockHandle) async throws
     /// After a try that gave no lock: returns when another one makes sense, and throws when none does.
-    func waitForKeeper(of digest: StageDigest) async throws
+    func waitForKeeper() async throws
 }
 
 /// For whoever watches the build.
@@ -37,7 +37,7 @@ struct LockTrouble: Error, Hashable {
 }
 
 extension LeasedLocks {
-    func waitForKeeper(of digest: StageDigest) async throws {}
+    func waitForKeeper() async throws {}
 
     func lease(project: String, digest: StageDigest) async throws -> any HeldLock {
         let name = lockName(project: project, digest: digest)
@@ -60,7 +60,7 @@ extension LeasedLocks {
                 throw failure(name, trouble ?? LockTrouble("no answer"))
             }
             if next.isNew { report(news(name, trouble)) }
-            try await waitForKeeper(of: digest)
+            try await waitForKeeper()
             try await clock.sleep(for: next.pause)
         }
     }

@@ -208,16 +208,17 @@ def test_a_full_disk_stops_no_voter_for_good(world):
     assert voters(mesh)['a']['state'] in ('leader', 'voter')
 
 
-def write_history(mesh, name, mebibytes):
-    """Writes one key of the voters' etcd again and again; what it says when it takes no more."""
+def write_history(mesh, name, mebibytes, keys=lambda _: b'filler'):
+    """Writes to the voters' etcd, as a rule one key again and again; what it says when it takes no more."""
     folder = f'{mesh.tls}/nodes/{name}'
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
     context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
     context.load_cert_chain(f'{folder}/ledger.pem', f'{folder}/ledger.key')
-    key, value = (base64.b64encode(data).decode() for data in (b'filler', os.urandom(PIECE_KIB << 10)))
+    value = base64.b64encode(os.urandom(PIECE_KIB << 10)).decode()
     def write():
         connection = http.client.HTTPSConnection('127.0.0.1', ETCD_PORT, context=context, timeout=CHANGE_SECONDS)
-        for _ in range((mebibytes << 10) // PIECE_KIB):
+        for number in range((mebibytes << 10) // PIECE_KIB):
+            key = base64.b64encode(keys(number)).decode()
             connection.request('POST', '/v3/kv/put', json.dumps({'key': key, 'value': value}))
             answer = connection.getresponse()
             text = answer.read().decode()
@@ -226,16 +227,21 @@ def write_history(mesh, name, mebibytes):
     return within(mesh.space(name), write)
 
 
-def filled_up(world, names):
-    """The ledger's database is as small as can be, and its history fills it: voters say so, throw it away, and go on."""
-    mesh = Mesh(world, names, voters=names, start=False, **CLASSES)
+def with_quota(world, names, mebibytes, **settings):
+    mesh = Mesh(world, names, voters=names, start=False, **CLASSES, **settings)
     for node in mesh.nodes.values():
         ledger = node.ledger(f'{mesh.tls}/nodes/{node.name}')['ledger']
-        node.settings = {**node.settings, 'ledger': {**ledger, 'quota': f'{QUOTA_MIB}MiB'},
+        node.settings = {**node.settings, 'ledger': {**ledger, 'quota': f'{mebibytes}MiB'},
                          'metrics': {'listen': f'{node.address}:{METRICS}'}}
     mesh.start()
     made = mesh.weft('mesh', 'ledger', 'init', timeout=CHANGE_SECONDS + 10)
     assert made.code == 0, made
+    return mesh
+
+
+def filled_up(world, names):
+    """The ledger's database is as small as can be, and its history fills it: voters say so, throw it away, and go on."""
+    mesh = with_quota(world, names, QUOTA_MIB)
     registry = mesh.registry()
     ours = project(world, push_shell(registry, busybox()))
     repo = f'{registry.host}/shop'
@@ -270,6 +276,24 @@ def filled_up(world, names):
         return found['weft_ledger_alarms'] == 0 and found['weft_ledger_database_bytes'] < (QUOTA_MIB << 20) / 2
     wait_until(lambda: all(has_room(name) for name in names), 'room on each voter', ROOM_SECONDS, pause=1)
     assert 'ledger.quota' not in mesh.weft('mesh', 'status').all
+
+
+def test_locks_of_a_ledger_that_stays_full_are_not_waited_for_longer(world):
+    """Its quota is lowered to what it holds, none of which is history. It is still read."""
+    mesh = with_quota(world, 'a', 4 * QUOTA_MIB, locks={'listen': '0.0.0.0:55581'})
+    registry = mesh.registry()
+    ours = project(world, push_shell(registry, busybox()))
+    refusal = write_history(mesh, 'a', QUOTA_MIB, keys=lambda number: b'filler %d' % number)
+    assert refusal is None, refusal
+    mesh['a'].stop()
+    mesh['a'].settings['ledger']['quota'] = f'{QUOTA_MIB}MiB'
+    mesh.start()
+    wait_until(lambda: numbers(mesh, 'a')['weft_ledger_open'] == 1, 'an open ledger')
+    assert 'space exceeded' in write_history(mesh, 'a', 1)
+    wait_until(lambda: 'records fill its quota' in mesh['a'].log, 'a voter that can make no room', ROOM_SECONDS)
+    world.fails(ours, 'build', 'plain', *mesh.flags(), f'--repo={registry.host}/shop', '--insecure-registry',
+                '--synchronization=mesh', '--publish-timeout=4s', says=['publishing waits', 'has reached its quota', '--publish-timeout'])
+    assert not registry.stages('shop'), registry.stages('shop')
 
 
 def test_a_full_ledger_makes_room(world):

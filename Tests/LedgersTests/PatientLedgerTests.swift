@@ -6,13 +6,20 @@ import Synchronization
 import Testing
 
 @Suite struct `A patient ledger` {
-    /// How a proposal ends when the ledger has room again after so many questions; what was said meanwhile.
-    private static func publish(fullFor count: Int) throws -> (end: String, news: [LedgerNews]) {
+    /// How a proposal ends when the ledger has room again after so many writes; what was said meanwhile.
+    /// - Parameter reads: of another stage, one in a second.
+    private static func publish(fullFor count: Int, reads: Int = 0) throws -> (end: String, news: [LedgerNews]) {
         try Simulation.run(seed: 1) { clock in
             let news = Mutex<[LedgerNews]>([])
             let ledger = PatientLedger(FullLedger(for: count), limit: .seconds(60), clock: clock) { said in
                 news.withLock { $0.append(said) }
             }
+            async let _: Void = {
+                for _ in 0..<reads {
+                    try await clock.sleep(for: .seconds(1))
+                    _ = try await ledger.publications(of: Samples.digest("b"))
+                }
+            }()
             let end: String
             do {
                 let proposed = try await ledger.propose(Samples.publication("a"), on: .init(0))
@@ -33,12 +40,18 @@ import Testing
         let (end, _) = try Self.publish(fullFor: .max)
         #expect(end.contains("`ledger.quota`") && end.contains("--publish-timeout"), "\(end)")
     }
+
+    @Test func `does not wait anew because one that is full was read`() throws {
+        let (end, news) = try Self.publish(fullFor: .max, reads: 1_000)
+        #expect(end.contains("--publish-timeout"), "\(end)")
+        #expect(news.count == 1)
+    }
 }
 
 private final class FullLedger: Ledger {
     private let left: Mutex<Int>
 
-    /// It has room after so many questions.
+    /// It has room after so many writes.
     init(for count: Int) { left = Mutex(count) }
 
     private func requireRoom() throws {
@@ -50,8 +63,7 @@ private final class FullLedger: Ledger {
     }
 
     func publications(of digest: StageDigest) async throws -> PublicationList {
-        try requireRoom()
-        return PublicationList([], version: .init(0))
+        PublicationList([], version: .init(0))
     }
     func propose(_ publication: Publication, on version: PublicationList.Version) async throws -> Proposed {
         try requireRoom()

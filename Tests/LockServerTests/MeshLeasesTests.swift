@@ -140,10 +140,11 @@ struct `Leases of a mesh` {
 
     @Test func `are known for longer than what etcd remembers at once`() async throws {
         try await Self.withLeases { _, client, _ in
-            let leases = Self.leases(client, heldMemory: .seconds(2))
+            // etcd keeps it for twice as long, 10 s: as long as the lock's own lease, and not as long as it is held here.
+            let leases = Self.leases(client, heldMemory: .seconds(5))
             let lock = try Self.lock(1)
             let handle = try await leases.acquire(lock, LockWish())
-            for _ in 0..<10 {
+            for _ in 0..<13 {
                 try await Task.sleep(for: .seconds(1))
                 try await leases.renew(lock, uuid: handle.uuid)
             }
@@ -164,6 +165,26 @@ struct `Leases of a mesh` {
             _ = try await leases.acquire(try Self.lock(1, of: "second"), LockWish())
             _ = try await leases.acquire(try Self.lock(1, of: "third"), LockWish())
             await #expect(throws: LockFault.self) { try await leases.acquire(try Self.lock(1, of: "last"), LockWish()) }
+        }
+    }
+
+    @Test func `are waited for in a database that is full, which is said once`() async throws {
+        try await RealCluster.run(change: { $0.quotaBytes = 1 << 20 }) { cluster in
+            let client = try cluster.client()
+            let filling = await #expect(throws: EtcdError.self) {
+                for key in 0..<UInt8.max { try await client.put([key], [UInt8](repeating: 0, count: 100_000)) }
+            }
+            #expect(filling?.isFull == true)
+            let said = Mutex<[String]>([])
+            let leases = MeshLeases(client, prefix: Self.prefix, quota: 4 << 30, newID: { UUID().uuidString }) { line in
+                said.withLock { $0.append(line) }
+            }
+            for _ in 0..<3 {
+                await #expect(throws: LockRefusal.shouldWait) { try await leases.acquire(try Self.lock(1), LockWish()) }
+            }
+            let lines = said.withLock { $0 }
+            #expect(lines.count == 1 && lines[0].contains("space exceeded"), "\(lines)")
+            try await client.shutdown()
         }
     }
 

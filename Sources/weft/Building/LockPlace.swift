@@ -76,7 +76,7 @@ struct LockPlace {
         case .local: return try files()
         case .mesh:
             return HTTPLocks(LockServer(ofMesh: voters), tags: markers, now: NodeParts.now, report: news) {
-                _ = try await ledger?.publications(of: $0)
+                try await ledger?.requireReady()
             }
         case .server(let address):
             return HTTPLocks(LockServer(address), tags: markers, now: NodeParts.now, report: news)
