@@ -2,7 +2,7 @@
 import Glibc
 import SystemPackage
 
-/// Holds for threads of one process too: every lock has a descriptor of its own, which no child process inherits.
+/// Holds for threads of one process too: every lock has a descriptor of its own, which no other program inherits.
 final class FileLock: Sendable {
     private let file: FileDescriptor
     private let path: FilePath
@@ -15,7 +15,11 @@ final class FileLock: Sendable {
         self.path = path
     }
 
-    deinit { try? file.close() }
+    deinit {
+        // A child that another thread is starting has the descriptor until it runs its program, and would keep the lock.
+        flock(file.rawValue, LOCK_UN)
+        try? file.close()
+    }
 
     enum Kind {
         case exclusive

@@ -1,5 +1,6 @@
 // Cache directories: they persist, stay in their folder, and are locked as asked.
 import Digests
+import Foundation
 import Glibc
 import Testing
 
@@ -54,6 +55,24 @@ import Testing
         try write("seen", in: try #require(one))
         let other = try await caches.take(own)
         #expect(try names(other) == [])
+        one = nil
+        #expect(try await names(caches.take(own)) == ["seen"])
+    }
+
+    @Test func `is free when its user goes, though a child that is just being started has its lock open`() async throws
+    {
+        let world = try World()
+        let folder = try world.folder("caches")
+        let caches = try CacheMounts(path: folder)
+        let own = CacheMounts.Request(id: "y", sharing: .private)
+        var one: CacheMounts.Lease? = try await caches.take(own)
+        try write("seen", in: try #require(one))
+        let lock = "\(folder)/\(BlobDigest(of: Array(own.id.utf8)).hex).lock"
+        let number = try FileManager.default.contentsOfDirectory(atPath: "/proc/self/fd").first { number in
+            (try? FileManager.default.destinationOfSymbolicLink(atPath: "/proc/self/fd/" + number)) == lock
+        }
+        let inherited = dup(try #require(number.flatMap { CInt($0) }))
+        defer { close(inherited) }
         one = nil
         #expect(try await names(caches.take(own)) == ["seen"])
     }

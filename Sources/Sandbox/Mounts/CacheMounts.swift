@@ -40,15 +40,25 @@ package struct CacheMounts: Sendable {
         }
     }
 
+    /// Closing alone would not give it back while a child that another thread starts has the descriptor, too (flock(2)).
+    fileprivate final class Lock: Sendable {
+        let file: Handle
+
+        init(_ file: Handle) { self.file = file }
+        deinit { release() }
+
+        func release() { flock(file.raw, LOCK_UN) }
+    }
+
     /// A directory in use: free again when the last reference goes.
     package final class Lease: Sendable {
-        fileprivate let lock: Handle
+        fileprivate let lock: Lock
         /// The cache's own directory.
         fileprivate let whole: Handle
         /// What is mounted of it.
         let directory: Handle
 
-        init(lock: Handle, whole: Handle, directory: Handle) {
+        fileprivate init(lock: Lock, whole: Handle, directory: Handle) {
             self.lock = lock
             self.whole = whole
             self.directory = directory
@@ -58,8 +68,7 @@ package struct CacheMounts: Sendable {
         package var descriptor: FileDescriptor { directory.descriptor }
 
         /// Lets the next user in before the last reference goes; the directory itself can still be used.
-        package func end() { flock(lock.raw, LOCK_UN) }
-
+        package func end() { lock.release() }
     }
 
     /// Directories of one private cache that may be in use at once.
@@ -107,10 +116,10 @@ package struct CacheMounts: Sendable {
     }
 
     /// Nil while another kind of use holds it: a shared user waits for an exclusive one, too.
-    private func lock(_ key: String, exclusive: Bool) throws -> Handle? {
+    private func lock(_ key: String, exclusive: Bool) throws -> Lock? {
         let lock = try Kernel.open(
             try FileName(key + ".lock"), at: root.handle, flags: O_RDWR | O_CREAT | O_NOFOLLOW, mode: 0o600)
-        if flock(lock.raw, (exclusive ? LOCK_EX : LOCK_SH) | LOCK_NB) == 0 { return lock }
+        if flock(lock.raw, (exclusive ? LOCK_EX : LOCK_SH) | LOCK_NB) == 0 { return Lock(lock) }
         if errno == EWOULDBLOCK { return nil }
         throw SystemError(call: "lock", path: key, code: errno)
     }
@@ -118,8 +127,8 @@ package struct CacheMounts: Sendable {
     private func lease(_ key: String, exclusive: Bool, _ request: Request) throws -> Lease? {
         guard let lock = try lock(key, exclusive: exclusive) else { return nil }
         // Its last use, for those who clean.
-        _ = futimens(lock.raw, nil)
-        let directory = try make(try FileName(key), request, number: lock.raw)
+        _ = futimens(lock.file.raw, nil)
+        let directory = try make(try FileName(key), request, number: lock.file.raw)
         return Lease(lock: lock, whole: directory, directory: try subdirectory(request.source, of: directory))
     }
 
