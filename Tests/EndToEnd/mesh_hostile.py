@@ -259,7 +259,7 @@ def test_files_that_lie(world):
     before = blobs(mesh['a'])
     cases = {
         'longer than it says': file_of(good, 4999), 'shorter than it says': file_of(good, 5001), 'other bytes': file_of(good, name=b'x'),
-        'of 8 GiB': file_of(good, 8 << 30), 'of 2^62 bytes': file_of(good, 1 << 62), 'of 2^63 bytes': file_of(good, 1 << 63),
+        'of 16 GiB': file_of(good, 16 << 30), 'of 2^62 bytes': file_of(good, 1 << 62), 'of 2^63 bytes': file_of(good, 1 << 63),
         'of 2^64 - 1 bytes': file_of(good, (1 << 64) - 1), 'an end in a head': file_of(good)[:39], 'half a head': b'x' * 20}
     for what, body in cases.items():
         with refused(mesh['a'], 'body', what=what):

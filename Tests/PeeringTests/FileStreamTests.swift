@@ -4,6 +4,7 @@ import Digests
 import Foundation
 import HTTPMessages
 import Mesh
+import Registry
 import SystemPackage
 import Testing
 
@@ -100,6 +101,10 @@ final class TemporaryStore {
         await #expect(throws: FileStreamReader.Refusal.self) {
             _ = try await read(negative, step: 100, into: temporary.store)
         }
+    }
+
+    @Test func `may be as large as one that ADD fetches`() {
+        #expect(FileStreamReader.fileBytesMax >= HTTPSource.fileBytesMax)
     }
 
     @Test func `of noise never does more than fail`() async throws {

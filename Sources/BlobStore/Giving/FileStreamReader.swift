@@ -2,8 +2,8 @@
 import Digests
 
 package struct FileStreamReader {
-    /// Bytes of one file of a context.
-    package static let fileBytesMax: Int64 = 8 << 30
+    /// Bytes of one file of a context: no less than ADD may fetch, whose files come this way, too.
+    package static let fileBytesMax: Int64 = 16 << 30
 
     package struct Refusal: Error, CustomStringConvertible {
         package let description: String
