@@ -107,8 +107,6 @@ extension StageWork {
     /// Whether it can't be made without files that the build's own host has.
     package var takesProjectFiles: Bool { !contextPatterns.isEmpty || !remoteFiles.isEmpty }
 
-    fileprivate var remoteFiles: [RemoteFile] { if case .copy(let copy) = self { copy.remoteFiles } else { [] } }
-
     /// What is asked of the context, each list once.
     fileprivate var contextPatterns: [[String]] {
         switch self {

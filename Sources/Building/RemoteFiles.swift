@@ -59,9 +59,6 @@ package final class RemoteFiles: Sendable {
         do {
             let draft = folder.appending("file")
             let fetched = try await source.fetch(key.url, into: draft, checksum: key.checksum)
-            guard !fetched.name.contains("/"), ![".", "..", ""].contains(fetched.name) else {
-                throw BuildingError("\(key.url) has no file name: give the destination one")
-            }
             let named = folder.appending(fetched.name)
             try HostFolder.rename(draft, to: named)
             try HostFolder.setMode(named, FetchedFile.mode)

@@ -18,10 +18,20 @@ struct LockKeys: Sendable {
     /// Of all locks, and of those of one fleet.
     static func all(_ prefix: String) -> KeyRange { range("\(prefix)l/") }
     static func all(_ prefix: String, of client: String) -> KeyRange { range("\(prefix)l/\(client)/") }
-    /// Of those that were taken from an address and not given back. No client id has this sign.
-    static func taken(_ prefix: String, from address: String) -> KeyRange { range("\(prefix)l/@\(address)/") }
+    /// Of those that were taken from an address and not given back.
+    static func taken(_ prefix: String, from address: String) -> KeyRange { range(Tally.taken.top(prefix, address)) }
     /// Of those that were given back a short while ago.
-    static func released(_ prefix: String, by address: String) -> KeyRange { taken(prefix, from: "@" + address) }
+    static func released(_ prefix: String, by address: String) -> KeyRange {
+        range(Tally.released.top(prefix, address))
+    }
+
+    /// What is counted for each address. No client id has these signs.
+    private enum Tally: String {
+        case taken = "@"
+        case released = "@@"
+
+        func top(_ prefix: String, _ address: String) -> String { "\(prefix)l/\(rawValue)\(address)/" }
+    }
 
     init(_ lock: LockID, prefix: String) {
         self.prefix = prefix
@@ -35,7 +45,7 @@ struct LockKeys: Sendable {
 
     private var holder: [UInt8] { Array("\(top)holder".utf8) }
     private var lease: [UInt8] { Array("\(top)lease".utf8) }
-    private func taken(from address: String) -> [UInt8] { Array("\(prefix)l/@\(address)/\(path)".utf8) }
+    private func key(_ tally: Tally, _ address: String) -> [UInt8] { Array((tally.top(prefix, address) + path).utf8) }
     private var waits: String { "\(top)wait/" }
 
     func wait(_ acquirer: String) -> [UInt8] { Array("\(waits)\(acquirer)".utf8) }
@@ -87,7 +97,7 @@ struct LockKeys: Sendable {
             [.isAbsent(self.lease), isUnchanged(found)],
             then: [write(record, memory), .put(key: self.lease, value: Array(wish.address.utf8), lease: lease)])
         if !wish.address.isEmpty {
-            change.success.append(.put(key: taken(from: wish.address), value: [], lease: memory))
+            change.success.append(.put(key: key(.taken, wish.address), value: [], lease: memory))
         }
         if found.waitLeases[wish.acquirer] != nil { change.success.append(.delete(.one(wait(wish.acquirer)))) }
         return change
@@ -110,8 +120,8 @@ struct LockKeys: Sendable {
         change.success.append(.delete(.one(lease)))
         guard !found.address.isEmpty else { return change }
         change.success += [
-            .delete(.one(taken(from: found.address))),
-            .put(key: taken(from: "@" + found.address), value: [], lease: memory),
+            .delete(.one(key(.taken, found.address))),
+            .put(key: key(.released, found.address), value: [], lease: memory),
         ]
         return change
     }

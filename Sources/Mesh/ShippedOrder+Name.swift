@@ -68,8 +68,5 @@ extension StageOrder {
 
 extension StageWork {
     /// It fetches what an address holds, whatever that is by then.
-    fileprivate var readsAddresses: Bool {
-        guard case .copy(let copy) = self else { return false }
-        return copy.remoteFiles.contains { $0.content == nil }
-    }
+    fileprivate var readsAddresses: Bool { remoteFiles.contains { $0.content == nil } }
 }

@@ -25,7 +25,7 @@ package struct HTTPSource: Sendable {
         package let size: Int64
         /// Unix seconds of `Last-Modified`; nil when there is none.
         package let lastModified: Int64?
-        /// The last part of the address's path, as BuildKit names it.
+        /// The last part of the address's path, as BuildKit names it: always one name, and never a way out of a folder.
         package let name: String
     }
 

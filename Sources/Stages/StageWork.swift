@@ -26,6 +26,9 @@ package enum StageWork: Sendable {
 extension StageWork {
     /// Its layer does not depend on what is below it.
     package var needsNothingBelow: Bool { if case .copy(let copy) = self { copy.needsNothingBelow } else { false } }
+
+    /// What ADD fetches from the web for it.
+    package var remoteFiles: [RemoteFile] { if case .copy(let copy) = self { copy.remoteFiles } else { [] } }
 }
 
 /// A base image as it was resolved: immutable from here on.

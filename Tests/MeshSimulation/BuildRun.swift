@@ -105,7 +105,8 @@ package struct BuildRun: Sendable {
         }
     }
 
-    private static func first(_ group: inout TaskGroup<BuildOutcome?>) async -> BuildOutcome {
+    /// The outcome that one task of `group` gives; the others are cancelled then.
+    static func first(_ group: inout TaskGroup<BuildOutcome?>) async -> BuildOutcome {
         var outcome: BuildOutcome?
         while let next = await group.next() {
             guard let next else { continue }

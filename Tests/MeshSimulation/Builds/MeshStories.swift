@@ -90,14 +90,7 @@ private struct MeshStory {
                     return nil
                 }
             }
-            var outcome: BuildOutcome?
-            while let next = await group.next() {
-                guard let next else { continue }
-                outcome = next
-                group.cancelAll()
-            }
-            guard let outcome else { preconditionFailure("a build always has an outcome") }
-            return outcome
+            return await BuildRun.first(&group)
         }
     }
 
