@@ -77,11 +77,13 @@ final class EtcdCommits: Sendable {
                     return state.isOver
                 }
                 guard !isOver else { return continuation.resume(throwing: Self.ended) }
+                // With the toll.
+                let operationCount = change.transaction.operationCount + 1
                 step(
                     .arrived(
                         GroupCommit.Entry(
                             ticket: ticket, changes: change.subject, reads: change.reads,
-                            operationCount: change.transaction.operationCount, byteCount: change.byteCount)))
+                            operationCount: operationCount, byteCount: change.byteCount)))
                 // The handler below may have run before there was anything to withdraw.
                 if Task.isCancelled { withdraw(ticket) }
             }
@@ -118,6 +120,9 @@ final class EtcdCommits: Sendable {
         }
     }
 
+    /// etcd holds only the outer puts of a transaction against its quota: without one it would take changes until its disk is full.
+    private var toll: Transaction.Operation { .put(key: LedgerKeys.toll(epoch.prefix), value: []) }
+
     private func perform(_ start: Start) async {
         let changes = state.withLock { state in
             start.tickets.compactMap { ticket in state.waiting[ticket].map { (ticket, $0.change) } }
@@ -125,8 +130,8 @@ final class EtcdCommits: Sendable {
         var voters = GroupCommit.Voters.up
         if !changes.isEmpty {
             do {
-                let answer = try await client.transact(
-                    epoch.guarded(changes.map { .transaction($0.1.transaction) }), limit: MeshLedger.answerTime)
+                let operations = changes.map { Transaction.Operation.transaction($0.1.transaction) } + [toll]
+                let answer = try await client.transact(epoch.guarded(operations), limit: MeshLedger.answerTime)
                 try epoch.check(answer)
                 for ((ticket, _), part) in zip(changes, answer.parts) {
                     guard case .transaction(let nested) = part else { continue }

@@ -8,6 +8,7 @@ import Etcd
 /// weft/names                            which names of repos mean the same one (RepoNames), as the voters agreed
 /// weft/names/VOTER                      what the config of a voter said of that when it was started last
 /// weft/quiet                            since when what has not changed (QuietNote)
+/// weft/toll                             empty; written with every change, so that the quota holds for it (EtcdCommits)
 /// weft/r/REPO                           the name of a repo, which can't be told from its id
 /// weft/p/REPO/DIGEST/TIMESTAMP          a publication (PublicationText), written once
 /// weft/p/REPO/DIGEST/TIMESTAMPs         its state: `sha256:MANIFEST won`
@@ -33,6 +34,8 @@ struct LedgerKeys: Sendable {
     static func names(_ prefix: String, of voter: String) -> [UInt8] { names(prefix) + Array("/\(voter)".utf8) }
 
     static func quiet(_ prefix: String) -> [UInt8] { Array("\(prefix)quiet".utf8) }
+
+    static func toll(_ prefix: String) -> [UInt8] { Array("\(prefix)toll".utf8) }
 
     var epoch: [UInt8] { Self.epoch(prefix) }
 

@@ -104,6 +104,20 @@ struct `A ledger in etcd` {
         }
     }
 
+    @Test func `that is full takes no publication`() async throws {
+        try await RealCluster.run(1, change: { $0.quotaBytes = 1 << 20 }) { cluster in
+            try await RealLedger.run(cluster) { mesh, client in
+                await #expect(throws: EtcdError.self) {
+                    for place: UInt8 in 0..<50 { try await client.put([place], [UInt8](repeating: 7, count: 100_000)) }
+                }
+                let (ledger, publication) = (mesh.repo(Self.repo), Samples.publication("a"))
+                let version = try await ledger.publications(of: publication.id.digest).version
+                await #expect(throws: LedgerError.full) { try await ledger.propose(publication, on: version) }
+                #expect(try await ledger.publications(of: publication.id.digest).publications == [])
+            }
+        }
+    }
+
     @Test func `keeps repos apart`() async throws {
         try await RealCluster.run { cluster in
             try await RealLedger.run(cluster) { mesh, _ in
