@@ -71,6 +71,9 @@ package final class PatientLedger<Time: Clock>: Ledger where Time.Duration == Du
         async throws -> Value
     {
         var pause = Self.pauseMin
+        var isOutOfPatience = false
+        // A writer that is stopped, or hears something else, leaves nobody who would end the outage.
+        defer { if isWrite, !isOutOfPatience { outage.withLock { $0?.refusesWrites = false } } }
         while true {
             do {
                 let value = try await ask()
@@ -81,6 +84,7 @@ package final class PatientLedger<Time: Clock>: Ledger where Time.Duration == Du
                 guard let reason = error.passingReason else { throw error }
                 let left = limit - waited(reason, isWrite: isWrite)
                 guard left > .zero else {
+                    isOutOfPatience = true
                     throw LedgerError.unavailable(
                         "\(reason). It was waited for \(limit.components.seconds) s (--publish-timeout); what was built is "
                             + "kept, and published by the next build")

@@ -46,6 +46,23 @@ import Testing
         #expect(end.contains("--publish-timeout"), "\(end)")
         #expect(news.count == 1)
     }
+
+    @Test func `is ended by a read when no writer waits any more`() throws {
+        let news = try Simulation.run(seed: 1) { clock in
+            let news = Mutex<[LedgerNews]>([])
+            let ledger = PatientLedger(FullLedger(for: .max), limit: .seconds(60), clock: clock) { said in
+                news.withLock { $0.append(said) }
+            }
+            await withTaskGroup(of: Void.self) { group in
+                group.addTask { _ = try? await ledger.propose(Samples.publication("a"), on: .init(0)) }
+                try? await clock.sleep(for: .seconds(10))
+                group.cancelAll()
+            }
+            _ = try? await ledger.publications(of: Samples.digest("b"))
+            return news.withLock { $0 }
+        }
+        #expect(news.last == .goesOn(after: .seconds(10)))
+    }
 }
 
 private final class FullLedger: Ledger {
