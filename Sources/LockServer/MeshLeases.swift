@@ -54,21 +54,23 @@ package final class MeshLeases: LeaseKeeper {
     package func acquire(_ lock: LockID, _ wish: LockWish) async throws -> LockHandle {
         let keys = LockKeys(lock, prefix: prefix)
         let uuid = newID()
+        var failure: EtcdError?
         for _ in 0..<Self.triesMax {
             do {
                 let found = try await find(keys)
                 if let record = try await acquire(lock, keys, found, wish, uuid) {
                     return LockHandle(uuid: record.uuid, lockName: lock.name)
                 }
+                failure = nil
             } catch let error as EtcdError {
+                failure = error
                 // Whether it was done shows the next look: it has this uuid then.
-                guard error.outcome == .unknown else {
-                    note(error)
-                    break
-                }
+                guard error.outcome == .unknown else { break }
             }
         }
-        throw LockRefusal.shouldWait
+        guard let failure else { throw LockRefusal.shouldWait }
+        note(failure)
+        throw KeeperTrouble(reason: "a voter's etcd gives none: \(failure.reason)")
     }
 
     /// Nil when somebody was quicker.

@@ -11,7 +11,7 @@ package struct HTTPLocks: PublishLock, LeasedLocks {
     /// - Parameters:
     ///   - tags: of the repo that is published to: everybody finds the id of its space of locks there.
     ///   - now: unix milliseconds.
-    ///   - readiness: of voters that are the server, waits until they can write. Until then they say that every lock is taken.
+    ///   - readiness: of voters that are the server, waits until they can write.
     package init(
         _ server: LockServer, tags: any ClientIDTags, times: LeaseTimes = LeaseTimes(),
         now: @escaping @Sendable () -> Int64, report: @escaping @Sendable (LockNews) -> Void,

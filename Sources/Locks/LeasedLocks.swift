@@ -44,6 +44,8 @@ extension LeasedLocks {
         let clock = ContinuousClock()
         let start = clock.now
         var tries = LockTries(times)
+        // Spent in `waitForKeeper`, which has a bound of its own.
+        var excused = Duration.zero
         while true {
             let asked = start.duration(to: clock.now)
             var trouble: LockTrouble?
@@ -55,12 +57,12 @@ extension LeasedLocks {
                 guard !error.isLasting else { throw failure(name, error) }
                 trouble = error
             }
-            let now = start.duration(to: clock.now)
+            let now = start.duration(to: clock.now) - excused
             guard let next = tries.next(after: trouble == nil ? .heldByOther : .silence, at: now) else {
                 throw failure(name, trouble ?? LockTrouble("no answer"))
             }
             if next.isNew { report(news(name, trouble)) }
-            try await waitForKeeper()
+            excused += try await clock.measure { try await waitForKeeper() }
             try await clock.sleep(for: next.pause)
         }
     }

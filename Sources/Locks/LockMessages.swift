@@ -58,6 +58,8 @@ package struct HandleRequest: Hashable, Codable, Sendable {
 package struct LockAnswer: Hashable, Codable, Sendable {
     package var lockHandle: LockHandle?
     package var err: String
+    /// Beside "should wait": it is the server that can't, whoever holds the lock. weft's own; werf reads past it.
+    package var trouble: String?
 
     package init(lockHandle: LockHandle? = nil, err: String = "") {
         self.lockHandle = lockHandle

@@ -38,10 +38,12 @@ package struct LockServer: Sendable {
     /// Nil when somebody holds the lock.
     func acquire(_ name: String, client: String) async throws -> LockHandle? {
         let request = AcquireRequest(lockName: name, opts: .init(shared: false, acquirerId: ""))
-        let (answer, address) = try await ask(LockAnswer.self, Self.path(.acquire, client), request, Self.answerTime)
+        let (answer, address) = try await ask(LockAnswer.self, Self.path(.acquire, client), request, Self.answerTime) {
+            if let trouble = $0.trouble { throw LockTrouble(LockExchange.shown(Array(trouble.utf8))) }
+        }
         switch (LockRefusal(rawValue: answer.err), answer.lockHandle) {
         case (.shouldWait?, _):
-            // A voter that is cut off from the others says the same, whoever holds the lock.
+            // A voter of an earlier release that is cut off from the others says the same, whoever holds the lock.
             addresses.postpone(address)
             return nil
         case (nil, let handle?) where answer.err.isEmpty && handle.lockName == name && !handle.uuid.isEmpty:
@@ -67,15 +69,18 @@ package struct LockServer: Sendable {
 
     private static func path(_ verb: LockVerb, _ client: String) -> String { client + "/locker/" + verb.rawValue }
 
-    /// The first answer, and whose it is.
+    /// The first answer that passes `check`, and whose it is.
     private func ask<Written: Decodable>(
-        _ type: Written.Type, _ path: String, _ body: some Encodable, _ limit: Duration
+        _ type: Written.Type, _ path: String, _ body: some Encodable, _ limit: Duration,
+        check: (Written) throws -> Void = { _ in }
     ) async throws -> (Written, address: String) {
         let sent = Array(try JSONEncoder().encode(body))
         var trouble = LockTrouble("none of its voters answers")
         for address in try await addresses.all() {
             do {
-                return (try await ask(type, at: address + "/" + path, sent, limit), address)
+                let answer = try await ask(type, at: address + "/" + path, sent, limit)
+                try check(answer)
+                return (answer, address)
             } catch let error as LockTrouble where !error.isLasting {
                 addresses.postpone(address)
                 trouble = error

@@ -147,7 +147,7 @@ def test_without_a_majority_publishing_waits(world):
 
 
 def test_without_a_majority_locks_of_the_mesh_are_not_waited_for_longer(world):
-    """The voter that is left says of every lock that it is taken."""
+    """The voter that is left tells whoever asks for a lock to wait."""
     mesh = with_ledger(world, locks={'listen': '0.0.0.0:55581'})
     registry = mesh.registry()
     ours = project(world, push_shell(registry, busybox()))

@@ -66,6 +66,12 @@ import Testing
         #expect(await Self.ask("/c/locker/acquire", Self.acquire, AddressKeeper()).text.contains(#""10.0.0.1""#))
     }
 
+    @Test func `of a keeper in trouble is one that werf waits at`() async {
+        #expect(
+            await Self.ask("/c/locker/acquire", Self.acquire, refusal: KeeperTrouble(reason: "no leader"))
+                == (200, #"{"err":"should wait","lockHandle":{"lockName":"","uuid":""},"trouble":"no leader"}"#))
+    }
+
     @Test func `to who does not`() async {
         #expect(
             await Self.ask("/c/locker/acquire", Self.acquire, refusal: LockRefusal.shouldWait)

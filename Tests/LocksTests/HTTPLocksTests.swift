@@ -178,6 +178,42 @@ import Testing
         }
     }
 
+    private static let inTrouble = Array(#"{"err":"should wait","trouble":"no leader"}"#.utf8)
+
+    @Test func `of a mesh whose one server is in trouble for good are not waited for without end`() async throws {
+        var times = Self.quick
+        times.patience = .milliseconds(50)
+        try await SmallServer.run({ _, _ in (200, Self.inTrouble) }) { port in
+            let server = LockServer(ofMesh: { ["http://127.0.0.1:\(port)"] })
+            let error = await #expect(throws: LockError.self) {
+                try await Self.locks(server, SharedTags(["client-id-x-1"]), HeardNews(), times)
+                    .take(project: "shop", digest: Self.digest)
+            }
+            #expect(error?.description.contains("no leader") == true)
+        }
+    }
+
+    /// The voter that serves them needs a moment longer than the majority.
+    @Test func `of a mesh are still asked for after a long wait for its ledger`() async throws {
+        let keeper = LockKeeper()
+        let asked = Mutex(0)
+        var times = Self.quick
+        times.patience = .seconds(5)
+        try await SmallServer.run({ request, body in
+            let count = asked.withLock { asked in
+                asked += 1
+                return asked
+            }
+            return count <= 2 ? (200, Self.inTrouble) : keeper.answer(request, body)
+        }) { port in
+            let locks = HTTPLocks(
+                LockServer(ofMesh: { ["http://127.0.0.1:\(port)"] }), tags: SharedTags(["client-id-x-1"]), times: times,
+                now: { 0 }, report: { _ in },
+                readiness: { if asked.withLock({ $0 }) == 1 { try await Task.sleep(for: .seconds(6)) } })
+            await (try await locks.take(project: "shop", digest: Self.digest)).release()
+        }
+    }
+
     @Test func `of a mesh are looked for until somebody says that there are none`() async throws {
         struct Silence: Error {}
         let asked = Mutex(0)
