@@ -38,6 +38,14 @@ def refuse(mesh, *words, says):
     assert run.code == 1 and says in run.all, run
 
 
+def settled(mesh, names):
+    """The voters, which are these, once one of them leads: after the one that led has gone, they choose for a moment."""
+    wait_until(lambda: {row['state'] for row in voters(mesh).values()} == {'leader', 'voter'}, 'a leader among voters')
+    found = voters(mesh)
+    assert set(found) == set(names), found
+    return found
+
+
 def published(mesh, repo):
     run = mesh.weft('mesh', 'ledger', 'show', repo, '--json')
     assert run.code == 0, run
@@ -56,8 +64,7 @@ def test_one_is_added_and_another_removed(world):
     change(mesh, 'remove', 'a')
     run = finish(process)
     assert run.code == 0, run
-    found = voters(mesh)
-    assert set(found) == set('bcd') and {row['state'] for row in found.values()} == {'leader', 'voter'}, found
+    found = settled(mesh, 'bcd')
     assert all(0 < row['databaseBytes'] < row['quotaBytes'] for row in found.values()), found
     wait_until(lambda: 'no voter of the ledger any more' in mesh['a'].log, 'a word at a')
     # Every config still names a, b and c: clients find those that are.
@@ -91,8 +98,7 @@ def test_one_whose_data_is_gone_is_replaced(world):
     change(mesh, 'replace', 'a')
     run = finish(process)
     assert run.code == 0, run
-    found = voters(mesh)
-    assert set(found) == set('abc') and {row['state'] for row in found.values()} == {'leader', 'voter'}, found
+    settled(mesh, 'abc')
     # It has what the others have.
     before = published(mesh, repo)
     mesh['b'].kill()
@@ -107,8 +113,7 @@ def test_another_node_takes_the_place_of_one_whose_host_is_gone(world):
     flags = [f'--repo={registry.host}/shop', '--insecure-registry']
     mesh['a'].kill()
     change(mesh, 'replace', 'a', 'd', '--dir', mesh.tls)
-    found = voters(mesh)
-    assert set(found) == set('bcd') and {row['state'] for row in found.values()} == {'leader', 'voter'}, found
+    settled(mesh, 'bcd')
     # It has a vote: without it nothing could be agreed on.
     mesh['b'].kill()
     wait_until(lambda: leader(mesh) in ('c', 'd'), 'a leader by d\'s vote')
