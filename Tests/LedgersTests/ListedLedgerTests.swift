@@ -95,9 +95,7 @@ struct `A ledger in etcd` {
             let client = try cluster.client()
             let ledger = MeshLedger(client, epoch: try await MeshLedger.initialise(client, epoch: "one"))
             try await ledger.requireMajority()
-            await #expect(throws: EtcdError.self) {
-                for place: UInt8 in 0..<50 { try await client.put([place], [UInt8](repeating: 7, count: 100_000)) }
-            }
+            await #expect(throws: EtcdError.self) { try await client.fill() }
             await #expect(throws: LedgerError.full) { try await ledger.requireMajority() }
             #expect(try await MeshLedger.epoch(of: client) == "one")
             try await client.shutdown()
@@ -107,9 +105,7 @@ struct `A ledger in etcd` {
     @Test func `that is full takes no publication`() async throws {
         try await RealCluster.run(1, change: { $0.quotaBytes = 1 << 20 }) { cluster in
             try await RealLedger.run(cluster) { mesh, client in
-                await #expect(throws: EtcdError.self) {
-                    for place: UInt8 in 0..<50 { try await client.put([place], [UInt8](repeating: 7, count: 100_000)) }
-                }
+                await #expect(throws: EtcdError.self) { try await client.fill() }
                 let (ledger, publication) = (mesh.repo(Self.repo), Samples.publication("a"))
                 let version = try await ledger.publications(of: publication.id.digest).version
                 await #expect(throws: LedgerError.full) { try await ledger.propose(publication, on: version) }

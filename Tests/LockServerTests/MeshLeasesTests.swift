@@ -173,9 +173,7 @@ struct `Leases of a mesh` {
     @Test func `are waited for in a database that is full, which is said once`() async throws {
         try await RealCluster.run(change: { $0.quotaBytes = 1 << 20 }) { cluster in
             let client = try cluster.client()
-            let filling = await #expect(throws: EtcdError.self) {
-                for key in 0..<UInt8.max { try await client.put([key], [UInt8](repeating: 0, count: 100_000)) }
-            }
+            let filling = await #expect(throws: EtcdError.self) { try await client.fill() }
             #expect(filling?.isFull == true)
             let said = Mutex<[String]>([])
             let leases = MeshLeases(client, prefix: Self.prefix, quota: 4 << 30, newID: { UUID().uuidString }) { line in
