@@ -40,12 +40,13 @@ let modules: [Target] = [
 
     // World: each fulfils a protocol that Mesh declares.
     module("Threads"),
+    module("Flocks", uses: [.system]),
     module("Removal", uses: ["CLinux", .system]),
     module("FileTrees", uses: ["CLinux", "Digests", "Threads", .system]),
     module("Git", uses: ["CLinux", "FileTrees", "Removal", .system]),
     module("Layers", uses: ["CArchive", "CISAL", "CLinux", "Digests", "Removal", "Threads", .system]),
-    module("BlobStore", uses: ["CLinux", "Cleaning", "Digests", "Layers", "Removal", .system]),
-    module("Sandbox", uses: ["CLinux", "Digests", "Removal", .system]),
+    module("BlobStore", uses: ["CLinux", "Cleaning", "Digests", "Flocks", "Layers", "Removal", .system]),
+    module("Sandbox", uses: ["CLinux", "Digests", "Flocks", "Removal", .system]),
     module(
         "Registry",
         uses: [
@@ -55,8 +56,8 @@ let modules: [Target] = [
     // Before whoever keeps agreed records: it knows of etcd, and nothing of stages.
     module("Etcd", uses: ["CLinux", "HTTP2", .httpTypes, .nioCore, .nioPosix, .nioSSL, .system]),
     // Before Publishing: voters keep the records of repos that they publish nothing to.
-    module("Ledgers", uses: ["Digests", "Etcd", "Settings", .system]),
-    module("Locks", uses: ["Digests", .http, .nioCore, .nioHTTP1, .nioSSL, .subprocess, .system, .yams]),
+    module("Ledgers", uses: ["Digests", "Etcd", "Flocks", "Settings", .system]),
+    module("Locks", uses: ["Digests", "Flocks", .http, .nioCore, .nioHTTP1, .nioSSL, .subprocess, .system, .yams]),
     module(
         "Building",
         uses: [
@@ -73,8 +74,8 @@ let modules: [Target] = [
     module(
         "RegistryServer",
         uses: ["BlobStore", "Cleaning", "Digests", "HTTPMessages", "Images", "Layers", "Settings", .httpTypes, .system]),
-    module("LockServer", uses: ["Digests", "Etcd", "HTTPMessages", "Locks", .httpTypes, .system]),
-    module("Authority", uses: [.asn1, .crypto, .system, .x509]),
+    module("LockServer", uses: ["Digests", "Etcd", "Flocks", "HTTPMessages", "Locks", .httpTypes, .system]),
+    module("Authority", uses: ["Flocks", .asn1, .crypto, .system, .x509]),
     module("TLS", uses: ["COpenSSL"]),
     module(
         "Transport",
@@ -135,11 +136,12 @@ let modules: [Target] = [
         swiftSettings: .house),
     tests(of: "Naming", with: ["Digests", "Dockerfiles", "Images", "Projects", "Stages"]),
     tests(of: "Threads"),
+    tests(of: "Flocks", with: [.system]),
     tests(of: "Removal", with: ["CLinux", .system]),
     tests(of: "FileTrees", with: ["Digests", .system]),
     tests(of: "Git", with: ["FileTrees", .system]),
     tests(of: "Layers", with: ["CISAL", "CLinux", "Digests", .system], inputs: true),
-    tests(of: "BlobStore", with: ["CLinux", "Cleaning", "Digests", "Layers", .system]),
+    tests(of: "BlobStore", with: ["CLinux", "Cleaning", "Digests", "Flocks", "Layers", .system]),
     tests(of: "Sandbox", with: ["CLinux", "Digests", "Layers", .system]),
     tests(
         of: "Registry",

@@ -1,4 +1,5 @@
 // Certificates and keys as files: read bounded, written whole or not at all, keys for their owner only.
+import Flocks
 import Glibc
 package import SystemPackage
 
@@ -96,16 +97,14 @@ package enum CertificateFiles {
     ) throws(AuthorityError) {
         // A file that is there is not given away: in somebody's folder it may be a link to any other.
         if !exists(path) { try? write("", to: path, isSecret: true, replaces: false, ownedAs: other) }
-        let file: FileDescriptor
-        do {
-            file = try FileDescriptor.open(
-                path, .readWrite, options: [.create, .closeOnExec, .noFollow],
-                permissions: FilePermissions(rawValue: keyMode))
-        } catch { throw AuthorityError(error, "lock", path) }
-        defer { try? file.close() }
+        let lock: Flock
+        do { lock = try Flock(path) } catch { throw AuthorityError(error, "lock", path) }
+        defer { lock.release() }
+        func take() throws(AuthorityError) -> Bool {
+            do { return try lock.take() } catch { throw AuthorityError(error, "lock", path) }
+        }
         var tries = 1
-        while flock(file.rawValue, LOCK_EX | LOCK_NB) != 0 {
-            guard errno == EWOULDBLOCK || errno == EINTR else { throw failure("lock", path) }
+        while try !take() {
             guard tries < triesMax else { throw .locked(path: path.string) }
             tries += 1
             pause()

@@ -1,5 +1,6 @@
 // The ledger of one host: a small file per digest, changed under flock, on the disk before anybody hears of it.
 package import Digests
+import Flocks
 import Glibc
 package import SystemPackage
 
@@ -80,16 +81,14 @@ package struct FileLedger: Ledger {
     private func failed(_ what: String, _ error: Errno) -> LedgerError { .unavailable("can't \(what): \(error)") }
 
     private func locked<Value>(_ digest: StageDigest, _ body: () throws -> Value) async throws -> Value {
-        let lock = try FileDescriptor.open(
-            folder.appending(digest.hex + ".lock"), .readWrite, options: [.create, .closeOnExec, .noFollow],
-            permissions: FilePermissions(rawValue: 0o600))
-        defer { try? lock.close() }
-        while flock(lock.rawValue, LOCK_EX | LOCK_NB) != 0 {
-            guard errno == EWOULDBLOCK || errno == EINTR else {
-                throw failed("lock the ledger \(folder)", Errno(rawValue: errno))
-            }
-            try await Task.sleep(for: Self.lockInterval)
+        let lock: Flock
+        do {
+            lock = try Flock(folder.appending(digest.hex + ".lock"))
+            while try !lock.take() { try await Task.sleep(for: Self.lockInterval) }
+        } catch let error as Errno {
+            throw failed("lock the ledger \(folder)", error)
         }
+        defer { lock.release() }
         return try body()
     }
 

@@ -1,4 +1,5 @@
 // Who got and gave back which lock, a line each, on the disk before anybody hears of it.
+import Flocks
 import Glibc
 import Locks
 import SystemPackage
@@ -9,7 +10,7 @@ import SystemPackage
 struct LeaseJournal: Sendable {
     private let folder: FilePath
     /// Locked as long as this value lives.
-    private let owner: OpenedFile
+    private let owner: Flock
     private var file: OpenedFile
     private(set) var lineCount: Int
     /// The last write failed, perhaps in the middle of a line.
@@ -19,16 +20,22 @@ struct LeaseJournal: Sendable {
 
     /// Throws when another process has the folder.
     static func open(in folder: FilePath) throws -> (LeaseJournal, [LockID: LockRecord]) {
-        let owner = try OpenedFile(folder.appending("owner"), .readWrite, [.create])
-        guard flock(owner.descriptor.rawValue, LOCK_EX | LOCK_NB) == 0 else {
-            throw LockError("another lock server keeps its leases in \(folder): end it, or name another folder")
-        }
+        let owner = try own(folder)
         let file = try OpenedFile(folder.appending("leases"), .readWrite, [.create, .append])
         let (records, lineCount) = try read(file.descriptor, folder)
         return (LeaseJournal(folder: folder, owner: owner, file: file, lineCount: lineCount), records)
     }
 
-    private init(folder: FilePath, owner: OpenedFile, file: OpenedFile, lineCount: Int) {
+    private static func own(_ folder: FilePath) throws -> Flock {
+        let path = folder.appending("owner")
+        do {
+            let owner = try Flock(path)
+            if try owner.take() { return owner }
+        } catch { throw LockError("lock \(path): \(error)") }
+        throw LockError("another lock server keeps its leases in \(folder): end it, or name another folder")
+    }
+
+    private init(folder: FilePath, owner: Flock, file: OpenedFile, lineCount: Int) {
         (self.folder, self.owner, self.file, self.lineCount) = (folder, owner, file, lineCount)
     }
 

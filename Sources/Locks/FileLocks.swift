@@ -1,5 +1,6 @@
 // Locks as files, which werf on the same host takes, too.
 package import Digests
+import Flocks
 import Glibc
 package import SystemPackage
 
@@ -35,31 +36,22 @@ package struct FileLocks: PublishLock {
     package func take(project: String, digest: StageDigest) async throws -> any HeldLock {
         let name = project + "." + digest.hex
         let path = directory.appending(JoinedHash.murmur([name]))
-        let file = try FileDescriptor.open(
-            path, .readWrite, options: [.create, .closeOnExec, .noFollow],
-            permissions: FilePermissions(rawValue: 0o600))
         var interval = Self.firstInterval
         do {
-            while flock(file.rawValue, LOCK_EX | LOCK_NB) != 0 {
-                guard errno == EWOULDBLOCK || errno == EINTR else {
-                    throw LockError("lock \(path): \(Errno(rawValue: errno))")
-                }
+            let lock = try Flock(path)
+            while try !lock.take() {
                 try await Task.sleep(for: interval)
                 interval = min(interval * 2, Self.pollInterval)
             }
-        } catch {
-            try? file.close()
-            throw error
+            return HeldFile(lock: lock)
+        } catch let error as Errno {
+            throw LockError("lock \(path): \(error)")
         }
-        return HeldFile(file)
     }
 
     private struct HeldFile: HeldLock {
-        let file: FileDescriptor
+        let lock: Flock
 
-        init(_ file: FileDescriptor) { self.file = file }
-
-        /// The kernel gives the lock up with the descriptor, also when the process dies.
-        func release() { try? file.close() }
+        func release() { lock.release() }
     }
 }

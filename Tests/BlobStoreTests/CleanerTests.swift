@@ -2,6 +2,7 @@
 import CLinux
 import Cleaning
 import Digests
+import Flocks
 import Foundation
 import Glibc
 import Layers

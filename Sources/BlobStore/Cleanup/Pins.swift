@@ -1,6 +1,7 @@
 // What this process counts on: cleaners of all processes leave it alone.
 package import Cleaning
 package import Digests
+import Flocks
 import Synchronization
 import SystemPackage
 

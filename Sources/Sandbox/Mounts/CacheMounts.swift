@@ -1,6 +1,7 @@
 // Directories that outlive steps: `RUN --mount=type=cache`.
 import CLinux
 import Digests
+import Flocks
 import Glibc
 package import SystemPackage
 
@@ -40,25 +41,15 @@ package struct CacheMounts: Sendable {
         }
     }
 
-    /// Closing alone would not give it back while a child that another thread starts has the descriptor, too (flock(2)).
-    fileprivate final class Lock: Sendable {
-        let file: Handle
-
-        init(_ file: Handle) { self.file = file }
-        deinit { release() }
-
-        func release() { flock(file.raw, LOCK_UN) }
-    }
-
     /// A directory in use: free again when the last reference goes.
     package final class Lease: Sendable {
-        fileprivate let lock: Lock
+        fileprivate let lock: Flock
         /// The cache's own directory.
         fileprivate let whole: Handle
         /// What is mounted of it.
         let directory: Handle
 
-        fileprivate init(lock: Lock, whole: Handle, directory: Handle) {
+        fileprivate init(lock: Flock, whole: Handle, directory: Handle) {
             self.lock = lock
             self.whole = whole
             self.directory = directory
@@ -116,19 +107,18 @@ package struct CacheMounts: Sendable {
     }
 
     /// Nil while another kind of use holds it: a shared user waits for an exclusive one, too.
-    private func lock(_ key: String, exclusive: Bool) throws -> Lock? {
-        let lock = try Kernel.open(
-            try FileName(key + ".lock"), at: root.handle, flags: O_RDWR | O_CREAT | O_NOFOLLOW, mode: 0o600)
-        if flock(lock.raw, (exclusive ? LOCK_EX : LOCK_SH) | LOCK_NB) == 0 { return Lock(lock) }
-        if errno == EWOULDBLOCK { return nil }
-        throw SystemError(call: "lock", path: key, code: errno)
+    private func lock(_ key: String, exclusive: Bool) throws -> Flock? {
+        do {
+            let lock = try Flock(FilePath(key + ".lock"), at: root.handle.descriptor)
+            return try lock.take(exclusive ? .exclusive : .shared) ? lock : nil
+        } catch { throw SystemError(call: "lock", path: key, code: error.rawValue) }
     }
 
     private func lease(_ key: String, exclusive: Bool, _ request: Request) throws -> Lease? {
         guard let lock = try lock(key, exclusive: exclusive) else { return nil }
         // Its last use, for those who clean.
-        _ = futimens(lock.file.raw, nil)
-        let directory = try make(try FileName(key), request, number: lock.file.raw)
+        _ = futimens(lock.file.rawValue, nil)
+        let directory = try make(try FileName(key), request, number: lock.file.rawValue)
         return Lease(lock: lock, whole: directory, directory: try subdirectory(request.source, of: directory))
     }
 
