@@ -43,6 +43,9 @@ final class EtcdCommits: Sendable {
     init(_ client: EtcdClient, _ epoch: LedgerEpoch, _ limits: GroupCommit.Limits) {
         self.client = client
         self.epoch = epoch
+        var limits = limits
+        // The toll is one of each transaction.
+        limits.operationsMax -= 1
         state = Mutex(State(group: GroupCommit(limits)))
         // The machine starts no more than may be under way.
         (starts, start) = AsyncStream.makeStream(bufferingPolicy: .bufferingOldest(limits.transactionsMax))
@@ -77,13 +80,11 @@ final class EtcdCommits: Sendable {
                     return state.isOver
                 }
                 guard !isOver else { return continuation.resume(throwing: Self.ended) }
-                // With the toll.
-                let operationCount = change.transaction.operationCount + 1
                 step(
                     .arrived(
                         GroupCommit.Entry(
                             ticket: ticket, changes: change.subject, reads: change.reads,
-                            operationCount: operationCount, byteCount: change.byteCount)))
+                            operationCount: change.transaction.operationCount, byteCount: change.byteCount)))
                 // The handler below may have run before there was anything to withdraw.
                 if Task.isCancelled { withdraw(ticket) }
             }

@@ -51,7 +51,7 @@ package final class MeshLedger: Sendable {
 
     /// Throws where nothing could be recorded now. Asks by what would write if a key had a version below the first: who only
     /// reads is answered by a full etcd, too. The key is one of the ledger's: in a user's etcd others may be forbidden.
-    package func requireMajority() async throws {
+    package func requireReady() async throws {
         let key = LedgerKeys.epoch(epoch.prefix)
         let write = Transaction(
             [Transaction.Compare(.one(key), .less, .version(0))],

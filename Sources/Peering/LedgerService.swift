@@ -71,7 +71,7 @@ package struct LedgerService: Sendable {
         }
         switch query.question {
         case .voters, .initialise, .status, .admit, .dismiss, .join, .restore, .succeed, .keys, .epoch:
-            if !query.repo.isEmpty { try await ledger.requireMajority() }
+            if !query.repo.isEmpty { try await ledger.requireReady() }
             return .epoch(ledger.epochKnown)
         case .repos: return .repos(try await repos(of: ledger, for: peer))
         case .publications(let digest):

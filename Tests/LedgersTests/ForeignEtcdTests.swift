@@ -18,7 +18,7 @@ struct `A ledger that may use its own keys alone` {
             await #expect(throws: EtcdError.self, "other keys are not forbidden") {
                 try await client.get(Get(.one(Array("health".utf8))))
             }
-            try await MeshLedger(client, epoch: "one", prefix: Self.prefix).requireMajority()
+            try await MeshLedger(client, epoch: "one", prefix: Self.prefix).requireReady()
             try await client.shutdown()
         }
     }

@@ -94,9 +94,9 @@ struct `A ledger in etcd` {
         try await RealCluster.run(1, change: { $0.quotaBytes = 1 << 20 }) { cluster in
             let client = try cluster.client()
             let ledger = MeshLedger(client, epoch: try await MeshLedger.initialise(client, epoch: "one"))
-            try await ledger.requireMajority()
+            try await ledger.requireReady()
             await #expect(throws: EtcdError.self) { try await client.fill() }
-            await #expect(throws: LedgerError.full) { try await ledger.requireMajority() }
+            await #expect(throws: LedgerError.full) { try await ledger.requireReady() }
             #expect(try await MeshLedger.epoch(of: client) == "one")
             try await client.shutdown()
         }
