@@ -29,6 +29,7 @@ package struct HTTPLocks: PublishLock, LeasedLocks {
     }
 
     var keeper: String { server.name }
+    var isMesh: Bool { server.isMesh }
 
     /// As in werf (werf.md 3.4).
     func lockName(project: String, digest: StageDigest) -> String { project + "." + digest.hex }

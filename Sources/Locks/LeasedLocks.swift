@@ -9,6 +9,8 @@ protocol LeasedLocks: Sendable {
     var report: @Sendable (LockNews) -> Void { get }
     /// Who keeps the leases, as the subject of a sentence.
     var keeper: String { get }
+    /// They are the voters of a mesh.
+    var isMesh: Bool { get }
     func lockName(project: String, digest: StageDigest) -> String
     /// Nil when somebody holds the lock.
     func acquire(_ name: String) async throws -> LockHandle?
@@ -37,6 +39,8 @@ struct LockTrouble: Error, Hashable {
 }
 
 extension LeasedLocks {
+    var isMesh: Bool { false }
+
     func waitForKeeper() async throws {}
 
     func lease(project: String, digest: StageDigest) async throws -> any HeldLock {
@@ -87,9 +91,12 @@ extension LeasedLocks {
     }
 
     private func failure(_ name: String, _ trouble: LockTrouble) -> LockError {
-        LockError(
-            "\(keeper) gave no lock, so nothing is published: \(trouble.reason). Everybody who publishes to the repo has to "
-                + "use one --synchronization: set it right, or start what it names, and build again")
+        let advice =
+            isMesh
+            ? "`weft mesh status` shows how its voters are: build again when they are well"
+            : "Everybody who publishes to the repo has to use one --synchronization: set it right, or start what it names, "
+                + "and build again"
+        return LockError("\(keeper) gave no lock, so nothing is published: \(trouble.reason). \(advice)")
     }
 }
 

@@ -5,6 +5,7 @@ import NIOHTTP1
 package struct LockServer: Sendable {
     /// As the subject of a sentence.
     let name: String
+    let isMesh: Bool
     private let addresses: LockAddresses
     private let exchange = LockExchange()
 
@@ -16,6 +17,7 @@ package struct LockServer: Sendable {
     /// `address`: as `SynchronizationAddress` gives it.
     package init(_ address: String) {
         name = "the lock server \(address)"
+        isMesh = false
         addresses = LockAddresses { [address] }
     }
 
@@ -23,6 +25,7 @@ package struct LockServer: Sendable {
     /// `LockError` when none of them does.
     package init(ofMesh addresses: @escaping @Sendable () async throws -> [String]) {
         name = "the mesh"
+        isMesh = true
         self.addresses = LockAddresses(addresses)
     }
 
@@ -83,7 +86,7 @@ package struct LockServer: Sendable {
                 return (answer, address)
             } catch let error as LockTrouble where !error.isLasting {
                 addresses.postpone(address)
-                trouble = error
+                trouble = isMesh ? LockTrouble("its voter at \(address): \(error.reason)") : error
             }
         }
         // Voters come and go.

@@ -189,7 +189,8 @@ import Testing
                 try await Self.locks(server, SharedTags(["client-id-x-1"]), HeardNews(), times)
                     .take(project: "shop", digest: Self.digest)
             }
-            #expect(error?.description.contains("no leader") == true)
+            let text = try #require(error?.description)
+            #expect(text.contains("http://127.0.0.1:\(port): no leader") && text.contains("weft mesh status"))
         }
     }
 
