@@ -2,6 +2,7 @@
 import Digests
 import Images
 import Ledgers
+import Mesh
 import Planning
 import Registry
 import Reports
@@ -64,14 +65,31 @@ extension Agreement {
         } catch is PartsMissing { return nil }
     }
 
+    /// Nil when the stage is gone or can't be used; it is marked as cleaned or rejected then. docker-registry lists a tag
+    /// before it holds anything, and who plans has no lock: such a tag has the time of a publication that is under way.
+    func describe(_ id: StageID) async throws -> PublishedStage? {
+        var looks = 0
+        while true {
+            do {
+                return try await tags.summary(id).published(id, repo: tags.name, isRemote: true, added: nil)
+            } catch let error as UnusableStage {
+                guard error.isEmpty, looks < Self.looksMax else {
+                    try await reject(id, reason: error.description)
+                    return nil
+                }
+            }
+            if looks == 0, try await noteIfGone(id, try await ledger.publications(of: id.digest).find(id)) {
+                return nil
+            }
+            try await clock.sleep(for: Self.lookInterval)
+            looks += 1
+        }
+    }
+
     func reject(_ id: StageID, reason: String) async throws {
         let known = try await ledger.publications(of: id.digest).find(id)
         if reason == RejectedParent.reason, let known, try await isBack(known) { return }
-        if try await isGone(id) {
-            report(.detail("stage \(id) of \(tags.name) was cleaned away"))
-            if let known { try await ledger.mark(known, as: .cleaned) }
-            return
-        }
+        if try await noteIfGone(id, known) { return }
         tellRejected(id, reason: reason)
         // In the ledger first: nobody builds on it from then on.
         if let known { try await ledger.mark(known, as: .rejected) }
@@ -79,9 +97,11 @@ extension Agreement {
     }
 
     /// What lacks everything was cleaned away, and may come back whole. A tag that is listed and holds nothing does not.
-    private func isGone(_ id: StageID) async throws -> Bool {
-        guard try await tags.tagged(id) == nil else { return false }
-        return try await !tags.listed().contains(id)
+    private func noteIfGone(_ id: StageID, _ known: Publication?) async throws -> Bool {
+        guard try await tags.tagged(id) == nil, try await !tags.listed().contains(id) else { return false }
+        report(.detail("stage \(id) of \(tags.name) was cleaned away"))
+        if let known { try await ledger.mark(known, as: .cleaned) }
+        return true
     }
 
     /// A parent that was only cleaned away while a stage was made on it may have come back since: it is as good as before.

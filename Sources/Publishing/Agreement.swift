@@ -179,16 +179,6 @@ struct Agreement: Sendable {
         return found.sorted()
     }
 
-    /// Nil when the stage is gone or can't be used; it is marked as cleaned or rejected then.
-    func describe(_ id: StageID) async throws -> PublishedStage? {
-        do {
-            return try await tags.summary(id).published(id, repo: tags.name, isRemote: true, added: nil)
-        } catch let error as UnusableStage {
-            try await reject(id, reason: error.description)
-            return nil
-        }
-    }
-
     /// What the repo had before the ledger did.
     @discardableResult
     func importTag(_ id: StageID, _ version: PublicationList.Version) async throws -> Proposed {

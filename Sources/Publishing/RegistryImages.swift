@@ -100,4 +100,6 @@ package struct RegistryImages: PublishedLayers, OwnStages {
 /// What bears a stage's name is no stage.
 struct UnusableStage: Error, CustomStringConvertible {
     let description: String
+    /// Its tag holds nothing: not any more, or not yet.
+    var isEmpty = false
 }

@@ -46,7 +46,7 @@ extension RegistryRepo: StageTags {
         do {
             return try await images.summary(id)
         } catch let error as RegistryError where error.isNotFound || error.isBroken {
-            throw UnusableStage(description: "\(error)")
+            throw UnusableStage(description: "\(error)", isEmpty: error.isNotFound)
         } catch let error as ImageError {
             throw UnusableStage(description: error.description)
         }

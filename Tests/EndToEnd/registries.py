@@ -5,7 +5,7 @@ from hostile_bases import Server
 from images import HandMade, entry, folder, push_shell, sha256, shell_layer, tar
 from services import Registry, Relay, wait_until
 from two_builds import assert_once
-from world import Missing, SHELL, assert_safe, busybox, finish, image, need, werf
+from world import Missing, RUN_SECONDS_MAX, SHELL, assert_safe, busybox, finish, image, need, werf
 
 DOCKERFILE = '''FROM {base}
 COPY word /word
@@ -119,6 +119,34 @@ def test_a_registry_that_fails_when_it_has_done_it(world):
     world.services.append(relay)
     tag = world.build(project, f'--repo={relay.host}/shop').report['Images']['app']['DockerTag']
     assert relay.failed and registry.stages('shop') == {tag.split('-')[0]: [tag]}, registry.tags('shop')
+
+
+def test_a_tag_that_is_listed_before_it_holds_its_stage(world):
+    """docker-registry lists a tag's folder, which it makes first. Here it is slow between the two, while another host plans."""
+    registry = world.registry()
+    project = small(world, push_shell(registry, busybox()))
+    stage = re.compile(r'/manifests/([0-9a-f]{56}-\d{13})$')
+    listed, asked = threading.Event(), threading.Event()
+
+    def slow(method, path):
+        found = stage.search(path)
+        if found and method == 'PUT' and not listed.is_set():
+            os.makedirs(f'{registry.folder}/data/docker/registry/v2/repositories/shop/_manifests/tags/{found[1]}')
+            listed.set()
+            asked.wait(RUN_SECONDS_MAX)
+            time.sleep(0.5)
+        elif found and method == 'GET':
+            asked.set()
+    relay = Relay(registry, slow)
+    world.services.append(relay)
+    repo = f'--repo={relay.host}/shop'
+    first = world.start(project, 'build', repo)
+    assert listed.wait(RUN_SECONDS_MAX), finish(first)
+    second = world.build(project, repo, store=world.path('store-b'), home=world.path('home-b'))
+    run = finish(first)
+    assert run.code == 0, run
+    assert not second.report['Images']['app']['Rebuilt'] and 'rejected' not in second.all, second
+    assert_once(registry.tags('shop'))
 
 
 def test_check_built_images(world):
@@ -346,7 +374,8 @@ def test_a_stage_that_is_rejected_while_another_is_made_on_it(world):
     repo, report = f'--repo={registry.host}/shop', world.path('rejected.json')
     process = world.start(project, 'build', repo, '--save-build-report', f'--build-report-path={report}')
     records = f'{world.store}/publications/*/' + '[0-9a-f]' * 56
-    wait_until(lambda: any(b' tagged ' in open(path, 'rb').read() for path in glob.glob(records)), 'the first stage in the ledger')
+    wait_until(lambda: any(b' tagged ' in open(path, 'rb').read() for path in glob.glob(records)), 'the first stage in the ledger',
+               RUN_SECONDS_MAX)
     (below,), = registry.stages('shop').values()
     reject_in_ledger(world.store, below)
     run = finish(process)

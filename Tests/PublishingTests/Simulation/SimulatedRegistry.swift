@@ -20,7 +20,7 @@ final class SimulatedRegistry: Sendable {
     }
 
     private struct Tag {
-        /// Nil for one that only says something.
+        /// Nil for one that only says something, or is being made.
         let manifest: BlobDigest?
         /// Listings have it from then on.
         let listedAt: Duration
@@ -69,13 +69,20 @@ final class SimulatedRegistry: Sendable {
         let lag = world.chance(20) ? Duration.milliseconds(world.below(Self.lagMax)) : .zero
         let tag = Tag(manifest: manifest, listedAt: world.clock.now.elapsed + lag)
         let before = state.withLock { state in
-            defer { state.tags[id.description] = state.tags[id.description] ?? tag }
-            return state.tags[id.description]?.manifest
+            let before = state.tags[id.description]?.manifest
+            if before == nil { state.tags[id.description] = tag }
+            return before
         }
         world.require(before == nil || before == manifest, "the tag \(id) was overwritten")
         guard before == nil else { return }
         world.say("\(id) holds \(manifest.hex.prefix(8))")
         world.add(id, content: image(manifest)?.content ?? StageContent(root: .scratch))
+    }
+
+    /// As docker-registry begins to make a tag: it is listed, and holds nothing.
+    func beginTag(_ id: StageID) {
+        let now = world.clock.now.elapsed
+        state.withLock { $0.tags[id.description] = Tag(manifest: nil, listedAt: now) }
     }
 
     func putMarker(_ tag: String) {

@@ -67,7 +67,7 @@ struct SimulatedTags: StageTags {
 
     private func image(_ id: StageID) throws -> SimulatedRegistry.Image {
         guard let image = simulated.manifest(at: id.description).flatMap(simulated.image) else {
-            throw UnusableStage(description: "it is not there")
+            throw UnusableStage(description: "it is not there", isEmpty: true)
         }
         return image
     }
