@@ -27,20 +27,37 @@ struct MeshLedgerCommand: AsyncParsableCommand {
 }
 
 extension MeshFlags {
-    /// Asks the voters of the mesh.
+    private static let votersPause = Duration.milliseconds(500)
+
+    /// Asks the voters of the mesh; again for `patience` while they can't say, as in an election or just after their start.
     func askVoters<Value: Sendable>(
-        _ question: @escaping @Sendable (LedgerVoters) async throws -> Value
+        patience: Duration = .seconds(5), _ question: @escaping @Sendable (LedgerVoters) async throws -> Value
     ) async throws -> Value {
         try await ask { client, _ in
             let voters = LedgerVoters(client.links, join: client.join)
             switch try await voters.find() {
-            case .voters: return try await question(voters)
+            case .voters: return try await Self.patiently(patience) { try await question(voters) }
             case .none:
                 throw UsageError(
                     "this mesh has no ledger: name one, three or five nodes under `ledger.voters` in all nodes' configs "
                         + "(`weft ca init` does it for meshes of three nodes and more)")
             case .silence(let reasons):
                 throw UsageError("no node of the mesh answers:\n  " + reasons.joined(separator: "\n  "))
+            }
+        }
+    }
+
+    private static func patiently<Value>(_ limit: Duration, _ question: () async throws -> Value) async throws -> Value
+    {
+        let start = ContinuousClock.now
+        var isTold = false
+        while true {
+            do {
+                return try await question()
+            } catch LedgerError.unavailable(let reason) where start.duration(to: .now) < limit {
+                if !isTold { Failure.note("waiting for the voters: \(reason)") }
+                isTold = true
+                try await Task.sleep(for: votersPause)
             }
         }
     }
@@ -60,34 +77,17 @@ struct MeshLedgerInitCommand: AsyncParsableCommand {
 
     @OptionGroup var flags: MeshFlags
 
-    private static let pause = Duration.milliseconds(500)
-
     func validate() throws {
         guard (0...86_400).contains(timeout) else { throw ValidationError("--timeout=\(timeout): 0 to 86400 seconds.") }
     }
 
     func run() async throws {
         let proposed = EpochKey.draw()
-        let limit = Duration.seconds(timeout)
-        let found = try await flags.askVoters { voters in try await Self.initialise(voters, proposed, limit) }
+        let found = try await flags.askVoters(patience: .seconds(timeout)) { try await $0.initialise(proposed) }
         if flags.json { return try flags.show(["epoch": found]) }
         Output.line(
             found == EpochKey.epoch(of: proposed)
                 ? "the ledger is made: its epoch is \(found)" : "the ledger was made before: its epoch is \(found)")
-    }
-
-    private static func initialise(_ voters: LedgerVoters, _ key: String, _ limit: Duration) async throws -> String {
-        let start = ContinuousClock.now
-        var isTold = false
-        while true {
-            do {
-                return try await voters.initialise(key)
-            } catch LedgerError.unavailable(let reason) where start.duration(to: .now) < limit {
-                if !isTold { Failure.note("waiting for the voters: \(reason)") }
-                isTold = true
-                try await Task.sleep(for: pause)
-            }
-        }
     }
 }
 
