@@ -8,14 +8,14 @@ import Peering
 extension NodeProcess {
     /// Between two looks at whether the certificate is to be renewed.
     private static let renewalInterval = Duration.seconds(60)
-    /// Until the first: whoever has the authority's key is met meanwhile.
+    /// Until the first, and twice as long until each next one: whoever has the authority's key is met meanwhile.
     private static let renewalStart = Duration.seconds(3)
 
     func keepCertificate() async {
         let ask = CertificateRenewal.asking(over: links)
         var pause = Self.renewalStart
         while (try? await Task.sleep(for: pause)) != nil {
-            pause = Self.renewalInterval
+            pause = min(pause * 2, Self.renewalInterval)
             do {
                 switch try await trust.certificates.renew(from: view.nearest, ask) {
                 case .notDue: break

@@ -20,6 +20,10 @@ extension NodeProcess {
     /// Runs until a signal asks for the end, and until what runs then has ended or its time is over.
     func run() async throws {
         let listeners = try await listen()
+        // Before it is said to be up: who reads that may send a signal at once.
+        let (stopped, stop) = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
+        let (signals, reloads) = (StopSignals(hangsUp: false), ReloadSignals())
+        signals.call { stop.finish() }
         logger.notice(
             "weft node \(settings.name) is up",
             metadata: [
@@ -27,9 +31,6 @@ extension NodeProcess {
                 "slots": "\(settings.capacity.slots)",
             ])
         gossip.member.tell(.join(peers.join.map(\.description)))
-        let (stopped, stop) = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
-        let (signals, reloads) = (StopSignals(hangsUp: false), ReloadSignals())
-        signals.call { stop.finish() }
         await withDiscardingTaskGroup { group in
             for listener in listeners.all { group.addTask { await listener.run() } }
             group.addTask { await links.run() }

@@ -43,12 +43,13 @@ struct SoleNode {
     func run() async throws {
         let listener = try await registry.listen(settings.registry, logger: logger)
         let metrics = try await numbers(of: listener)
-        logger.notice(
-            "weft node \(settings.name) is up, as a registry alone: `tls` and `peers` of its config make it one of a mesh",
-            metadata: ["registry": "\(settings.registry.listen)", "store": "\(settings.store)"])
+        // Before it is said to be up: who reads that may send a signal at once.
         let (stopped, stop) = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
         let (signals, reloads) = (StopSignals(hangsUp: false), ReloadSignals())
         signals.call { stop.finish() }
+        logger.notice(
+            "weft node \(settings.name) is up, as a registry alone: `tls` and `peers` of its config make it one of a mesh",
+            metadata: ["registry": "\(settings.registry.listen)", "store": "\(settings.store)"])
         await withDiscardingTaskGroup { group in
             group.addTask { await listener.run() }
             group.addTask { await metrics?.run() }
