@@ -17,5 +17,5 @@ class: default
 
 # Whether this host builds stages itself.
 work:
-  # auto: stages that no node takes in time; always: as one more node; never.
+  # auto: while no node takes work; always: as one more node; never.
   here: auto

@@ -9,7 +9,7 @@ extension KeyTable {
         DocumentedKey("class", "default", "Class of the builds; one of the certificate's."),
         DocumentedKey("work", "", "Whether this host builds stages itself."),
         DocumentedKey(
-            "work.here", "auto", "auto: stages that no node takes in time; always: as one more node; never."),
+            "work.here", "auto", "auto: while no node takes work; always: as one more node; never."),
         DocumentedKey("work.slots", "4", "Stages that run here at once. Absent: as many as cores."),
         DocumentedKey(
             "work.verify", "false", "Make each stage on two nodes and compare the files, as `--verify` does."),
