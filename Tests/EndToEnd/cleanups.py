@@ -64,13 +64,13 @@ def test_images_stay_and_steps_of_older_ones_go(world):
 
 
 def test_what_a_running_build_needs_stays(world):
-    ours = project(world, STEPS + 'RUN --mount=type=cache,target=/c echo > /c/started; sleep 4; cat /one /two > /all\n')
+    ours = project(world, STEPS + 'RUN --mount=type=cache,target=/c echo > /c/started; until [ -e /c/go ]; do sleep 0.1; done; '
+                   'cat /one /two > /all\n')
     build = world.start(ours, 'build')
-    caches = world.path('store/caches')
-    wait_until(lambda: os.path.isdir(caches) and any(
-        os.path.exists(f'{caches}/{name}/started') for name in os.listdir(caches)), 'the last step runs')
+    started, = wait_until(lambda: glob.glob(world.path('store/caches/*/started')), 'the last step runs')
     age(world.store)
     said = clean(world, '--budget=0B', '--images', '--caches')
+    open(os.path.dirname(started) + '/go', 'w').close()
     assert said['kept'].get('pinned', 0) > 0, said
     run = finish(build)
     assert run.code == 0, run
@@ -123,7 +123,6 @@ def test_a_node_keeps_its_store_within_its_size(world):
     # For two hours a node counts on what it told clients of: only until it starts anew.
     node.kill()
     node.start()
-    node.wait_up()
     waiting = ('RUN --mount=type=cache,target=/c touch /c/started; until [ -e /c/go ]; do sleep 0.2; done; '
                'echo $(stat -c %s /big) bytes are left\n')
     process = mesh.start_build(hollow(world, 'three', waiting), mesh=flags)

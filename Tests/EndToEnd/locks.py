@@ -89,8 +89,8 @@ def assert_sleeper_is_told(sleeper, events):
 
 
 def put_to_sleep(world, addresses, name, prefix=()):
-    """A client that has a lock, and stops."""
-    sleeper = Clients(world, addresses, [(name, 30)], prefix)
+    """A client that has a lock, and stops. However late it is woken, it still wants the lock."""
+    sleeper = Clients(world, addresses, [(name, 300)], prefix)
     sleeper.wait_for('taken')
     sleeper.process.send_signal(signal.SIGSTOP)
     return sleeper
@@ -176,7 +176,7 @@ def test_locks_of_a_mesh(world):
     next_one = Clients(world, addresses, [(lock('sleeper'), 0.1)], inside)
     many = Clients(world, addresses, plans(world), inside)
     many.wait_for('taken', 4)
-    follower = next(name for name, row in mesh.status().items() if row['ledger'] == 'voter')
+    follower = min(set(mesh.nodes) - {leader(mesh)})
     mesh[follower].kill()
     many.wait_for('taken', 8)
     mesh[follower].start()

@@ -187,7 +187,6 @@ def test_nodes_hear_what_others_hold(world):
     wait_until(lambda: builder not in holders(mesh, layers[0], other), f'{other} heard that the layer is gone')
     mesh.nodes[builder].kill()
     mesh.nodes[builder].start()
-    mesh.nodes[builder].wait_up()
     for digest in (layers[-1], step):
         wait_until(lambda: builder in holders(mesh, digest, other), f'{other} heard it of the node that came back')
     for name in mesh.nodes:
@@ -251,7 +250,9 @@ def test_two_clients_at_once(world):
     left, right = (described(world, ours, store=world.path(f'store-{n}')) for n in range(2))
     assert_same_images(left, right)
     # `on-top` has the tag of what is below in an argument, and that is each client's own.
-    titles = collections.Counter(title for node in mesh.nodes.values() for title in node.titles() if not title.startswith('on-top/'))
+    # One that waited and is called back may have begun just then: only what was finished counts.
+    made = [title for node in mesh.nodes.values() for title in node.titles(that='is made')]
+    titles = collections.Counter(title for title in made if not title.startswith('on-top/'))
     twice = {title: count for title, count in titles.items() if count > 1}
     # Two stages of that Dockerfile have a RUN1 each, and two a COPY1, one of which other images have as well.
     twice.pop('stages/COPY1', None)

@@ -215,7 +215,6 @@ def test_a_node_joins_in_the_middle(world):
     busy_nodes_of = [mesh['a']]
     wait_for_stage(busy_nodes_of[0])
     late.start()
-    late.wait_up()
     run = finish(process)
     assert run.code == 0, run
     assert built_by(run).get('late', 0) >= 3, f'the new node got no work: {built_by(run)}'
@@ -303,7 +302,9 @@ def test_a_full_disk(world):
     run = mesh.build(ours)
     assert_made(world, ours, 6)
     assert mesh['b'].is_running, mesh['b'].log[-1000:]
-    assert 'o space' in mesh['b'].log + run.all or built_by(run).get('b', 0) == 0, f'nothing is said of the full disk: {run}'
+    # By the step that met its end, or by the node that saw it coming.
+    said = re.search('o space|too much of the node|nearly full', mesh['b'].log + run.all)
+    assert said or built_by(run).get('b', 0) == 0, f'nothing is said of the full disk: {run}'
     mesh.build(waits(world, 6, 0.5, name='next'))
 
 

@@ -86,7 +86,7 @@ class Faults:
             self.mesh[name].kill()
         def undo():
             for name in names:
-                self.mesh[name].start(**self.mesh.clock(self.random.choice([0, 0, *JUMPS]), name))
+                self.mesh[name].start(waits=False, **self.mesh.clock(self.random.choice([0, 0, *JUMPS]), name))
         return undo
 
     def jump(self, names):

@@ -121,11 +121,11 @@ def test_one_deny_and_the_mesh_knows(world):
     # After a start, too.
     mesh['a'].kill()
     mesh['a'].start()
-    mesh['a'].wait_up()
     mesh.wait_for_members({'a': 'alive', 'b': 'alive'}, via='a')
     assert set(mesh.members('a')) == set('ab'), mesh.members('a')
     assert 'The mesh knows: a, b, c.' in mesh.ca('deny', 'c', '--undo', space=CLIENT)
-    mesh.wait_for_members({name: 'alive' for name in 'abc'})
+    # Those who were lost are tried every 10 s.
+    mesh.wait_for_members({name: 'alive' for name in 'abc'}, seconds=45)
 
 
 def test_a_refusal_is_explained(world):
@@ -155,7 +155,6 @@ def test_a_node_of_another_mesh(world):
     for name in os.listdir(f'{other}/nodes/x'):
         os.rename(f'{other}/nodes/x/{name}', f'{mesh.tls}/nodes/x/{name}')
     mesh['x'].start()
-    mesh['x'].wait_up()
     time.sleep(3)
     assert set(mesh.members('a')) == set('ab'), mesh.members('a')
     assert built_by(mesh.build(waits(world, 4, 0.5))).keys() == set('ab')
@@ -169,7 +168,7 @@ def test_a_client_is_no_node(world):
         path = f'{mesh.tls}/nodes/me2/me2.{ending}'
         os.unlink(path)
         os.link(f'{mesh.tls}/clients/me3/me3.{ending}', path)
-    node.start()
+    node.start(waits=False)
     assert node.process.wait(10) != 0
     assert 'is for the client' in node.log, node.log
 
@@ -642,7 +641,6 @@ def test_results_fall_with_their_maker(world):
     subprocess.run(['rm', '-rf', giver.store], check=True)
     subprocess.run(['cp', '-a', maker.store, giver.store], check=True)
     giver.start()
-    giver.wait_up()
     second = build(2)
     assert not built_by(second), f'what another node had made was not given on: {second}'
     mesh.ca('deny', maker.name, '--reason', 'broken into')
@@ -708,8 +706,6 @@ def test_certificates_renew_themselves(world):
         mesh[name].start()
     # Two thirds of the hour are over.
     mesh['b'].start(**mesh.clock(2400))
-    for node in mesh.nodes.values():
-        node.wait_up()
     wait_until(lambda: 'the certificate was renewed' in mesh['b'].log, 'b has a new certificate', 30)
     days = subprocess.run(['openssl', 'x509', '-checkend', str(29 * 86_400), '-in', f'{place}/b/b.pem'], stdout=subprocess.DEVNULL)
     assert days.returncode == 0, 'the new certificate does not last for a month'
@@ -724,7 +720,6 @@ def test_certificates_renew_themselves(world):
     open(f'{place}/b/b.key', 'w').write(old)
     os.chmod(f'{place}/b/b.key', 0o600)
     mesh['b'].start()
-    mesh['b'].wait_up()
     mesh.wait_for_members({name: 'alive' for name in 'abc'}, via='c')
     for node in mesh.nodes.values():
         assert 'wrong signature' not in node.log, f'{node.name} believes somebody no more: {node.log[-2000:]}'

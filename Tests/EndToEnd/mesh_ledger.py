@@ -7,6 +7,8 @@ from two_builds import assert_equal, assert_once
 from world import assert_safe, busybox, finish, image, long, need, werf
 
 OTHER = 'other'
+# For an election or two, and for the word of it to go round.
+VOTES_SECONDS = 30
 INIT_SECONDS = 60
 STAGE_TAG = re.compile(r'/manifests/[0-9a-f]{56}-\d{13}$')
 # Of a slow registry: others leave a publication alone for 5 s, and finish it then.
@@ -40,6 +42,8 @@ def with_ledger(world, names='abc', voters='abc', **settings):
     mesh = Mesh(world, names, voters=voters, **CLASSES, **settings)
     made = mesh.weft('mesh', 'ledger', 'init', timeout=INIT_SECONDS + 10)
     assert made.code == 0 and 'is made' in made.output, made
+    # A majority was enough for that.
+    wait_until(lambda: sorted(filter(None, votes(mesh).values())) == ['leader'] + ['voter'] * (len(voters) - 1), 'all voters', VOTES_SECONDS)
     return mesh
 
 
@@ -71,9 +75,16 @@ def assert_in_registry(registry, report):
         assert status == 200, f'{value["DockerTag"]} is not in the registry: {status}'
 
 
-def leader(mesh):
-    found = [name for name, row in mesh.status().items() if row['ledger'] == 'leader']
-    return found[0] if found else None
+def votes(mesh):
+    """node → what it said last of its part in the ledger: that may be 2 s old."""
+    return {name: row['ledger'] for name, row in mesh.status().items()}
+
+
+def leader(mesh, among=None):
+    """Waits until a voter, or one of these, says that it leads."""
+    def found():
+        return next((name for name, vote in votes(mesh).items() if vote == 'leader' and name in (among or mesh.nodes)), None)
+    return wait_until(found, f'a leader among {among or "the voters"}', VOTES_SECONDS)
 
 
 def test_two_builds_publish_once(world):
@@ -82,6 +93,7 @@ def test_two_builds_publish_once(world):
     registry = mesh.registry()
     ours = project(world, push_shell(registry, busybox()))
     repo = f'{registry.host}/shop'
+    said = ''
     for word in range(3):
         ours.write({'word': f'{word}\n'})
         ours.commit()
@@ -89,7 +101,9 @@ def test_two_builds_publish_once(world):
         assert_once(registry.tags('shop'))
         assert_equal(reports)
         assert_in_registry(registry, reports[0])
-        assert any('another build published the stage' in run.all for run in runs), 'no build says that it took the other\'s bytes'
+        said += ''.join(run.all for run in runs)
+    # Not in each round: who begins half a second late finds all published.
+    assert 'another build published the stage' in said, 'no build says that it took the other\'s bytes'
     rows = json.loads(mesh.weft('mesh', 'ledger', 'show', repo, '--json').output)
     assert {row['state'] for row in rows} == {'tagged'}, rows
     assert {row['publisher'] for row in rows} <= {CLIENT, OTHER} and {row['class'] for row in rows} <= {'default', 'second'}, rows
@@ -106,14 +120,13 @@ def test_the_leader_is_killed_meanwhile(world):
     ours = project(world, push_shell(registry, busybox()), pause=1)
     runs = start_both(mesh, ours, f'{registry.host}/shop')
     wait_until(lambda: any('a stage runs' in node.log for node in mesh.nodes.values()), 'a stage that runs')
-    wait_until(lambda: leader(mesh), 'a leader')
     killed = leader(mesh)
     mesh[killed].kill()
     reports, _ = reports_of(runs)
     assert_once(registry.tags('shop'))
     assert_equal(reports)
     assert_in_registry(registry, reports[0])
-    wait_until(lambda: leader(mesh) not in (None, killed), 'another leader')
+    leader(mesh, among=set('abc') - {killed})
     # It comes back, and has what it missed.
     mesh[killed].start()
     wait_until(lambda: mesh.status().get(killed, {}).get('ledger') in ('voter', 'leader'), f'{killed} votes again', 30)
@@ -372,7 +385,7 @@ def test_a_ledger_that_was_not_made(world):
     for node in mesh.nodes.values():
         node.kill()
     mesh.start()
-    wait_until(lambda: leader(mesh), 'a leader', 30)
+    leader(mesh)
     shown = mesh.weft('mesh', 'ledger', 'show', repo[0][7:])
     assert 'tagged' in shown.output, shown
     ours.write({'word': 'after\n'})
@@ -386,5 +399,5 @@ def test_a_voter_without_its_data_does_not_begin_anew(world):
     os.system(f'rm -rf {mesh["a"].store}/ledger/etcd')
     mesh['a'].start()
     wait_until(lambda: 'voter replace a' in mesh['a'].log, 'a word of how to go on')
-    assert mesh.status()['a']['ledger'] == 'lost'
-    assert leader(mesh) in ('b', 'c')
+    leader(mesh, among='bc')
+    wait_until(lambda: votes(mesh).get('a') == 'lost', 'a voter that says what it lost')

@@ -84,7 +84,6 @@ def broken(world, disturb):
     wait_until(lambda: 'a stage is made stage=app-0/RUN3' in mesh['b'].log, 'the big layer', 30)
     other = mesh.add('a')
     other.start(join=[mesh['b'].address])
-    other.wait_up()
     moved(mesh, 'b', sum(mesh.traffic('b')), 2_000_000)
     started = time.monotonic()
     disturb(mesh['b'])

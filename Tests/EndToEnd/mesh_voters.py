@@ -2,7 +2,7 @@
 import base64, http.client, json, os, shutil, ssl
 from full_disk import disk
 from images import push_shell
-from mesh_ledger import CLASSES, OTHER, leader, project, with_ledger
+from mesh_ledger import CLASSES, OTHER, leader, project, votes, with_ledger
 from mesh_nodes import METRICS, numbers
 from mesh_world import Mesh, within
 from services import wait_until
@@ -11,9 +11,9 @@ from world import busybox, finish, long
 CHANGE_SECONDS = 60
 # What etcd begins with, and a disk on which there is room for a reserve.
 DISK_MIB = 800
-# The smallest that a config may have, and how much of it is filled before voters warn.
+# The smallest that a config may have, and how much is written for voters to warn: etcd uses 52 MiB for it, in a file of 61.
 QUOTA_MIB = 64
-SHORT_MIB = 53
+SHORT_MIB = 50
 ETCD_PORT = 5096
 # Greater pieces leave holes in etcd's file: it would be full before its content is.
 PIECE_KIB = 64
@@ -75,7 +75,6 @@ def test_one_is_added_and_another_removed(world):
     for name in 'ad':
         mesh[name].stop()
         mesh[name].start()
-        mesh[name].wait_up()
     wait_until(lambda: voters(mesh).get('d', {}).get('state') in ('leader', 'voter'), 'd votes again')
     assert mesh.status()['a']['ledger'] == '' and 'take it from `ledger.voters`' in mesh['a'].log
     mesh['b'].kill()
@@ -94,7 +93,8 @@ def test_one_whose_data_is_gone_is_replaced(world):
     process = mesh.start_build(ours, f'--repo={repo}', '--insecure-registry', mesh=mesh.flags(via='bc'))
     mesh['a'].start()
     wait_until(lambda: 'voter replace a' in mesh['a'].log, 'a word of how to go on')
-    assert mesh.status()['a']['ledger'] == 'lost' and leader(mesh) in ('b', 'c')
+    leader(mesh, among='bc')
+    wait_until(lambda: votes(mesh).get('a') == 'lost', 'a voter that says what it lost')
     change(mesh, 'replace', 'a')
     run = finish(process)
     assert run.code == 0, run
@@ -102,7 +102,7 @@ def test_one_whose_data_is_gone_is_replaced(world):
     # It has what the others have.
     before = published(mesh, repo)
     mesh['b'].kill()
-    wait_until(lambda: leader(mesh) in ('a', 'c'), 'a leader')
+    leader(mesh, among='ac')
     assert before and published(mesh, repo) == before
 
 
@@ -116,7 +116,7 @@ def test_another_node_takes_the_place_of_one_whose_host_is_gone(world):
     settled(mesh, 'bcd')
     # It has a vote: without it nothing could be agreed on.
     mesh['b'].kill()
-    wait_until(lambda: leader(mesh) in ('c', 'd'), 'a leader by d\'s vote')
+    leader(mesh, among='cd')
     mesh.build(ours, 'plain', *flags, mesh=mesh.flags(via='cd'))
 
 
@@ -209,8 +209,8 @@ def test_a_full_disk_stops_no_voter_for_good(world):
     wait_until(lambda: 'its reserve was given up' in node.log, 'a word of the full disk')
     # Whatever that did to its etcd: it votes, and nothing can be agreed on without it.
     mesh['b'].kill()
-    wait_until(lambda: leader(mesh) in ('a', 'c'), 'a leader by a\'s vote')
-    assert voters(mesh)['a']['state'] in ('leader', 'voter')
+    wait_until(lambda: mesh.weft('mesh', 'ledger', 'show').code == 0, 'an answer that needs a\'s vote', CHANGE_SECONDS)
+    wait_until(lambda: votes(mesh).get('a') in ('leader', 'voter'), 'a says that it votes')
 
 
 def write_history(mesh, name, mebibytes, keys=lambda _: b'filler'):

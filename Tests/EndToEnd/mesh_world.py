@@ -10,6 +10,8 @@ SLOTS = 2
 CLONE_NEWNET = 0x40000000
 # No device has it: what is sent there is lost, without a word.
 NOWHERE = '02:de:ad:00:00:01'
+# A bridge that is given none takes the lowest of its ports: with a new node it may change, and neighbours go on using the old one.
+BRIDGE = '02:00:00:89:00:01'
 STOP_SECONDS_MAX = 10
 MEMBERS_SECONDS_MAX = 20
 # A clock that is off by the seconds that the file $CLOCK_OFFSET holds at each moment, for what asks the C library. etcd does not.
@@ -94,11 +96,12 @@ class Node:
     def log(self):
         return open(self.log_path, errors='replace').read() if os.path.exists(self.log_path) else ''
 
-    def titles(self, after=0):
-        """Stages that began to run there, in the log from this place on."""
-        return re.findall(r'a stage runs .*?stage=(\S+)', self.log[after:])
+    def titles(self, after=0, that='runs'):
+        """Stages that began to run there, or of which the log says `is made`, from this place of it on."""
+        return re.findall(rf'a stage {that} .*?stage=(\S+)', self.log[after:])
 
-    def start(self, join=None, **environment):
+    def start(self, join=None, waits=True, **environment):
+        """Returns when it is up, or without `waits` at once."""
         folder = f'{self.mesh.tls}/nodes/{self.name}'
         others = [node.address for node in self.mesh.nodes.values() if node is not self]
         config = {
@@ -113,6 +116,8 @@ class Node:
         with open(path, 'w') as file:
             json.dump(config, file, indent=1)
         self.launch(path, **environment)
+        if waits:
+            self.wait_up()
 
     def launch(self, config, **environment):
         """Starts it with a config file that is there."""
@@ -204,7 +209,7 @@ class Mesh:
         world.services.append(self)
         remove_spaces(lambda pid: not os.path.exists(f'/proc/{pid}'))
         ip('netns', 'add', self.hub)
-        ip('-n', self.hub, 'link', 'add', 'name', 'bridge', 'type', 'bridge')
+        ip('-n', self.hub, 'link', 'add', 'name', 'bridge', 'address', BRIDGE, 'type', 'bridge')
         ip('-n', self.hub, 'link', 'set', 'bridge', 'up')
         ip('-n', self.hub, 'link', 'set', 'lo', 'up')
         ip('-n', self.hub, 'addr', 'add', f'{NET}.1/24', 'dev', 'bridge')
@@ -284,7 +289,7 @@ class Mesh:
     def start(self):
         for node in self.nodes.values():
             if not node.is_running:
-                node.start()
+                node.start(waits=False)
         for node in self.nodes.values():
             node.wait_up()
         self.wait_for_members({name: 'alive' for name in self.nodes})

@@ -15,10 +15,11 @@ def free_port():
 
 
 def wait_until(condition, what, seconds=START_SECONDS_MAX, pause=0.05):
+    """What `condition` gave when it held."""
     end = time.monotonic() + seconds
     while time.monotonic() < end:
-        if condition():
-            return
+        if found := condition():
+            return found
         time.sleep(pause)
     raise AssertionError(f'{what}: not after {seconds} s')
 

@@ -1,17 +1,20 @@
 """Ctrl-C, SIGTERM and a closed terminal at random moments: a message, an exit code, nothing left behind, and the next build works."""
-import re, signal, time
+import contextlib, re, signal, subprocess
 from images import push_shell
 from kills import project
 from traces import areas, assert_clean
 from world import busybox, finish, image, werf
 
 MOMENTS = 6
+# What the steps of a new version sleep, one after the other: no build of it is done sooner.
+SLEPT_SECONDS = 0.9
 
 
 def stopped(world, ours, repo, moment, number, states):
     """Stops a build after `moment` seconds; False when it was done before."""
     process = world.start(ours, 'build', f'--repo={repo}')
-    time.sleep(moment)
+    with contextlib.suppress(subprocess.TimeoutExpired):
+        process.wait(moment)
     states |= set(areas(world.store))
     process.send_signal(number)
     run = finish(process)
@@ -30,9 +33,10 @@ def check(world, number):
     reference = world.build(ours, f'--repo={registry.host}/reference', store=world.path('reference'))
     count, states = 0, set()
     for attempt in range(MOMENTS):
-        ours.write({'version': str(attempt // 3)})
+        ours.write({'version': str(attempt // 2)})
         ours.commit()
-        count += stopped(world, ours, f'{registry.host}/shop', world.random.uniform(0, reference.seconds), number, states)
+        moment = world.random.uniform(0, reference.seconds if attempt else SLEPT_SECONDS)
+        count += stopped(world, ours, f'{registry.host}/shop', moment, number, states)
     assert count > 0, 'every build was done before its signal'
     world.build(ours, f'--repo={registry.host}/shop')
     assert_clean(world, states=states, seconds=1)

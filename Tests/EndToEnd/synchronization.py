@@ -5,7 +5,7 @@ from mesh_ledger import project as random_project, reports_of, start_both, with_
 from mesh_world import Mesh
 from services import free_port, wait_until
 from two_builds import assert_equal, assert_once, project
-from world import busybox, finish
+from world import RUN_SECONDS_MAX, busybox, finish
 
 
 class LockServer:
@@ -58,6 +58,8 @@ def ended(builds):
 def test_two_hosts_publish_each_stage_once(world):
     registry, locks = world.registry(), LockServer(world).start()
     ours = project(world, push_shell(registry, busybox()))
+    # Two who find no client id at once agree on one only where both write theirs within 2 s (werf.md 8.5).
+    world.build(ours, 'plain', f'--repo={registry.host}/shop', locks.flag)
     for number in range(2):
         ours.write({'word': f'round {number}\n'})
         ours.commit()
@@ -79,7 +81,7 @@ def test_a_lock_server_that_dies_and_comes_back(world):
         ours.commit()
         builds = [start(world, ours, f'{registry.host}/shop', locks.flag, host) for host in range(2)]
         before = len(locks.answers('acquire'))
-        wait_until(lambda: len(locks.answers('acquire')) > before, 'a lock that was asked for')
+        wait_until(lambda: len(locks.answers('acquire')) > before, 'a lock that was asked for', RUN_SECONDS_MAX)
         time.sleep(world.random.uniform(0, 0.5))
         locks.stop()
         time.sleep(world.random.uniform(0, 2))
@@ -105,7 +107,12 @@ def test_a_lock_that_another_host_holds(world):
     assert not held['err'], held
     build = start(world, ours, f'{registry.host}/shop', locks.flag, 'b')
     waits = {'verb': 'acquire', 'err': 'should wait', 'lock': f'shop.{digest}'}
-    wait_until(lambda: waits in locks.answers('acquire'), 'a build that waits')
+
+    def waits_for_renewed():
+        answer = ask(locks, 'of-werf', 'renew-lease', {'lockHandle': held['lockHandle']})
+        assert not answer['err'], answer
+        return waits in locks.answers('acquire')
+    wait_until(waits_for_renewed, 'a build that waits', RUN_SECONDS_MAX, pause=0.2)
     assert digest not in registry.stages('shop'), 'published without the lock'
     ask(locks, 'of-werf', 'release', {'lockHandle': held['lockHandle']})
     _, said = ended([build])

@@ -2,7 +2,7 @@
 import fcntl, json, os, time
 from images import push_shell
 from services import by_stage, wait_until
-from world import assert_safe, busybox, finish, image, werf
+from world import RUN_SECONDS_MAX, assert_safe, busybox, finish, image, werf
 
 # `app` and `twin` share stages; `late` needs `app`.
 STEPS = '''ARG BASE
@@ -122,7 +122,7 @@ def test_a_lock_held_by_werf_is_waited_for(world):
         process = world.start(ours, 'build', 'plain', f'--repo={registry.host}/shop')
         # Its blobs are there, its tag is what waits.
         uploads = f'{registry.folder}/data/docker/registry/v2/repositories/shop/_layers/sha256'
-        wait_until(lambda: os.path.isdir(uploads) and len(os.listdir(uploads)) > 4, 'the layers in the registry')
+        wait_until(lambda: os.path.isdir(uploads) and len(os.listdir(uploads)) > 4, 'the layers in the registry', RUN_SECONDS_MAX)
         time.sleep(2)
         assert process.poll() is None, finish(process)
         assert_safe(digest not in registry.stages('shop'), 'published without the lock')

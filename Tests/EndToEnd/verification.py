@@ -1,4 +1,5 @@
 """Stages made twice: `weft build --verify` says which of them give other files each time."""
+import os, re
 from mesh_world import Mesh, built_by
 from world import SHELL, image, busybox, werf
 
@@ -16,6 +17,12 @@ def project(world):
             image('steady'), image('staged', staged=True), image('unsteady', dockerfile='Dockerfile.unsteady'))})
 
 
+def assert_first_difference(run):
+    """`one` holds what `link` leads to: by chance both times begin alike."""
+    targets = re.search(r'"link": leads to "(.+?)".* to "(.+?)"', run.all)
+    assert targets and f'"one": other contents, from byte {len(os.path.commonprefix(targets.groups()))} on' in run.all, run
+
+
 def test_stages_that_differ_are_explained(world):
     ours = project(world)
     run = world.weft(ours, 'build', 'steady', 'staged', '--verify')
@@ -23,7 +30,8 @@ def test_stages_that_differ_are_explained(world):
     report = world.path('report.json')
     failed = world.fails(
         ours, 'build', 'unsteady', '--verify', '--save-build-report', f'--build-report-path={report}',
-        says=['came out otherwise', '"one": other contents, from byte 0 on', '"link": leads to', 'the second time only', '1 of '])
+        says=['came out otherwise', 'the second time only', '1 of '])
+    assert_first_difference(failed)
     assert '"same"' not in failed.all, failed
     # It was built all the same.
     assert '"unsteady"' in open(report).read()
@@ -36,9 +44,11 @@ def test_another_node_makes_them_again(world):
     mesh = Mesh(world, 'ab')
     ours = project(world)
     run = world.run(ours, 'build', *mesh.flags(work={'verify': True}))
-    assert run.code == 1 and '"one": other contents, from byte 0 on' in run.all, run
-    for name in 'ab':
-        assert f'gave the same files again on {name}' in run.all, f'nothing was made again on {name}: {run}'
+    assert run.code == 1, run
+    assert_first_difference(run)
+    made = dict(re.findall(r'Building stage (\S+) on (\w+) \(', run.all))
+    again = re.findall(r'Stage (\S+) gave the same files again on (\w+)', run.all)
+    assert len(again) >= 6 and all({made.get(stage), node} == set('ab') for stage, node in again), f'not on the other node: {run}'
     assert ' on a only' in run.all and ' on b only' in run.all, run
     assert set(built_by(run)) <= set('ab'), run
     assert not mesh.stages(), mesh.stages()
