@@ -92,7 +92,7 @@ extension LeasedLocks {
 
     private func failure(_ name: String, _ trouble: LockTrouble) -> LockError {
         let advice =
-            isMesh
+            isMesh && !trouble.isLasting
             ? "`weft mesh status` shows how its voters are: build again when they are well"
             : "Everybody who publishes to the repo has to use one --synchronization: set it right, or start what it names, "
                 + "and build again"

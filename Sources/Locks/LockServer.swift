@@ -84,9 +84,11 @@ package struct LockServer: Sendable {
                 let answer = try await ask(type, at: address + "/" + path, sent, limit)
                 try check(answer)
                 return (answer, address)
-            } catch let error as LockTrouble where !error.isLasting {
+            } catch let error as LockTrouble {
+                trouble =
+                    isMesh ? LockTrouble("its voter at \(address): \(error.reason)", isLasting: error.isLasting) : error
+                guard !trouble.isLasting else { throw trouble }
                 addresses.postpone(address)
-                trouble = isMesh ? LockTrouble("its voter at \(address): \(error.reason)") : error
             }
         }
         // Voters come and go.
