@@ -1,5 +1,5 @@
 """What an operator does with nodes: certificates, draining, zones, memory, numbers, logs, and the commands that scripts read."""
-import json, os, pathlib, re, signal, ssl, subprocess
+import contextlib, json, os, pathlib, re, signal, ssl, subprocess
 from mesh_faults import wait_for_stage, waits
 from mesh_ledger import INIT_SECONDS
 from mesh_world import CLIENT, NET, PORT, Mesh, built_by, holders, ip, within
@@ -274,7 +274,8 @@ def test_a_node_waits_for_who_takes_its_layers(world):
     place = f'{mesh.tls}/clients/{CLIENT}/{CLIENT}'
     taken = world.path('taken')
     # What a socket takes counts as given, and some kernels let it take the whole blob.
-    within(mesh.space(CLIENT), lambda: pathlib.Path('/proc/sys/net/ipv4/tcp_rmem').write_text('4096 131072 1048576'))
+    with contextlib.suppress(OSError):
+        within(mesh.space(CLIENT), lambda: pathlib.Path('/proc/sys/net/ipv4/tcp_rmem').write_text('4096 131072 1048576'))
     taker = subprocess.Popen(
         [*mesh.inside(CLIENT), 'curl', '-sS', '--http2', '--limit-rate', '3M', '-o', taken, '--cacert', f'{mesh.tls}/authority.pem',
          '--cert', place + '.pem', '--key', place + '.key', mesh.url('a', '/weft/blobs/' + digest)], stderr=subprocess.PIPE, text=True)

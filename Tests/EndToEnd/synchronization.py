@@ -55,11 +55,17 @@ def ended(builds):
     return reports, said
 
 
-def test_two_hosts_publish_each_stage_once(world):
+def with_client_id(world):
+    """A registry, a lock server, and a project that was built once: two who find no client id in a repo at the same time
+    agree on one only where both write theirs within 2 s (werf.md 8.5)."""
     registry, locks = world.registry(), LockServer(world).start()
     ours = project(world, push_shell(registry, busybox()))
-    # Two who find no client id at once agree on one only where both write theirs within 2 s (werf.md 8.5).
     world.build(ours, 'plain', f'--repo={registry.host}/shop', locks.flag)
+    return registry, locks, ours
+
+
+def test_two_hosts_publish_each_stage_once(world):
+    registry, locks, ours = with_client_id(world)
     for number in range(2):
         ours.write({'word': f'round {number}\n'})
         ours.commit()
@@ -74,8 +80,7 @@ def test_two_hosts_publish_each_stage_once(world):
 
 
 def test_a_lock_server_that_dies_and_comes_back(world):
-    registry, locks = world.registry(), LockServer(world).start()
-    ours = project(world, push_shell(registry, busybox()))
+    registry, locks, ours = with_client_id(world)
     for number in range(3):
         ours.write({'word': f'round {number}\n'})
         ours.commit()
