@@ -90,11 +90,10 @@ extension Store {
 
     @Test func `of a killed process go with its work area`() async throws {
         let scratch = try Scratch()
-        unsafe setenv("WEFT_TEST_PINS", scratch.store.root.string, 1)
+        let root = scratch.store.root.string
         let blob = try scratch.store.blob("pinned by the dead")
-        await #expect(processExitsWith: .signal(SIGKILL)) {
-            let root = FilePath(ProcessInfo.processInfo.environment["WEFT_TEST_PINS"] ?? "")
-            let store = try Store(root: root)
+        await #expect(processExitsWith: .signal(SIGKILL)) { [root = root as String] in
+            let store = try Store(root: FilePath(root))
             let hold = try store.pins.hold([.blob(BlobDigest(of: Array("pinned by the dead".utf8)))])
             kill(getpid(), SIGKILL)
             withExtendedLifetime(hold) {}

@@ -145,9 +145,9 @@ import Testing
     }
 
     @Test func `of a killed process are found again`() async throws {
-        unsafe setenv("WEFT_TEST_STORE", scratch.store.root.string, 1)
-        await #expect(processExitsWith: .signal(SIGKILL)) {
-            let store = try Store(root: FilePath(ProcessInfo.processInfo.environment["WEFT_TEST_STORE"] ?? ""))
+        let root = scratch.store.root.string
+        await #expect(processExitsWith: .signal(SIGKILL)) { [root = root as String] in
+            let store = try Store(root: FilePath(root))
             let parts = try #require(BlobParts(size: Int64(Self.bytes.count)))
             let blob = try #require(try store.blobs.scattered(Self.digest, parts))
             _ = try blob.put(Self.part(1), as: 1, expecting: Self.digests[1])

@@ -39,11 +39,10 @@ import Testing
 
     @Test func `of a killed process are found once, and the store is whole`() async throws {
         let scratch = try Scratch()
-        unsafe setenv("WEFT_TEST_STORE", scratch.store.root.string, 1)
-        await #expect(processExitsWith: .signal(SIGKILL)) {
-            let root = FilePath(ProcessInfo.processInfo.environment["WEFT_TEST_STORE"] ?? "")
+        let root = scratch.store.root.string
+        await #expect(processExitsWith: .signal(SIGKILL)) { [root = root as String] in
             unsafe setlocale(LC_CTYPE, "C.UTF-8")
-            let store = try Store(root: root)
+            let store = try Store(root: FilePath(root))
             let writer = try store.blobs.begin()
             try writer.append([UInt8](repeating: 1, count: 1 << 20))
             let part = try store.blobs.partial(BlobDigest(of: [5]))
@@ -56,7 +55,7 @@ import Testing
         }
         #expect(try scratch.stored() == ["./partial/" + BlobDigest(of: [5]).hex])
         let dead = try scratch.store.reapDead()
-        #expect(dead.count == 1)
+        try #require(dead.count == 1)
         #expect(try scratch.names(dead[0].path).count == 3)
         #expect(try scratch.store.reapDead().isEmpty, "held by who found it first")
         try dead[0].remove()

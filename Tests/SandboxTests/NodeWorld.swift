@@ -30,7 +30,7 @@ final class NodeWorld: Sendable {
         if v6 { try Self.addV6(first, second) }
         var names: [String] = []
         for server in Self.nameServers {
-            if !server.hasPrefix("127.") { try Self.ip(second, "addr add \(server)/32 dev lo") }
+            if !server.hasPrefix("127.") { try Self.ip(second, "addr replace \(server)/32 dev lo") }
             names.append(server)
         }
         let far = names.filter { !$0.hasPrefix("127.") }
@@ -99,18 +99,20 @@ final class NodeWorld: Sendable {
     private static var nameServers: [String] {
         let file = try? RootDirectory(path: "/").read("/etc/resolv.conf", limit: StepFiles.resolverBytesMax)
         let text = String(decoding: file ?? [], as: UTF8.self)
-        let servers = text.split(separator: "\n").filter { $0.hasPrefix("nameserver ") }
-        return servers.map { String($0.dropFirst(11)) }.filter { !$0.contains(":") }
+        let lines = text.split(separator: "\n").map { $0.split(whereSeparator: \.isWhitespace) }
+        let servers = lines.filter { $0.count > 1 && $0[0] == "nameserver" }.map { String($0[1]) }
+        return Set(servers.filter { !$0.contains(":") }).sorted()
     }
 
-    /// Processes that belong to networks of steps, this host over.
+    /// Processes that belong to networks of steps, this host over; of the dead only those that this one has to wait for.
     static func processes() throws -> [CInt] {
         let directory = try Kernel.openDirectory("/proc")
         return try Kernel.names(in: directory).compactMap { name in
             guard let process = CInt(name.text), let path = try? FileName(name.text + "/status"),
                 let file = try? Kernel.open(path, at: directory, flags: O_RDONLY),
-                let status = try? Kernel.readAll(file, limit: 64 << 10),
-                String(decoding: status, as: UTF8.self).contains("\nUid:\t\(NetworkPrograms.user)\t")
+                let status = try? String(decoding: Kernel.readAll(file, limit: 64 << 10), as: UTF8.self),
+                status.contains("\nUid:\t\(NetworkPrograms.user)\t"),
+                !status.contains("\nState:\tZ") || status.contains("\nPPid:\t\(getpid())\n")
             else { return nil }
             return process
         }

@@ -109,17 +109,15 @@ import Testing
     func `comes to what a killed weft left running`(_ name: String) async throws {
         let step = try StepWorld(name)
         let runtime = step.runtime.kind.rawValue
-        unsafe setenv("WEFT_TEST_WORLD", step.world.path, 1)
-        unsafe setenv("WEFT_TEST_RUNTIME", runtime, 1)
-        unsafe setenv("WEFT_TEST_USERS", step.users == nil ? "host" : "own", 1)
+        let (path, hasUsers) = (step.world.path, step.users != nil)
         await #expect(processExitsWith: .signal(SIGKILL)) {
-            let path = try #require(Ground.variable("WEFT_TEST_WORLD"))
-            let runtime = try Runtime.probe(preferred: Ground.variable("WEFT_TEST_RUNTIME"))
+            [path = path as String, kind = runtime as String, hasUsers = hasUsers as Bool] in
+            let runtime = try Runtime.probe(preferred: kind)
             var request = RunRequest(
                 rootfs: path + "/merged", workDirectory: path + "/run", stateRoot: path + "/state", id: "orphan",
                 arguments: ["/bin/sh", "-c", "echo up; sleep 600"])
             request.network = .none
-            if Ground.variable("WEFT_TEST_USERS") == "own" {
+            if hasUsers {
                 // It covers the test's own mount, as the process shares the namespace.
                 request.users = try StepUsers(.usual, of: path, at: path + "/seen")
                 request.workDirectory = path + "/seen/run"

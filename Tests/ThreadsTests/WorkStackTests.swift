@@ -39,7 +39,7 @@ import Threads
         let count = Atomic(0)
         stack.run(on: 4) {
             while stack.take() != nil {
-                if count.add(1, ordering: .relaxed).newValue == 10 { stack.stop() }
+                if count.add(1, ordering: .relaxed).newValue >= 10 { stack.stop() }
                 stack.done()
             }
         }
