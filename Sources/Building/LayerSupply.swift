@@ -169,12 +169,18 @@ package struct LayerSupply: Sendable {
             !store.layers.contains($0.1, as: $0.0.digest)
         }
         guard !missing.isEmpty else { return false }
-        let fetched = try await mapBounded(missing, atOnce: Self.layersAtOnce) { layer, diffID in
-            try await unpack(layer, diffID, of: image, report: report)
+        do {
+            let fetched = try await mapBounded(missing, atOnce: Self.layersAtOnce) { layer, diffID in
+                try await unpack(layer, diffID, of: image, report: report)
+            }
+            // All of them: an earlier try may have brought some and ended.
+            try store.layers.sync(image.config.diffIDs)
+            return fetched.contains(true)
+        } catch  where Self.isDiskFull(error) {
+            // The layer that met the disk's end need not be the one that filled it: the others were only stopped.
+            for (layer, _) in missing { try? store.blobs.partial(layer.digest)?.discard() }
+            throw error
         }
-        // All of them: an earlier try may have brought some and ended.
-        try store.layers.sync(image.config.diffIDs)
-        return fetched.contains(true)
     }
 
     func unpack(
@@ -284,11 +290,11 @@ package struct LayerSupply: Sendable {
     }
 
     private static func isWorthless(_ error: any Error) -> Bool {
-        switch error {
-        case let error as RegistryError: error.isBroken
-        case let error as StoreError: error.isDiskFull
-        default: false
-        }
+        (error as? RegistryError)?.isBroken == true || isDiskFull(error)
+    }
+
+    private static func isDiskFull(_ error: any Error) -> Bool {
+        (error as? StoreError)?.isDiskFull == true || (error as? LayerError)?.isDiskFull == true
     }
 
     /// Another process may fetch the same blob: whoever comes second waits and finds it there.
