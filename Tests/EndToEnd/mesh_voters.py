@@ -1,5 +1,5 @@
 """Voters come and go while builds publish, and nothing that was published is lost."""
-import base64, http.client, json, os, shutil, ssl
+import base64, contextlib, http.client, json, os, shutil, ssl
 from full_disk import disk
 from images import push_shell
 from mesh_ledger import CLASSES, OTHER, leader, project, votes, with_ledger
@@ -11,9 +11,10 @@ from world import busybox, finish, long
 CHANGE_SECONDS = 60
 # What etcd begins with, and a disk on which there is room for a reserve.
 DISK_MIB = 800
-# The smallest that a config may have, and how much is written for voters to warn: etcd uses 52 MiB for it, in a file of 61.
+# The smallest that a config may have, and how much is written for voters to warn: before and after the holes in their files
+# are closed. On a busy host those are a quarter of a file, which would be full first.
 QUOTA_MIB = 64
-SHORT_MIB = 50
+EARLY_MIB, LATE_MIB = 42, 10
 ETCD_PORT = 5096
 # Greater pieces leave holes in etcd's file: it would be full before its content is.
 PIECE_KIB = 64
@@ -203,9 +204,13 @@ def test_a_full_disk_stops_no_voter_for_good(world):
     node.start()
     wait_until(lambda: os.path.exists(place + '/reserve'), 'a reserve')
     wait_until(lambda: voters(mesh).get('a', {}).get('state') in ('leader', 'voter'), 'a votes')
-    with open(place + '/filler', 'wb') as file:
-        left = os.statvfs(place)
-        os.posix_fallocate(file.fileno(), 0, left.f_bavail * left.f_bsize)
+    def fill():
+        """Fails where its etcd took some of what was left meanwhile."""
+        with open(place + '/filler', 'wb') as file, contextlib.suppress(OSError):
+            left = os.statvfs(place)
+            os.posix_fallocate(file.fileno(), 0, left.f_bavail * left.f_bsize)
+            return True
+    wait_until(fill, 'a full disk')
     wait_until(lambda: 'its reserve was given up' in node.log, 'a word of the full disk')
     # Whatever that did to its etcd: it votes, and nothing can be agreed on without it.
     mesh['b'].kill()
@@ -213,23 +218,28 @@ def test_a_full_disk_stops_no_voter_for_good(world):
     wait_until(lambda: votes(mesh).get('a') in ('leader', 'voter'), 'a says that it votes')
 
 
-def write_history(mesh, name, mebibytes, keys=lambda _: b'filler'):
-    """Writes to the voters' etcd, as a rule one key again and again; what it says when it takes no more."""
+def ask_etcd(mesh, name, path, bodies):
+    """Asks a voter's etcd with each of them; what it says when it refuses one."""
     folder = f'{mesh.tls}/nodes/{name}'
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
     context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
     context.load_cert_chain(f'{folder}/ledger.pem', f'{folder}/ledger.key')
-    value = base64.b64encode(os.urandom(PIECE_KIB << 10)).decode()
-    def write():
+    def ask():
         connection = http.client.HTTPSConnection('127.0.0.1', ETCD_PORT, context=context, timeout=CHANGE_SECONDS)
-        for number in range((mebibytes << 10) // PIECE_KIB):
-            key = base64.b64encode(keys(number)).decode()
-            connection.request('POST', '/v3/kv/put', json.dumps({'key': key, 'value': value}))
+        for body in bodies:
+            connection.request('POST', path, json.dumps(body))
             answer = connection.getresponse()
             text = answer.read().decode()
             if answer.status != 200:
                 return text
-    return within(mesh.space(name), write)
+    return within(mesh.space(name), ask)
+
+
+def write_history(mesh, name, mebibytes, keys=lambda _: b'filler'):
+    """Writes to the voters' etcd, as a rule one key again and again; what it says when it takes no more."""
+    value = base64.b64encode(os.urandom(PIECE_KIB << 10)).decode()
+    return ask_etcd(mesh, name, '/v3/kv/put', (
+        {'key': base64.b64encode(keys(number)).decode(), 'value': value} for number in range((mebibytes << 10) // PIECE_KIB)))
 
 
 def with_quota(world, names, mebibytes, **settings):
@@ -256,8 +266,9 @@ def filled_up(world, names):
     quiet = mesh.weft('mesh', 'status')
     assert quiet.code == 0 and 'ledger.quota' not in quiet.all, quiet
     # Nearly full: all goes on, and all say so.
-    refusal = write_history(mesh, names[0], SHORT_MIB)
-    assert refusal is None, refusal
+    refusals = [write_history(mesh, names[0], EARLY_MIB),
+                *(ask_etcd(mesh, name, '/v3/maintenance/defragment', [{}]) for name in names), write_history(mesh, names[0], LATE_MIB)]
+    assert not any(refusals), refusals
     wait_until(lambda: all('fill more than 80 % of its quota' in node.log for node in mesh.nodes.values()), 'a warning of each voter')
     warned = mesh.weft('mesh', 'status')
     assert warned.code == 0 and 'raise `ledger.quota`' in warned.errors, warned
@@ -269,8 +280,10 @@ def filled_up(world, names):
     refusal = write_history(mesh, names[0], QUOTA_MIB)
     assert refusal and 'space exceeded' in refusal, refusal
     wait_until(lambda: numbers(mesh, names[0])['weft_ledger_alarms'] > 0, 'an alarm among the numbers')
-    wait_until(lambda: 'takes publications again' in mesh[names[0]].log, 'room in the database', ROOM_SECONDS)
-    assert 'has the alarm NOSPACE' in mesh[names[0]].log
+    # The alarm is of the one whose file was full first.
+    first = wait_until(lambda: next((node for node in mesh.nodes.values() if 'takes publications again' in node.log), None),
+                       'room in the database', ROOM_SECONDS)
+    assert 'has the alarm NOSPACE' in first.log
     assert mesh[names[0]].log.count('fill more than 80 % of its quota') == 1, 'it is said more than once'
     ours.write({'word': 'second\n'})
     ours.commit()
