@@ -36,28 +36,13 @@ extension MeshFlags {
         try await ask { client, _ in
             let voters = LedgerVoters(client.links, join: client.join)
             switch try await voters.find() {
-            case .voters: return try await Self.patiently(patience) { try await question(voters) }
+            case .voters: return try await voters.patiently(until: .now + patience, pause: Self.votersPause, question)
             case .none:
                 throw UsageError(
                     "this mesh has no ledger: name one, three or five nodes under `ledger.voters` in all nodes' configs "
                         + "(`weft ca init` does it for meshes of three nodes and more)")
             case .silence(let reasons):
                 throw UsageError("no node of the mesh answers:\n  " + reasons.joined(separator: "\n  "))
-            }
-        }
-    }
-
-    private static func patiently<Value>(_ limit: Duration, _ question: () async throws -> Value) async throws -> Value
-    {
-        let start = ContinuousClock.now
-        var isTold = false
-        while true {
-            do {
-                return try await question()
-            } catch LedgerError.unavailable(let reason) where start.duration(to: .now) < limit {
-                if !isTold { Failure.note("waiting for the voters: \(reason)") }
-                isTold = true
-                try await Task.sleep(for: votersPause)
             }
         }
     }

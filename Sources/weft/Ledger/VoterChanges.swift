@@ -138,16 +138,7 @@ struct VoterChanges {
 
     /// Asks any voter, until it is done: etcd changes nothing while a member is not well, or has just come.
     func patiently<Value: Sendable>(_ ask: (LedgerVoters) async throws -> Value) async throws -> Value {
-        var isTold = false
-        while true {
-            do {
-                return try await ask(voters)
-            } catch LedgerError.unavailable(let reason) where start.duration(to: .now) < limit {
-                if !isTold { Failure.note("waiting for the voters: \(reason)") }
-                isTold = true
-                try await Task.sleep(for: Self.pause)
-            }
-        }
+        try await voters.patiently(until: start + limit, pause: Self.pause, ask)
     }
 
     private func wait(_ what: String, until isDone: () async -> Bool) async throws {
