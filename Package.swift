@@ -330,8 +330,8 @@ let package = Package(
     ]
         + (benchmarks.isEmpty
             ? [] : [.package(url: "https://github.com/ordo-one/benchmark", exact: "1.38.1", traits: [])]),
-    targets: recompiled(
-        (stories.isEmpty ? modules : withoutStories(modules) + stories) + fuzzing + benchmarks + gossip),
+    targets: selected(
+        recompiled((stories.isEmpty ? modules : withoutStories(modules) + stories) + fuzzing + benchmarks + gossip)),
     swiftLanguageModes: [.v6]
 )
 
@@ -345,14 +345,32 @@ func recompiled(_ targets: [Target]) -> [Target] {
     let swift = Set(targets.filter { $0.type != .system && !shims.contains($0.name) }.map(\.name))
     var below: [String: Set<String>] = [:]
     for target in targets {
-        let direct = target.dependencies.compactMap { dependency in
-            if case .byNameItem(let name, _) = dependency { name } else { nil }
-        }
+        let direct = target.localDependencies
         let all = direct.reduce(into: Set(direct)) { $0.formUnion(below[$1] ?? []) }
         below[target.name] = all
         target.dependencies += all.subtracting(direct).intersection(swift).sorted().map { .byName(name: $0) }
     }
     return targets
+}
+
+/// With `WEFT_TESTS=Git,Layers`, only those modules' tests and what they import. SwiftPM links all test targets into one
+/// program, so `swift test --filter` alone would compile everything.
+func selected(_ targets: [Target]) -> [Target] {
+    guard let names = Context.environment["WEFT_TESTS"], !names.isEmpty else { return targets }
+    var needed = Set(names.split(separator: ",").map { "\($0)Tests" })
+    var count = 0
+    while needed.count > count {
+        count = needed.count
+        needed.formUnion(targets.filter { needed.contains($0.name) }.flatMap(\.localDependencies))
+    }
+    return targets.filter { needed.contains($0.name) }
+}
+
+extension Target {
+    /// The targets of this package that it depends on.
+    var localDependencies: [String] {
+        dependencies.compactMap { if case .byNameItem(let name, _) = $0 { name } else { nil } }
+    }
 }
 
 extension Target.Dependency {
