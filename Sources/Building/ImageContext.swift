@@ -16,7 +16,7 @@ package final class ImageContext: ContextNames, Sendable {
     private let scope: PathBytes
     /// What builders leave out.
     private let ignore: any PathMatcher
-    /// What werf leaves out of digests: it asks the patterns in an older way (werf.md 2.4).
+    /// What werf leaves out of digests: it asks the patterns in an older way (Digests.md#tree-checksum).
     private let digestIgnore: any PathMatcher
     /// Builders may take files that werf's digests leave out.
     private let hasDeepExceptions: Bool

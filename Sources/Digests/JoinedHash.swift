@@ -1,4 +1,4 @@
-// werf's hash primitives: texts joined by `:::` and hashed (werf.md 0.3).
+// werf's hash primitives: texts joined by `:::` and hashed (Digests.md#hash-functions).
 
 package enum JoinedHash {
     static let separator = ":::"

@@ -2,7 +2,7 @@
 import Digests
 import Locks
 
-/// A lock of one fleet: all that publish to one repo have the same client id (werf.md 8.5).
+/// A lock of one fleet: all that publish to one repo have the same client id (Locks.md#client-id).
 package struct LockID: Hashable, Sendable {
     /// Any word: a repo's tag may bear an id that another server gave out, and whoever asks here for a new one gets it. So
     /// what one host may take is bounded (MeshLeases), and not by whose name.

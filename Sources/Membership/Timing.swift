@@ -56,7 +56,7 @@ package struct Timing: Hashable, Sendable {
     package static let newsMax = 8192
     /// Addresses to join by.
     package static let seedsMax = 64
-    /// A clock this far off the median of its peers is wrong, milliseconds (design 5.7).
+    /// A clock this far off the median of its peers is wrong, milliseconds (Publishing.md).
     package static let clockOffsetMax: Int64 = 2000
 
     /// The time that a suspected member has to refute.

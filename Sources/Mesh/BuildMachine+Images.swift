@@ -26,7 +26,7 @@ extension BuildMachine {
         return [.report(.imageStarted(image: images[index].name)), question]
     }
 
-    /// What dependencies give to build arguments (werf.md 1.5).
+    /// What dependencies give to build arguments (WerfYaml.md#dependencies).
     private func arguments(of index: Int) -> [String: String] {
         let image = request.images[index]
         var arguments: [String: String] = [:]

@@ -94,7 +94,7 @@ extension BuildMachine {
             holders: places.holders(of: [content]))
     }
 
-    /// The labels that werf reads (werf.md 2.8).
+    /// The labels that werf reads (Tags.md#labels).
     private func labels(
         _ image: Int, _ digest: StageDigest, _ rule: NameRule, parent: StageID?
     ) -> [String: String] {

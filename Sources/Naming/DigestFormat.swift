@@ -7,7 +7,7 @@ package enum DigestFormat {
     package static let version = "1.2"
 
     /// What werf keeps in the label `werf-stage-content-digest` of a stage that it built: the digest of a stage that
-    /// would follow it with no inputs of its own (werf.md 2.2).
+    /// would follow it with no inputs of its own (Digests.md#stage-digest).
     package static func content(of digest: StageDigest, rule: NameRule) -> StageDigest {
         var parts = rule.platform.map { [$0] } ?? []
         parts += [version, rule.keyword + "-content", "", digest.hex, ""]

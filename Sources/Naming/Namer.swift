@@ -5,7 +5,7 @@ package import Stages
 /// A machine: told of stages and of what was chosen for them, it answers with digests.
 ///
 /// Naming can't be one pass, because a digest may contain the image name of another stage, which is known only when
-/// that stage was found or published (werf.md 2.6). A stage *waits* while its name needs another's.
+/// that stage was found or published (Digests.md#staged-images). A stage *waits* while its name needs another's.
 package struct Namer: Sendable {
     package enum Event: Sendable {
         /// A stage and how it is named. Stages are added in the order of their indices.

@@ -5,7 +5,7 @@ package import Mesh
 import Stages
 package import Transport
 
-/// Who proposes, and for which class, is taken from the link's certificate and never from the proposal (design 5.8).
+/// Who proposes, and for which class, is taken from the link's certificate and never from the proposal (Security.md).
 package struct LedgerService: Sendable {
     /// Unix milliseconds that a publication may be ahead of this node's clock: whoever publishes into the future displaces
     /// what comes later.

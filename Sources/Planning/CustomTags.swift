@@ -1,4 +1,5 @@
-// Further tags of final images (`--add-custom-tag`): every image gets good ones of its own, or nothing is built (werf.md 7).
+// Further tags of final images (`--add-custom-tag`): every image gets good ones of its own, or nothing is built
+// (Tags.md#custom-tags).
 
 package struct CustomTags: Sendable {
     private let templates: [TagTemplate]

@@ -1,9 +1,9 @@
 // Stages that secondary repos offer: each counts as there where neither the build's own repo nor one before has another.
 package import Digests
 
-/// werf chooses in its own repo first, then in each secondary one (werf.md 3.3), always the oldest stage that is not older
-/// than its parent. So of each repo only those stages are offered that are younger than all that are there already: one of
-/// these is chosen exactly where nothing else can be.
+/// werf chooses in its own repo first, then in each secondary one (Publishing.md#choosing-a-stage), always the oldest
+/// stage that is not older than its parent. So of each repo only those stages are offered that are younger than all
+/// that are there already: one of these is chosen exactly where nothing else can be.
 package struct OfferedStages: Sendable {
     private var places: [StageID: Int] = [:]
     /// What the build's own repo had when these were offered.

@@ -1,4 +1,4 @@
-// Names of the small tags that werf keeps beside stages, so that its cleanup knows our images (werf.md 3.7).
+// Names of the small tags that werf keeps beside stages, so that its cleanup knows our images (Tags.md#service-tags).
 package import Digests
 
 package enum ServiceTags {

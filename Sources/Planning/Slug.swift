@@ -1,4 +1,4 @@
-// werf's slugs: names made fit for a docker tag, with a short hash of what they were (werf.md 7).
+// werf's slugs: names made fit for a docker tag, with a short hash of what they were (Tags.md#custom-tags).
 import Digests
 
 package enum Slug {

@@ -53,7 +53,7 @@ package struct TagListing: Sendable {
 
     package func isRejected(_ id: StageID) -> Bool { rejected[id.digest]?.contains(id.timestamp) ?? false }
 
-    /// werf's rule for stages without git mappings: the oldest (werf.md 3.2).
+    /// werf's rule for stages without git mappings: the oldest (Publishing.md#choosing-a-stage).
     package func choice(of digest: StageDigest, notBefore parent: Int64 = 0) -> StageID? {
         candidates(of: digest, notBefore: parent).first
     }

@@ -1,4 +1,4 @@
-// Names of exported images with the image's own words in them: `registry/app:%image%-latest` (werf.md 7).
+// Names of exported images with the image's own words in them: `registry/app:%image%-latest` (Tags.md#custom-tags).
 
 package struct TagTemplate: Hashable, Sendable {
     /// What a template is filled with.

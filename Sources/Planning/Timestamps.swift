@@ -5,7 +5,7 @@ package enum Timestamps {
     /// 13 decimal digits: the tag has no room for more, which lasts until the year 2286.
     package static let greatest: Int64 = 9_999_999_999_999
 
-    /// Milliseconds that a publication may be ahead of this host's clock and still be believed (design 5.7).
+    /// Milliseconds that a publication may be ahead of this host's clock and still be believed (Publishing.md).
     package static let aheadMax: Int64 = 10 * 60 * 1_000
 
     /// The greater of `now`, one more than the greatest ever given for the digest, and the parent's (unix ms).

@@ -1,4 +1,4 @@
-// A publication's record in the ledger, and its tag (design 5.7).
+// A publication's record in the ledger, and its tag (Publishing.md).
 import Digests
 import Images
 import Ledgers
@@ -7,7 +7,7 @@ import Planning
 import Stages
 
 extension Agreement {
-    /// Milliseconds that this host's clock may be off half of the others (design 5.7).
+    /// Milliseconds that this host's clock may be off half of the others (Publishing.md).
     private static let clockOffsetMax: Int64 = 2_000
 
     /// Everybody chooses the oldest stage: one that bears a wrong time would displace others, or never be chosen.

@@ -1,4 +1,5 @@
-// Publications that were cut short are finished, stages of no use are given up, and a repo has one ledger (design 5.7).
+// Publications that were cut short are finished, stages of no use are given up, and a repo has one ledger
+// (Publishing.md).
 import Digests
 import Images
 import Ledgers

@@ -1,4 +1,4 @@
-// How builders agree on one publication of a stage: candidates, choice, record, tag, check (design 5.7).
+// How builders agree on one publication of a stage: candidates, choice, record, tag, check (Publishing.md).
 import Digests
 import Images
 import Ledgers
@@ -203,7 +203,7 @@ struct Agreement: Sendable {
     }
 
     /// Whether another host published a stage at the same time: werf and weft alike choose the oldest from now on, so this
-    /// build does, too (design 5.7).
+    /// build does, too (Publishing.md).
     private func hasOlder(than id: StageID, _ order: PublishOrder) async throws -> Bool {
         let first = try await tags.listed().choice(of: order.digest, notBefore: order.parent?.timestamp ?? 0)
         return first.map { $0 < id } ?? false

@@ -1,4 +1,4 @@
-// Gives images their further tags, and tells werf's cleanup whose they are (werf.md 7).
+// Gives images their further tags, and tells werf's cleanup whose they are (Tags.md#custom-tags).
 import Digests
 import Images
 package import Planning
@@ -30,7 +30,7 @@ package struct CustomTagger: Sendable {
         return try await markers.labels(at: ServiceTags.customTag(tag))?[Self.stageLabel] == record.facts.id.description
     }
 
-    /// Whether the tag has the image, in whatever manifest: a check asks for no more, as in werf (werf.md 7).
+    /// Whether the tag has the image, in whatever manifest: a check asks for no more, as in werf (Tags.md#custom-tags).
     func leads(_ tag: String, to record: ImageRecord) async throws -> Bool {
         try await images.client.imageManifest(at: tag, of: images.repository)?.config.digest == record.facts.imageID
     }

@@ -11,7 +11,7 @@ package struct ExportedImage: Sendable {
     /// Where the layers come from.
     let origin: BaseImage
 
-    /// Labels that only builds need begin with this (werf.md 5.5).
+    /// Labels that only builds need begin with this (Tags.md#labels).
     private static let buildLabelPrefix = "werf"
 
     init(_ origin: BaseImage, layers: [Descriptor], addedLabels: [String: String]) {

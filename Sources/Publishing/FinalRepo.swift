@@ -1,4 +1,4 @@
-// The repo that final images are copied to (`--final-repo`): each under the name of its last stage (werf.md 3.6).
+// The repo that final images are copied to (`--final-repo`): each under the name of its last stage (Registries.md).
 import BlobStore
 import Building
 import Digests

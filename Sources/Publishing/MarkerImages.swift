@@ -1,4 +1,4 @@
-// Tiny images of which only the tag and the labels say something, as werf writes them into a repo (werf.md 3.7).
+// Tiny images of which only the tag and the labels say something, as werf writes them into a repo (Tags.md).
 import Digests
 package import Images
 import Locks

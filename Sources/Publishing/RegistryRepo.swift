@@ -202,7 +202,7 @@ package final class RegistryRepo: RejectingRepo {
         }
     }
 
-    /// A registry that does not let us write such a tag has the images all the same (werf.md 3.7).
+    /// A registry that does not let us write such a tag has the images all the same (Tags.md#service-tags).
     private func putMissing(_ tag: String, labels: [String: String]) async throws {
         guard await !seen.contains(tag) else { return }
         do {

@@ -38,7 +38,7 @@ package struct ImageRecord: Sendable {
         self.stages = stages
     }
 
-    /// The same image where it was copied to. Its stages were not: they stay where they are (werf.md 6.1).
+    /// The same image where it was copied to. Its stages were not: they stay where they are (Output.md#build-report).
     package func copied(to repo: String, as facts: StageFacts) -> ImageRecord {
         ImageRecord(
             name: name, configType: configType, repo: repo, facts: facts, platform: platform, isFinal: isFinal,

@@ -1,4 +1,4 @@
-// Where a build report goes, and in which form: its extension decides (werf.md 6.3).
+// Where a build report goes, and in which form: its extension decides (Output.md#build-report).
 
 package struct BuildReportPath: Equatable, Sendable {
     package enum Format: Sendable {

@@ -1,4 +1,4 @@
-// The sets of a build: how werf numbers, names and lists their images (werf.md 4.2).
+// The sets of a build: how werf numbers, names and lists their images (Output.md#build-plan).
 
 package struct PlanText: Sendable {
     private struct Place {

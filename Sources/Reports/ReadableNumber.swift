@@ -1,4 +1,4 @@
-// Sizes, times and dates as werf prints them (werf.md 14).
+// Sizes, times and dates as werf prints them (Output.md#console).
 
 package enum ReadableNumber {
     private static let units = ["KiB", "MiB", "GiB", "TiB", "PiB", "EiB"]

@@ -142,7 +142,7 @@ extension DockerfileLowering {
     }
 
     /// werf takes the reference of another stage when no stage is built yet, so that it is empty in the inputs; the
-    /// digest has it as its last part (werf.md 2.6).
+    /// digest has it as its last part (Digests.md#staged-images).
     private mutating func appendFrom(_ stage: BuildStage, _ walk: inout Walk) {
         var text = ""
         var onStage: NameWord?

@@ -42,9 +42,9 @@ package struct ImageRecipe: Sendable {
 
 /// What goes into digests for files of the build context. Paths and patterns are relative to the context.
 package protocol ContextNames: Sendable {
-    /// werf's checksum for COPY and ADD of an unstaged image (werf.md 2.5).
+    /// werf's checksum for COPY and ADD of an unstaged image (Digests.md#unstaged-images).
     func unstagedChecksum(sources: [String]) throws -> String
-    /// werf's SourcesChecksum of a staged image (werf.md 2.6): `globs` match or it is an error.
+    /// werf's SourcesChecksum of a staged image (Digests.md#staged-images): `globs` match or it is an error.
     func stagedChecksum(globs: [String]) throws -> String
     /// werf's SourcesChecksum of bind mounts of a staged image.
     func stagedChecksum(paths: [String]) throws -> String

@@ -29,7 +29,7 @@ package struct NameInput: Hashable, Sendable {
     }
 }
 
-/// `SHA3(platform?, version, keyword, SHA256(inputs), previous digest?, "", base?)` (werf.md 2.2).
+/// `SHA3(platform?, version, keyword, SHA256(inputs), previous digest?, "", base?)` (Digests.md#stage-digest).
 package struct NameRule: Hashable, Sendable {
     /// Nil for linux/amd64, which stays out of digests.
     package let platform: String?

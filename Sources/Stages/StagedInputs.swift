@@ -1,4 +1,4 @@
-// What werf hashes of each instruction of a staged image (werf.md 2.6).
+// What werf hashes of each instruction of a staged image (Digests.md#staged-images).
 import Dockerfiles
 import Images
 import Projects

@@ -1,4 +1,4 @@
-// werf's two passes of expansion over the instructions of a staged image (werf.md 2.6).
+// werf's two passes of expansion over the instructions of a staged image (Digests.md#staged-images).
 import Dockerfiles
 import Images
 import Projects

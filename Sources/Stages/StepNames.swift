@@ -1,7 +1,7 @@
 // How steps are named: the parts of an unstaged image that nodes keep, and of which no repo has a tag.
 package import Digests
 
-/// What names a step beside its work: a node that is given both finds the step's digest again by itself (design 5.8).
+/// What names a step beside its work: a node that is given both finds the step's digest again by itself (Security.md).
 package struct StepOrigins: Hashable, Sendable {
     /// Nil for linux/amd64, which stays out of digests.
     package let platform: String?

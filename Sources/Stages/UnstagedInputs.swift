@@ -1,4 +1,4 @@
-// What werf hashes of each instruction of an unstaged image (werf.md 2.5).
+// What werf hashes of each instruction of an unstaged image (Digests.md#unstaged-images).
 import Dockerfiles
 import Images
 import Projects

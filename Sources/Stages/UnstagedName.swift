@@ -1,4 +1,4 @@
-// The digest of a whole unstaged Dockerfile image, item by item as werf collects them (werf.md 2.5).
+// The digest of a whole unstaged Dockerfile image, item by item as werf collects them (Digests.md#unstaged-images).
 import Dockerfiles
 import Images
 import Projects

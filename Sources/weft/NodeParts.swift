@@ -139,7 +139,7 @@ struct NodeParts {
         }
     }
 
-    /// As in werf, WERF_HOME goes before --home-dir (werf.md 0.2).
+    /// As in werf, WERF_HOME goes before --home-dir (Commands.md#files).
     static func homeDirectory(_ written: String?, _ environment: [String: String]) -> String {
         if let home = environment["WERF_HOME"], !home.isEmpty { return home }
         return written ?? (environment["HOME"] ?? "/root") + "/.werf"

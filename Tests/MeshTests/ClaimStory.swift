@@ -178,7 +178,7 @@ final class ClaimStory: Sendable {
         return isMade
     }
 
-    /// P2: nobody starts what is being built, or was built, at a node that lives.
+    /// Nobody starts what is being built, or was built, at a node that lives.
     private func check(_ running: Running) {
         guard kind == .agreeing else { return }
         let (others, makers, haveHomesMoved) = state.withLock { state in

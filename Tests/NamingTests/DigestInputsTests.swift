@@ -11,7 +11,7 @@ import Testing
     private let first = StageIndex(image: 0, number: 0)
     private let second = StageIndex(image: 0, number: 1)
 
-    /// Hashes what was told, in werf's form (werf.md 2.2).
+    /// Hashes what was told, in werf's form (Digests.md#stage-digest).
     private func recomputed(_ inputs: [DigestInput]) -> StageDigest {
         let named = Dictionary(inputs.map { ($0.label, $0.words) }, uniquingKeysWith: { $1 })
         let words = inputs.filter { !["platform", "stage", "built on", "base"].contains($0.label) }.flatMap(\.words)

@@ -1,4 +1,4 @@
-// Names made of templates, as werf.md 7 has them.
+// Names made of templates, as werf makes them (Tags.md#custom-tags).
 import Planning
 import Testing
 

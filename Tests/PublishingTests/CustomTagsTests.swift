@@ -1,4 +1,4 @@
-// Further tags of final images, and what reports say of images that were copied (werf.md 6.1, 7).
+// Further tags of final images, and what reports say of images that were copied (Tags.md, Output.md).
 import Digests
 import Planning
 import Reports

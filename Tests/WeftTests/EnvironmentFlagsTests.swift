@@ -1,4 +1,4 @@
-// Flags from the environment, by werf's rules (werf.md 5.1).
+// Flags from the environment, by werf's rules (Commands.md#environment-variables).
 import Testing
 
 @testable import weft

@@ -10,7 +10,7 @@ package struct PeerIdentity: Hashable, Sendable {
     /// Name of the node or client: `[a-z0-9.-]`, 1 to 63 bytes.
     package let name: String
     package let role: Role
-    /// The class whose rights it has (design 5.8).
+    /// The class whose rights it has (Security.md).
     package let classes: [String]
 
     package init(name: String, role: Role, classes: [String]) {

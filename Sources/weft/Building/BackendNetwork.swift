@@ -23,7 +23,7 @@ enum BackendNetwork: String, CaseIterable {
         self.init(rawValue: word)
     }
 
-    /// It goes before the image's own `network` (werf.md 1.3): names of steps, nodes and this host go by that.
+    /// It goes before the image's own `network` (Dockerfiles.md): names of steps, nodes and this host go by that.
     func given(to image: DockerfileImage) -> DockerfileImage {
         var image = image
         image.network = rawValue

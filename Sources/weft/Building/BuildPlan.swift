@@ -1,4 +1,4 @@
-// The sets of images that a build prints before it begins, with the images inside staged ones (werf.md 4.1).
+// The sets of images that a build prints before it begins, with the images inside staged ones (Output.md#build-plan).
 import Building
 import Mesh
 import Projects

@@ -25,7 +25,7 @@ struct BuildSession {
 
     /// Publications and pulls at once.
     private static let transfersMax = 8
-    /// Builds after one that met a broken stage, as in werf (werf.md 3.5).
+    /// Builds after one that met a broken stage, as in werf (Publishing.md#broken-stages).
     static let retriesMax = 3
     static let again = BuildEvent.warning("building again without what was rejected or lost")
 

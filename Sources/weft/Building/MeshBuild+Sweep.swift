@@ -1,4 +1,4 @@
-// Once an hour a build tells the ledger what was cleaned away from its repo (design 5.7).
+// Once an hour a build tells the ledger what was cleaned away from its repo (Publishing.md).
 import Images
 import Ledgers
 import Peering

@@ -16,7 +16,7 @@ extension EnvironmentCommand {
 struct CommandLineReader {
     let environment: [String: String]
 
-    /// Commands of werf that weft does not have (werf.md 5.5).
+    /// Commands of werf that weft does not have (Werf.md#what-weft-lacks).
     private static let absent: Set<String> = [
         "cleanup", "purge", "cr", "stages", "kube-run", "managed-images", "compose",
         "ci-env", "slugify", "includes", "converge", "plan", "render", "dismiss", "bundle", "helm",

@@ -1,4 +1,4 @@
-// Every flag has a form in the environment, as in werf: `WERF_` and the flag's name in capitals (werf.md 5.1).
+// Every flag has a form in the environment, as in werf: `WERF_` and the flag's name in capitals (Commands.md).
 
 /// One flag's form in the environment.
 struct EnvironmentFlag: Sendable {

@@ -1,6 +1,6 @@
 // Flags of werf that this version has no answer to: said in words, since a script that sets them expects something.
 
-/// One of werf's flags that weft does not have (werf.md 5.2).
+/// One of werf's flags that weft does not have (Werf.md#what-weft-lacks).
 struct UnsupportedFlag: Sendable {
     enum Meaning: Sendable {
         /// The result would be another one: an error.

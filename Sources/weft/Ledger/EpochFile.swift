@@ -3,7 +3,7 @@ import Foundation
 import Ledgers
 import SystemPackage
 
-/// The epoch that this host knows: a ledger of another one is refused (design 5.7).
+/// The epoch that this host knows: a ledger of another one is refused (Publishing.md).
 struct EpochFile {
     private let path: FilePath
 

@@ -1,4 +1,4 @@
-// `weft synchronization`: a lock server for werf on one host, with werf's flags (werf.md 8.8).
+// `weft synchronization`: a lock server for werf on one host, with werf's flags (Locks.md#servers).
 import ArgumentParser
 import Foundation
 import LockServer
