@@ -1,4 +1,4 @@
-// Which paths of a tree count: the matchers that werf combines (facts: ls-tree checksum).
+// Which paths of a tree count: the matchers that werf combines (Digests.md#tree-checksum).
 
 /// Paths are formatted: relative to the tree's root, cleaned, the root is empty.
 package protocol PathMatcher: Sendable {

@@ -1,4 +1,4 @@
-// werf's checksum of the part of a tree that a matcher selects (facts: ls-tree checksum, files checksum).
+// werf's checksum of the part of a tree that a matcher selects (Digests.md#tree-checksum).
 import Digests
 
 package enum TreeChecksum {
