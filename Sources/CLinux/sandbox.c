@@ -22,8 +22,32 @@
 
 static int result(long code) { return code < 0 ? -errno : (int)code; }
 
+// glibc wraps the mount API from 2.36 on, and the binary has to start with 2.35 (Ubuntu 22.04).
+static int sys_open_tree(int directory, const char *path, unsigned flags) {
+    return (int)syscall(SYS_open_tree, directory, path, flags);
+}
+
+static int sys_mount_setattr(int directory, const char *path, unsigned flags, struct mount_attr *attributes,
+                             size_t size) {
+    return (int)syscall(SYS_mount_setattr, directory, path, flags, attributes, size);
+}
+
+static int sys_move_mount(int from, const char *from_path, int to, const char *to_path, unsigned flags) {
+    return (int)syscall(SYS_move_mount, from, from_path, to, to_path, flags);
+}
+
+static int sys_fsopen(const char *type, unsigned flags) { return (int)syscall(SYS_fsopen, type, flags); }
+
+static int sys_fsconfig(int fs, unsigned command, const char *key, const void *value, int auxiliary) {
+    return (int)syscall(SYS_fsconfig, fs, command, key, value, auxiliary);
+}
+
+static int sys_fsmount(int fs, unsigned flags, unsigned attributes) {
+    return (int)syscall(SYS_fsmount, fs, flags, attributes);
+}
+
 int linux_bind(int source, const char *target, int read_only, int users) {
-    int tree = open_tree(source, "", OPEN_TREE_CLONE | OPEN_TREE_CLOEXEC | AT_EMPTY_PATH);
+    int tree = sys_open_tree(source, "", OPEN_TREE_CLONE | OPEN_TREE_CLOEXEC | AT_EMPTY_PATH);
     if (tree < 0) return -errno;
     int code = 0;
     struct mount_attr attributes = {.attr_set = read_only ? MOUNT_ATTR_RDONLY : 0};
@@ -31,8 +55,9 @@ int linux_bind(int source, const char *target, int read_only, int users) {
         attributes.attr_set |= MOUNT_ATTR_IDMAP;
         attributes.userns_fd = users;
     }
-    if (attributes.attr_set && mount_setattr(tree, "", AT_EMPTY_PATH, &attributes, sizeof attributes)) code = -errno;
-    if (!code && move_mount(tree, "", AT_FDCWD, target, MOVE_MOUNT_F_EMPTY_PATH)) code = -errno;
+    if (attributes.attr_set && sys_mount_setattr(tree, "", AT_EMPTY_PATH, &attributes, sizeof attributes))
+        code = -errno;
+    if (!code && sys_move_mount(tree, "", AT_FDCWD, target, MOVE_MOUNT_F_EMPTY_PATH)) code = -errno;
     close(tree);
     return code;
 }
@@ -131,7 +156,7 @@ int linux_set_attribute(int file, const char *name, const void *value, size_t co
 
 int linux_disable_devices(const char *mount_point) {
     struct mount_attr attributes = {.attr_set = MOUNT_ATTR_NODEV};
-    return result(mount_setattr(AT_FDCWD, mount_point, AT_SYMLINK_NOFOLLOW, &attributes, sizeof attributes));
+    return result(sys_mount_setattr(AT_FDCWD, mount_point, AT_SYMLINK_NOFOLLOW, &attributes, sizeof attributes));
 }
 
 int linux_may_raise_limits(void) {
@@ -144,28 +169,28 @@ int linux_may_raise_limits(void) {
 
 static int configure_layers(int fs, const char *const *lower, int count, const char *upper, const char *work) {
     for (int i = 0; i < count; i++)
-        if (fsconfig(fs, FSCONFIG_SET_STRING, "lowerdir+", lower[i], 0)) return -errno;
+        if (sys_fsconfig(fs, FSCONFIG_SET_STRING, "lowerdir+", lower[i], 0)) return -errno;
     // A layer must stand alone: no redirects into, and no metadata-only copies of, what lies below.
-    if (fsconfig(fs, FSCONFIG_SET_STRING, "redirect_dir", upper ? "off" : "nofollow", 0)) return -errno;
-    if (fsconfig(fs, FSCONFIG_SET_STRING, "metacopy", "off", 0)) return -errno;
+    if (sys_fsconfig(fs, FSCONFIG_SET_STRING, "redirect_dir", upper ? "off" : "nofollow", 0)) return -errno;
+    if (sys_fsconfig(fs, FSCONFIG_SET_STRING, "metacopy", "off", 0)) return -errno;
     if (upper) {
-        if (fsconfig(fs, FSCONFIG_SET_STRING, "upperdir", upper, 0)) return -errno;
-        if (fsconfig(fs, FSCONFIG_SET_STRING, "workdir", work, 0)) return -errno;
-        if (fsconfig(fs, FSCONFIG_SET_STRING, "index", "off", 0)) return -errno;
+        if (sys_fsconfig(fs, FSCONFIG_SET_STRING, "upperdir", upper, 0)) return -errno;
+        if (sys_fsconfig(fs, FSCONFIG_SET_STRING, "workdir", work, 0)) return -errno;
+        if (sys_fsconfig(fs, FSCONFIG_SET_STRING, "index", "off", 0)) return -errno;
         // Without it the unmount syncs the whole file system that holds `upper`.
-        if (fsconfig(fs, FSCONFIG_SET_FLAG, "volatile", NULL, 0)) return -errno;
+        if (sys_fsconfig(fs, FSCONFIG_SET_FLAG, "volatile", NULL, 0)) return -errno;
     }
-    return result(fsconfig(fs, FSCONFIG_CMD_CREATE, NULL, NULL, 0));
+    return result(sys_fsconfig(fs, FSCONFIG_CMD_CREATE, NULL, NULL, 0));
 }
 
 int linux_mount_layers(const char *const *lower, int count, const char *upper, const char *work, const char *target) {
-    int fs = fsopen("overlay", FSOPEN_CLOEXEC);
+    int fs = sys_fsopen("overlay", FSOPEN_CLOEXEC);
     if (fs < 0) return -errno;
     int code = configure_layers(fs, lower, count, upper, work);
-    int mounted = code < 0 ? -1 : fsmount(fs, FSMOUNT_CLOEXEC, 0);
+    int mounted = code < 0 ? -1 : sys_fsmount(fs, FSMOUNT_CLOEXEC, 0);
     if (code >= 0) code = result(mounted);
     if (mounted >= 0) {
-        code = result(move_mount(mounted, "", AT_FDCWD, target, MOVE_MOUNT_F_EMPTY_PATH));
+        code = result(sys_move_mount(mounted, "", AT_FDCWD, target, MOVE_MOUNT_F_EMPTY_PATH));
         close(mounted);
     }
     close(fs);
@@ -173,13 +198,14 @@ int linux_mount_layers(const char *const *lower, int count, const char *upper, c
 }
 
 int linux_cgroup_tree(const char *const *controllers, int count) {
-    int fs = fsopen("cgroup", FSOPEN_CLOEXEC);
+    int fs = sys_fsopen("cgroup", FSOPEN_CLOEXEC);
     if (fs < 0) return -errno;
     int code = 0;
     for (int i = 0; i < count && !code; i++)
-        if (fsconfig(fs, FSCONFIG_SET_FLAG, controllers[i], NULL, 0)) code = -errno;
-    if (!code && fsconfig(fs, FSCONFIG_CMD_CREATE, NULL, NULL, 0)) code = -errno;
-    if (!code) code = result(fsmount(fs, FSMOUNT_CLOEXEC, MOUNT_ATTR_NOSUID | MOUNT_ATTR_NODEV | MOUNT_ATTR_NOEXEC));
+        if (sys_fsconfig(fs, FSCONFIG_SET_FLAG, controllers[i], NULL, 0)) code = -errno;
+    if (!code && sys_fsconfig(fs, FSCONFIG_CMD_CREATE, NULL, NULL, 0)) code = -errno;
+    if (!code)
+        code = result(sys_fsmount(fs, FSMOUNT_CLOEXEC, MOUNT_ATTR_NOSUID | MOUNT_ATTR_NODEV | MOUNT_ATTR_NOEXEC));
     close(fs);
     return code;
 }
