@@ -3,7 +3,8 @@ import glob, json, os, subprocess, time
 from mesh_faults import small_disk
 from mesh_world import SLOTS, Mesh
 from services import wait_until
-from world import SHELL, busybox, finish, image, long, werf
+from tiers import long
+from world import SHELL, busybox, finish, image, werf
 
 STEPS = SHELL + 'RUN echo one > /one\nRUN echo two > /two\n'
 HOURS = 3600
@@ -97,9 +98,9 @@ def big_layers(node):
     return set(glob.glob(f'{node.store}/layers/*/fs/big'))
 
 
+@long
 def test_a_node_without_room_does_not_wait_for_its_leases(world):
     """It would take no stage for two hours."""
-    long()
     mesh = Mesh(world, 'a', start=False, capacity={'slots': SLOTS, 'memory': '1GiB', 'reserve': '30MiB'})
     small_disk(world, mesh['a'], 64)
     mesh.start()
@@ -111,9 +112,9 @@ def test_a_node_without_room_does_not_wait_for_its_leases(world):
     wait_until(lambda: not mesh.status()['a']['full'], 'room', CLEANING_SECONDS_MAX, pause=1)
 
 
+@long
 def test_a_node_keeps_its_store_within_its_size(world):
     """`capacity.disk`: a build needs more than is left of it, and goes on; what older ones left goes meanwhile."""
-    long()
     mesh = Mesh(world, 'a', capacity={'slots': SLOTS, 'memory': '1GiB', 'reserve': '1MiB', 'disk': '1GiB'})
     node, flags = mesh['a'], mesh.flags(work={'here': 'never'})
     for name in ('one', 'two'):

@@ -4,7 +4,7 @@ from images import diff_ids, files, push_shell
 from services import wait_until
 from traces import areas, assert_clean, mounts, traces
 from two_builds import assert_once
-from world import assert_safe, busybox, finish, image, werf
+from world import busybox, finish, image, werf
 
 KILLS = 20
 KILLS_PER_VERSION = 5
@@ -69,7 +69,7 @@ def test_killed_builds_end_with_the_same_images(world):
         assert_same(content(registry, 'shop', run.report), content(registry, 'reference', reference.report))
         assert_clean(world, stores=[world.store, world.path('reference')], states=states)
         after = registry.digests('shop')
-        assert_safe(before.items() <= after.items(), 'a tag was overwritten or went away')
+        assert before.items() <= after.items(), 'a tag was overwritten or went away'
         before = after
     assert len(states) > 1, 'no run was killed while it worked'
 

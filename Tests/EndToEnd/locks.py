@@ -4,7 +4,6 @@ import lock_clients
 from mesh_ledger import leader, with_ledger
 from mesh_world import CLIENT
 from services import free_port, wait_until
-from world import assert_safe
 
 FLEET = '7f2a9c1e-0b1d-4c55-9a51-6f1f7d0c9e11'
 NAMES = 4
@@ -59,20 +58,20 @@ def assert_one_at_a_time(events):
     for event in sorted(events, key=lambda event: event['at']):
         uuid = event.get('uuid')
         if event['event'] == 'taken':
-            assert_safe(uuid not in holders, f'{uuid} was given twice')
+            assert uuid not in holders, f'{uuid} was given twice'
             holders[uuid] = {'lock': event['lock'], 'from': event['at'], 'sure': event['asked'] + lock_clients.LEASE, 'to': None}
         elif event['event'] == 'kept':
             holders[uuid]['sure'] = event['asked'] + lock_clients.LEASE
             others = [other for other, held in holders.items() if held['lock'] == event['lock'] and holders[uuid]['from'] < held['from'] < event['asked']]
-            assert_safe(not others, f'{uuid} was told that it has what {others} got meanwhile')
+            assert not others, f'{uuid} was told that it has what {others} got meanwhile'
         elif event['event'] == 'lost':
-            assert_safe(event['at'] >= holders[uuid]['sure'], f'{event} comes within its lease')
+            assert event['at'] >= holders[uuid]['sure'], f'{event} comes within its lease'
         elif event['event'] == 'releasing':
             holders[uuid]['to'] = event['at']
     for name in {held['lock'] for held in holders.values()}:
         rows = sorted((held['from'], min(held['to'] or held['sure'], held['sure']), uuid) for uuid, held in holders.items() if held['lock'] == name)
         for (_, end, first), (start, _, second) in zip(rows, rows[1:]):
-            assert_safe(end <= start, f'{first} and {second} had {name} at once, for {end - start:.3f} s')
+            assert end <= start, f'{first} and {second} had {name} at once, for {end - start:.3f} s'
     return holders
 
 

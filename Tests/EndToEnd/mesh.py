@@ -3,7 +3,8 @@ import base64, collections, glob, importlib, json, os, re, shutil, signal, subpr
 from images import HandMade, entry, push_shell, tar
 from mesh_world import Mesh, built_by, holders
 from services import wait_until
-from world import SHELL, busybox, finish, image, long, werf
+from tiers import long
+from world import SHELL, busybox, finish, image, werf
 
 SECRET = 'tell-no-node-4711'
 BLOB_BYTES = 3_000_000
@@ -301,9 +302,9 @@ def test_a_build_on_a_node_s_own_host(world):
     assert steps_run(again) == 0, f'a second build ran stages: {again}'
 
 
+@long
 def test_two_builds_with_one_certificate(world):
     """Each hears its own stages; one that is stopped does not stop the other."""
-    long()
     mesh = Mesh(world)
     mesh.build(echoes(world, 'first', seconds=0))
     left, right = echoes(world, 'left', seconds=4), echoes(world, 'right', seconds=4)
@@ -410,9 +411,9 @@ def test_a_stage_of_the_repo_that_only_the_client_can_pull(world):
     assert world.weft(ours, 'run', 'app', *flags, '--', 'cat', '/both').output == 'one\nsecond\n'
 
 
+@long
 def test_damaged_layers_are_noticed(world):
     """Bytes of a node's blobs changed on its disk: nobody takes them for what they were."""
-    long()
     mesh = Mesh(world)
     ours = project(world)
     mesh.build(ours)
@@ -430,8 +431,8 @@ def test_damaged_layers_are_noticed(world):
     assert_same_images(good, described(world, ours, store=world.path('store-new')))
 
 
+@long
 def test_five_nodes(world):
-    long()
     mesh = Mesh(world, 'abcde')
     ours = echoes(world, 'wide', count=30, seconds=1)
     run = mesh.build(ours)

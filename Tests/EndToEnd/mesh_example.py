@@ -4,7 +4,8 @@ from mesh import assert_same_images, described
 from mesh_faults import small_disk
 from mesh_world import SLOTS, Mesh, Node, built_by
 from services import wait_until
-from world import busybox, finish, long
+from tiers import long
+from world import busybox, finish
 
 EXAMPLE = os.path.join(os.path.dirname(os.path.abspath(__file__)), '../../cluster-config/example')
 # They hold tags of others, and those are each build's own.
@@ -80,10 +81,8 @@ def example(world, names, strike=lambda node: None, before=lambda mesh: None, is
 
 def trial(names, fault, is_short):
     def test(world):
-        if not is_short:
-            long()
         example(world, names, **FAULTS[fault])
-    return test
+    return test if is_short else long(test)
 
 
 for fault in FAULTS:

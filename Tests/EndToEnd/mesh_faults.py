@@ -3,7 +3,8 @@ import os, re, signal, subprocess, time
 from mesh import echoes, project, steps_run
 from mesh_world import SLOTS, Mesh, built_by
 from services import wait_until
-from world import SHELL, Skipped, busybox, finish, image, long, werf
+from tiers import long
+from world import SHELL, Skipped, busybox, finish, image, werf
 
 # What a node that does not answer may cost: it is noticed within 10 s.
 NOTICE_SECONDS_MAX = 12
@@ -82,9 +83,9 @@ def test_a_node_is_paused(world):
     assert set(built_by(mesh.build(more))) == set('abc')
 
 
+@long
 def test_a_node_is_paused_for_a_moment(world):
     """Nothing is given up for two seconds of silence."""
-    long()
     def blink(mesh):
         mesh['b'].pause()
         time.sleep(2)
@@ -108,9 +109,9 @@ def test_a_node_that_nobody_hears(world):
     mesh.wait_for_members({name: 'alive' for name in 'abc'}, seconds=40)
 
 
+@long
 def test_the_client_is_cut_off_for_a_moment(world):
     """Two seconds without a network are not the end of a build."""
-    long()
     mesh = Mesh(world, 'ab')
     ours = waits(world, 4, 5)
     process = mesh.start_build(ours)
@@ -133,9 +134,9 @@ def assert_ran_once(mesh, run, name, count):
         assert f'{name} said {number + 100}' in run.all, f'a line is missing: {run}'
 
 
+@long
 def test_the_client_is_cut_off_and_comes_back(world):
     """It misses all nodes at once: they go on with its stages, and it does not begin them anew, nor itself."""
-    long()
     mesh = Mesh(world, 'ab')
     ours = echoes(world, 'away', count=4, seconds=25)
     process = mesh.start_build(ours)
@@ -150,8 +151,8 @@ def test_the_client_is_cut_off_and_comes_back(world):
     assert_ran_once(mesh, run, 'away', 4)
 
 
+@long
 def test_all_nodes_die(world):
-    long()
     def all_die(mesh):
         for node in mesh.nodes.values():
             node.kill()
@@ -170,8 +171,8 @@ def test_nobody_is_there(world):
     world.fails(ours, 'build', *mesh.flags(work={'here': 'never'}), says='no node of the mesh answers')
 
 
+@long
 def test_a_node_drains(world):
-    long()
     mesh = Mesh(world)
     ours = waits(world, 12, 2)
     process = mesh.start_build(ours)
@@ -188,8 +189,8 @@ def test_a_node_drains(world):
     assert len(titles) == len(set(titles)) == 12, f'a stage ran twice: {sorted(titles)}'
 
 
+@long
 def test_a_node_is_asked_to_end(world):
-    long()
     mesh = Mesh(world)
     ours = waits(world, 12, 3)
     process = mesh.start_build(ours)
@@ -206,8 +207,8 @@ def test_a_node_is_asked_to_end(world):
     mesh.wait_for_members({'a': 'alive', 'b': 'left', 'c': 'alive'}, seconds=5)
 
 
+@long
 def test_a_node_joins_in_the_middle(world):
-    long()
     mesh = Mesh(world, 'a')
     late = mesh.add('late')
     ours = waits(world, 12, 3)
@@ -255,9 +256,9 @@ def test_the_client_is_killed(world):
     mesh.build(waits(world, 3, 0, name='next'))
 
 
+@long
 def test_the_client_vanishes(world):
     """Its network is cut: nobody tells the nodes that it is gone. They wait for it, and end its stages by themselves."""
-    long()
     mesh = Mesh(world)
     ours = waits(world, 6, 100)
     process = mesh.start_build(ours)
@@ -271,9 +272,9 @@ def test_the_client_vanishes(world):
     finish(process)
 
 
+@long
 def test_a_slow_link(world):
     """A node that is hard to reach costs time, and nothing else."""
-    long()
     mesh = Mesh(world)
     mesh['b'].slow('4mbit')
     ours = world.project({
@@ -308,9 +309,9 @@ def test_a_full_disk(world):
     mesh.build(waits(world, 6, 0.5, name='next'))
 
 
+@long
 def test_a_wrong_clock(world):
     """A node an hour ahead builds as the others do."""
-    long()
     mesh = Mesh(world, start=False)
     mesh['b'].start(**mesh.clock(3600))
     mesh['c'].start(**mesh.clock(-120))
@@ -343,9 +344,9 @@ def assert_chains(world, ours, count, steps):
         assert said.split() == [f'{number}.{step}' for step in range(steps)], said
 
 
+@long
 def test_layers_die_with_their_node(world):
     """What only the dead node had is made again."""
-    long()
     mesh = Mesh(world)
     ours = chains(world, 6, 4, 1)
     process = mesh.start_build(ours)
@@ -356,8 +357,8 @@ def test_layers_die_with_their_node(world):
     assert_chains(world, ours, 6, 4)
 
 
+@long
 def test_nodes_die_one_after_the_other(world):
-    long()
     mesh = Mesh(world)
     ours = chains(world, 6, 4, 1)
     process = mesh.start_build(ours)
@@ -371,8 +372,8 @@ def test_nodes_die_one_after_the_other(world):
     assert built_by(run).get('c', 0) > 0, built_by(run)
 
 
+@long
 def test_a_node_starts_again_at_once(world):
-    long()
     mesh = Mesh(world)
     ours = chains(world, 6, 4, 1)
     process = mesh.start_build(ours)
@@ -387,8 +388,8 @@ def test_a_node_starts_again_at_once(world):
     mesh.wait_for_members({name: 'alive' for name in 'abc'})
 
 
+@long
 def test_a_link_that_comes_and_goes(world):
-    long()
     mesh = Mesh(world)
     ours = chains(world, 6, 4, 1)
     process = mesh.start_build(ours)
@@ -404,9 +405,9 @@ def test_a_link_that_comes_and_goes(world):
     mesh.wait_for_members({name: 'alive' for name in 'abc'}, seconds=40)
 
 
+@long
 def test_all_nodes_drain(world):
     """Then the client builds what is left."""
-    long()
     mesh = Mesh(world, 'ab')
     ours = waits(world, 8, 2)
     process = mesh.start_build(ours)
@@ -422,9 +423,9 @@ def test_all_nodes_drain(world):
     mesh.build(waits(world, 2, 0, name='next'))
 
 
+@long
 def test_the_client_is_paused(world):
     """Nodes have missed it when it comes back, and it finds its stages going on."""
-    long()
     mesh = Mesh(world, 'ab')
     ours = echoes(world, 'paused', count=4, seconds=30)
     process = mesh.start_build(ours)
@@ -441,9 +442,9 @@ def test_the_client_is_paused(world):
     assert_ran_once(mesh, run, 'paused', 4)
 
 
+@long
 def test_a_drain_has_an_end(world):
     """Stages that run longer than a node may take to end are made elsewhere."""
-    long()
     mesh = Mesh(world, 'ab', drainTimeout='2s')
     ours = waits(world, 4, 8)
     process = mesh.start_build(ours)

@@ -2,8 +2,9 @@
 import os, re, signal, subprocess, time
 from mesh_faults import small_disk
 from mesh_world import CLIENT, PORT, Mesh, ip
-from services import wait_until
-from world import Missing, assert_safe, long
+from services import Deadline, wait_until
+from tiers import long
+from world import Missing
 
 FOLDER = os.path.dirname(os.path.abspath(__file__))
 PROPOSERS = os.path.join(FOLDER, '../../.build/debug/LedgerProposers')
@@ -59,8 +60,7 @@ class Proposers:
         for process in self.processes:
             assert process.wait(ANSWER_SECONDS_MAX) == 0, [open(f'{path}.log').read()[-1000:] for path in self.histories]
         answer = subprocess.run([PROPOSERS, 'check', *self.histories], capture_output=True, text=True)
-        assert_safe('no order explains' not in answer.stdout, answer.stdout[-5000:])
-        assert answer.returncode == 0, (answer.stdout + answer.stderr)[-5000:]
+        assert answer.returncode == 0 and 'no order explains' not in answer.stdout, (answer.stdout + answer.stderr)[-5000:]
         return answer.stdout
 
 
@@ -166,7 +166,7 @@ def told(world, voters, count, hold, has_disks=True):
             undo()
             proposers.wait_for_answers()
         summary = proposers.check()
-    except AssertionError as error:
+    except (AssertionError, Deadline) as error:
         raise type(error)(f'after {len(story)} faults, the last of them {story[-3:]}: {error}')
     publications = int(re.search(r'(\d+) publications', summary)[1])
     assert publications > 10 * count, summary
@@ -177,11 +177,11 @@ def test_five_faults_of_three_voters(world):
     told(world, 'abc', 5, (0.5, 1), has_disks=False)
 
 
+@long
 def test_fifty_faults_of_three_voters(world):
-    long()
     print(told(world, 'abc', 50, (1, 6)), end='', flush=True)
 
 
+@long
 def test_fifty_faults_of_five_voters(world):
-    long()
     print(told(world, 'abcde', 50, (1, 6)), end='', flush=True)

@@ -5,7 +5,8 @@ from mesh_faults import waits
 from mesh_nodes import REGISTRY
 from mesh_world import CLIENT, PORT, Mesh, built_by, within
 from services import wait_until
-from world import SHELL, Skipped, busybox, image, long, werf
+from tiers import long
+from world import SHELL, Skipped, busybox, image, werf
 
 # The deny list is read again every 15 s.
 RELOAD_SECONDS_MAX = 20
@@ -143,9 +144,9 @@ def test_a_refusal_is_explained(world):
     assert 'left the team' in run.all, f'the client builds alone, and nobody says why: {run}'
 
 
+@long
 def test_a_node_of_another_mesh(world):
     """It has a certificate of a node, from an authority that nobody here knows."""
-    long()
     mesh = Mesh(world, 'ab')
     mesh.add('x')
     for name in os.listdir(f'{mesh.tls}/nodes/x'):
@@ -463,9 +464,9 @@ def test_floods_of_frames(world):
     assert_good(mesh)
 
 
+@long
 def test_floods_of_connections(world):
     """Hundreds of connections that say nothing, from one address, while a client builds."""
-    long()
     mesh = Mesh(world, 'ab')
     mesh.plug('stranger')
     held = []
@@ -493,8 +494,8 @@ def test_floods_of_connections(world):
             each.close()
 
 
+@long
 def test_floods_of_requests(world):
-    long()
     mesh = Mesh(world, 'ab')
     process = mesh.start_build(waits(world, 4, 3, name='meanwhile'))
     started = time.monotonic()
@@ -650,9 +651,9 @@ def test_results_fall_with_their_maker(world):
     assert not built_by(build(4)), 'what was made again is not remembered'
 
 
+@long
 def test_certificates_are_renewed(world):
     """While nodes run: they read them, and go on."""
-    long()
     mesh = Mesh(world)
     mesh.ca('renew', '--all')
     for node in mesh.nodes.values():

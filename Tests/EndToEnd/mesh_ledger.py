@@ -4,7 +4,8 @@ from images import push_shell
 from mesh_world import CLIENT, Mesh, built_by
 from services import wait_until
 from two_builds import assert_equal, assert_once
-from world import assert_safe, busybox, finish, image, long, need, werf
+from tiers import long
+from world import busybox, finish, image, need, werf
 
 OTHER = 'other'
 # For an election or two, and for the word of it to go round.
@@ -331,7 +332,7 @@ def test_two_names_of_a_repo_are_one(world):
             store=world.path(f'store-{number}'), home=world.path(f'home-{number}'))))
     reports, _ = reports_of(runs)
     tags = [report['Images']['plain']['DockerTag'] for report in reports]
-    assert_safe(tags[0] == tags[1], f'published twice: {tags}')
+    assert tags[0] == tags[1], f'published twice: {tags}'
     for repo in repos:
         stages = [row['stage'] for row in json.loads(mesh.weft('mesh', 'ledger', 'show', repo, '--json').output)]
         assert tags[0] in stages and len({stage.split('-')[0] for stage in stages}) == len(stages) == 2, (repo, stages)

@@ -3,7 +3,8 @@ import os, signal, subprocess, time
 from mesh_faults import small_disk
 from mesh_world import Mesh, built_by, holders
 from services import wait_until
-from world import SHELL, busybox, finish, image, long, werf
+from tiers import long
+from world import SHELL, busybox, finish, image, werf
 
 FILES = 2000
 BIG_BYTES = 12_000_000
@@ -16,8 +17,8 @@ def many(world, files, count, dockerfile, name='shop'):
         'werf.yaml': werf(*[image(f'app-{n}', dockerfile=f'Dockerfile.{n}') for n in range(count)])}, folder=name)
 
 
+@long
 def test_many_files(world):
-    long()
     mesh = Mesh(world)
     files = {f'src/{n % 50}/{n}': f'{n}\n' for n in range(FILES)}
     ours = many(world, files, 3, 'ENV N={n}\nRUN sleep 0.{n}\nCOPY src /src\nRUN sleep 1; find /src -type f | wc -l > /count\n')
@@ -39,8 +40,8 @@ def moved(mesh, name, start, count):
     wait_until(lambda: sum(mesh.traffic(name)) - start > count, f'bytes over the link of {name}', 30)
 
 
+@long
 def test_interrupted_while_much_is_sent(world):
-    long()
     mesh = Mesh(world, 'a')
     ours = many(world, {'big': os.urandom(BIG_BYTES)}, 1, 'COPY big /big\nRUN sha256sum /big\n')
     mesh['a'].slow('8mbit')
@@ -55,8 +56,8 @@ def test_interrupted_while_much_is_sent(world):
     wait_until(lambda: mesh.status()['a']['running'] == 0, 'nothing runs', 5)
 
 
+@long
 def test_interrupted_while_much_is_fetched(world):
-    long()
     mesh = Mesh(world, 'a')
     ours = many(world, {}, 1, f'RUN head -c {BIG_BYTES} /dev/urandom > /big\n')
     mesh['a'].slow('8mbit')
@@ -93,18 +94,18 @@ def broken(world, disturb):
     assert time.monotonic() - started < 60, f'{time.monotonic() - started:.1f} s'
 
 
+@long
 def test_a_node_is_killed_while_it_sends(world):
-    long()
     broken(world, lambda node: node.kill())
 
 
+@long
 def test_a_node_is_paused_while_it_sends(world):
-    long()
     broken(world, lambda node: node.pause())
 
 
+@long
 def test_a_node_is_cut_off_while_it_sends(world):
-    long()
     broken(world, lambda node: node.cut())
 
 
@@ -155,9 +156,9 @@ def test_a_big_layer_comes_from_several_nodes(world):
     assert sum(gave.values()) < size * 1.4, f'of {size} bytes: {gave}'
 
 
+@long
 def test_nodes_that_fetch_a_big_layer_give_it_to_each_other(world):
     """The node that made it, whose link is slow, sends it to three others about once."""
-    long()
     # A node with one slot, which is taken, takes no stage from another that waits for its layer.
     mesh = Mesh(world, 'abcd', capacity={'slots': 1, 'memory': '1GiB', 'reserve': '1MiB'})
     size = 40_000_000
@@ -211,9 +212,9 @@ def test_what_the_repo_has_does_not_come_to_the_client(world):
     assert said.output.split() == ['4', str(BIG_BYTES)], said
 
 
+@long
 def test_a_disk_is_too_small_for_what_comes(world):
     """A node that has no space for files of a context is passed over."""
-    long()
     mesh = Mesh(world, start=False)
     small_disk(world, mesh['b'], mib=16)
     mesh.start()

@@ -6,7 +6,8 @@ from mesh_ledger import CLASSES, OTHER, leader, project, votes, with_ledger
 from mesh_nodes import METRICS, numbers
 from mesh_world import Mesh, within
 from services import wait_until
-from world import busybox, finish, long
+from tiers import long
+from world import busybox, finish
 
 CHANGE_SECONDS = 60
 # What etcd begins with, and a disk on which there is room for a reserve.
@@ -318,8 +319,8 @@ def test_a_full_ledger_makes_room(world):
     filled_up(world, 'a')
 
 
+@long
 def test_three_full_voters_make_room(world):
-    long()
     filled_up(world, 'abc')
 
 

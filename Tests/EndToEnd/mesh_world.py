@@ -1,6 +1,6 @@
 """A mesh on one host: each node, and the client, in a network namespace of its own, joined by a bridge in another one."""
 import ctypes, glob, json, os, re, signal, subprocess, sys, threading, time
-from services import Registry, Relay, wait_until
+from services import Deadline, Registry, Relay, wait_until
 from world import Missing, Skipped, finish, need
 
 NET = '10.89.0'
@@ -14,6 +14,8 @@ NOWHERE = '02:de:ad:00:00:01'
 BRIDGE = '02:00:00:89:00:01'
 STOP_SECONDS_MAX = 10
 MEMBERS_SECONDS_MAX = 20
+FAULT_SIGNALS = (signal.SIGSEGV, signal.SIGILL, signal.SIGTRAP, signal.SIGABRT, signal.SIGBUS, signal.SIGFPE)
+CRASH = re.compile(r'Fatal error|Swift runtime|Program crashed')
 # A clock that is off by the seconds that the file $CLOCK_OFFSET holds at each moment, for what asks the C library. etcd does not.
 CLOCK = r'''
 #define _GNU_SOURCE
@@ -72,14 +74,6 @@ def network(program, *words, check=True):
 
 def ip(*words, check=True):
     return network('ip', *words, check=check)
-
-
-def remove_spaces(choice):
-    """Removes the namespaces of tests whose process is chosen by its number: those of ours, or of who was killed."""
-    for line in ip('netns', 'list', check=False).splitlines():
-        parts = line.split()[0].split('-')
-        if len(parts) == 4 and parts[0] == 'weft' and choice(parts[1]):
-            ip('netns', 'del', line.split()[0], check=False)
 
 
 class Node:
@@ -207,7 +201,6 @@ class Mesh:
         os.makedirs(world.path('mesh'))
         os.makedirs(world.path('nodes'))
         world.services.append(self)
-        remove_spaces(lambda pid: not os.path.exists(f'/proc/{pid}'))
         ip('netns', 'add', self.hub)
         ip('-n', self.hub, 'link', 'add', 'name', 'bridge', 'address', BRIDGE, 'type', 'bridge')
         ip('-n', self.hub, 'link', 'set', 'bridge', 'up')
@@ -306,8 +299,8 @@ class Mesh:
             return True
         try:
             wait_until(agree, f'members {states}', seconds, pause=0.2)
-        except AssertionError as error:
-            raise AssertionError(f'{error}; seen: {seen}')
+        except Deadline as error:
+            raise Deadline(f'{error}; seen: {seen}')
 
     @staticmethod
     def alike(state):
@@ -383,6 +376,11 @@ class Mesh:
 
     # The end
 
+    def crashes(self):
+        """Nodes whose process ended by a fault, or whose log shows that an earlier one did."""
+        return [f'node {node.name} crashed: {node.log[-2000:]}' for node in self.nodes.values()
+                if (node.process and -(node.process.poll() or 0) in FAULT_SIGNALS) or CRASH.search(node.log)]
+
     def leftovers(self, but=()):
         """Processes of this mesh: those that inherited its mark, and containers on its stores."""
         found = []
@@ -433,7 +431,6 @@ class Mesh:
                     os.rmdir(path)
                 except OSError:
                     pass
-        remove_spaces(lambda pid: pid == str(os.getpid()))
 
 
 class HubRegistry(Registry):

@@ -1,7 +1,7 @@
 """Mistakes of users: each is a sentence that names what and where, in bounded time, and never a crash."""
 import os, socket, subprocess
 from images import push_shell
-from services import free_port
+from services import Deadline, free_port
 from traces import assert_clean
 from world import SHELL, Project, busybox, image, werf
 
@@ -98,7 +98,7 @@ def test_a_registry_that_never_answers(world):
         except subprocess.TimeoutExpired:
             process.kill()
             process.communicate()
-            raise AssertionError('a silent registry is waited for without end')
+            raise Deadline('a silent registry is waited for without end')
         assert process.returncode == 1 and f'localhost:{port}' in errors, errors
 
 

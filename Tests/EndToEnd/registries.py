@@ -5,7 +5,7 @@ from hostile_bases import Server
 from images import HandMade, entry, folder, push_shell, sha256, shell_layer, tar
 from services import Registry, Relay, wait_until
 from two_builds import assert_once
-from world import Missing, RUN_SECONDS_MAX, SHELL, assert_safe, busybox, finish, image, need, werf
+from world import Missing, RUN_SECONDS_MAX, SHELL, busybox, finish, image, need, werf
 
 DOCKERFILE = '''FROM {base}
 COPY word /word
@@ -82,7 +82,7 @@ def test_a_registry_that_dies_while_it_is_pushed_to(world):
         for layer in manifest['layers']:
             assert sha256(registry.blob('shop', layer['digest'])) == layer['digest'], layer
         after = registry.digests('shop')
-        assert_safe(before.items() <= after.items(), 'a tag was overwritten or went away')
+        assert before.items() <= after.items(), 'a tag was overwritten or went away'
         before = after
         assert_once(registry.tags('shop'))
     assert 0 in endings, 'a registry that was away for a second ends every build'

@@ -8,6 +8,10 @@ MANIFEST_TYPES = ', '.join([
     'application/vnd.docker.distribution.manifest.list.v2+json', 'application/vnd.oci.image.index.v1+json'])
 
 
+class Deadline(Exception):
+    """Something did not happen in time: the only failure after which a test is tried once more."""
+
+
 def free_port():
     with socket.socket() as listener:
         listener.bind(('127.0.0.1', 0))
@@ -21,7 +25,7 @@ def wait_until(condition, what, seconds=START_SECONDS_MAX, pause=0.05):
         if found := condition():
             return found
         time.sleep(pause)
-    raise AssertionError(f'{what}: not after {seconds} s')
+    raise Deadline(f'{what}: not after {seconds} s')
 
 
 def by_stage(tags):

@@ -1,5 +1,11 @@
-"""Decorators that put an end-to-end test into a tier. A test without one is in the tier `standard`, which CI runs whole."""
+"""Tiers of end-to-end tests, and the choice of those that run. A test without a decorator is `standard`: CI runs it."""
+import glob
+import importlib
+import os
+
 TIERS = ('quick', 'standard', 'long')
+# CI runs one share of the long tests, chosen by its seed.
+LONG_SHARES = 8
 
 
 def quick(test):
@@ -14,5 +20,32 @@ def long(test):
     return test
 
 
+def host_network(test):
+    """Runs without a network namespace of its own, to reach the host's package sources."""
+    test.has_host_network = True
+    return test
+
+
 def tier_of(test):
     return getattr(test, 'tier', 'standard')
+
+
+def discover():
+    """`file/name` → function, for each `test_name` of the files in this directory."""
+    found = {}
+    for path in sorted(glob.glob(os.path.join(os.path.dirname(os.path.abspath(__file__)), '*.py'))):
+        file = os.path.basename(path).removesuffix('.py')
+        for name, test in vars(importlib.import_module(file)).items():
+            if name.startswith('test_') and test.__module__ == file:
+                found[f'{file}/{name.removeprefix("test_")}'] = test
+    return found
+
+
+def long_share(tests, seed):
+    """Titles of the long tests that a run with this seed takes. Any LONG_SHARES consecutive seeds cover all."""
+    return [title for title, test in tests.items() if tier_of(test) == 'long'][seed % LONG_SHARES::LONG_SHARES]
+
+
+def named(tests, name):
+    """Titles of the tests of the file `name`; if there is no such file, those that contain it."""
+    return [title for title in tests if title.startswith(name + '/')] or [title for title in tests if name in title]

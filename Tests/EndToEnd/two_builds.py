@@ -2,7 +2,7 @@
 import fcntl, json, os, time
 from images import push_shell
 from services import by_stage, wait_until
-from world import RUN_SECONDS_MAX, assert_safe, busybox, finish, image, werf
+from world import RUN_SECONDS_MAX, busybox, finish, image, werf
 
 # `app` and `twin` share stages; `late` needs `app`.
 STEPS = '''ARG BASE
@@ -55,7 +55,7 @@ def assert_once(tags):
     assert stages, 'nothing was published'
     twice = [own for own in stages.values() if len(own) > 1]
     valid = [[tag for tag in own if f'{tag}-rejected' not in tags] for own in twice]
-    assert_safe(all(len(own) < 2 for own in valid), f'published more than once: {valid}')
+    assert all(len(own) < 2 for own in valid), f'published more than once: {valid}'
     assert not twice, f'rejected, and published again: {twice}'
 
 
@@ -125,7 +125,7 @@ def test_a_lock_held_by_werf_is_waited_for(world):
         wait_until(lambda: os.path.isdir(uploads) and len(os.listdir(uploads)) > 4, 'the layers in the registry', RUN_SECONDS_MAX)
         time.sleep(2)
         assert process.poll() is None, finish(process)
-        assert_safe(digest not in registry.stages('shop'), 'published without the lock')
+        assert digest not in registry.stages('shop'), 'published without the lock'
     run = finish(process)
     assert run.code == 0, run
     assert_once(registry.tags('shop'))

@@ -1,6 +1,6 @@
 """The world of one test: a folder with projects, stores and services, and weft's runs in it."""
 import json, os, random, re, shutil, signal, subprocess, tempfile, time
-from services import Registry, free_port
+from services import Deadline, Registry, free_port
 
 RUN_SECONDS_MAX = 120  # longer than any build here on a slow host
 BUSYBOX = '/bin/busybox'
@@ -12,22 +12,6 @@ class Missing(Exception):
 
 class Skipped(Exception):
     """The host can't do what the test needs."""
-
-
-class Violation(AssertionError):
-    """A rule is broken that holds on the busiest host: a second try that goes well would only hide it."""
-
-
-def assert_safe(is_kept, what):
-    """For such a rule; others are simply asserted."""
-    if not is_kept:
-        raise Violation(what)
-
-
-def long():
-    """Begins a test that takes its time: it runs when it is asked for."""
-    if not os.environ.get('WEFT_LONG_TESTS'):
-        raise Skipped('long: runs with WEFT_LONG_TESTS=1, as cluster-config/test --long sets it')
 
 
 def need(*programs):
@@ -76,6 +60,10 @@ class World:
                 subprocess.run(['umount', '-l', target])
         if not keeps:
             subprocess.run(['rm', '-rf', self.folder])
+
+    def crashes(self):
+        """A sentence for each crash of a weft that ran as a service."""
+        return [crash for service in self.services if hasattr(service, 'crashes') for crash in service.crashes()]
 
     def registry(self, **options):
         need('docker-registry')
@@ -146,7 +134,7 @@ def finish(process, started=None, timeout=RUN_SECONDS_MAX):
     except subprocess.TimeoutExpired:
         process.kill()
         output, errors = process.communicate()
-        raise AssertionError(f'no end after {timeout} s:\n{output[-2000:]}\n{errors[-2000:]}')
+        raise Deadline(f'no end after {timeout} s:\n{output[-2000:]}\n{errors[-2000:]}')
     return Run(process.returncode, output, errors, time.monotonic() - started)
 
 
