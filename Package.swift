@@ -104,7 +104,8 @@ let modules: [Target] = [
         swiftSettings: .house, linkerSettings: .program
     ),
 
-    // Tests, a folder per module.
+    // Tests, a folder per module. All of `tests(of:)` may import TestSupport.
+    .target(name: "TestSupport", path: "Tests/TestSupport", swiftSettings: .house),
     tests(of: "Digests", with: ["CKeccak", "COpenSSL"]),
     tests(of: "Images", with: ["Digests"]),
     tests(of: "Dockerfiles", inputs: true),
@@ -131,7 +132,7 @@ let modules: [Target] = [
         dependencies: [
             "weft", "Authority", "Building", "Digests", "FileTrees", "Images", "Ledgers", "Mesh", "Naming", "Peering",
             "Projects",
-            "Registry", "Reports", "Scheduling", "Settings", "TLS", .arguments, .logging, .system,
+            "Registry", "Reports", "Scheduling", "Settings", "TLS", "TestSupport", .arguments, .logging, .system,
         ],
         swiftSettings: .house),
     tests(of: "Naming", with: ["Digests", "Dockerfiles", "Images", "Projects", "Stages"]),
@@ -203,7 +204,7 @@ let modules: [Target] = [
         name: "RegistryClientsTests",
         dependencies: [
             "RegistryServer", "BlobStore", "Digests", "HTTPMessages", "Images", "Layers", "Settings", "Transport",
-            "TLS",
+            "TLS", "TestSupport",
             .httpTypes, .logging, .system,
         ], swiftSettings: .house),
     tests(of: "Authority", with: [.asn1, .crypto, .system, .x509]),
@@ -424,7 +425,7 @@ func tests(
     of name: String, with modules: [Target.Dependency] = [], inputs: Bool = false, except files: [String] = []
 ) -> Target {
     .testTarget(
-        name: "\(name)Tests", dependencies: [.byName(name: name)] + modules,
+        name: "\(name)Tests", dependencies: [.byName(name: name), "TestSupport"] + modules,
         exclude: (inputs ? ["Inputs"] : []) + files, swiftSettings: .house)
 }
 

@@ -54,7 +54,7 @@ enum ModuleTable {
         uses.formUnion(names.dropFirst())
         switch kind {
         case "module", ".executableTarget", ".target": return ModuleRow(name: name, uses: uses, isTest: false)
-        case "tests": return ModuleRow(name: name + "Tests", uses: uses.union([name]), isTest: true)
+        case "tests": return ModuleRow(name: name + "Tests", uses: uses.union([name, "TestSupport"]), isTest: true)
         case ".testTarget": return ModuleRow(name: name, uses: uses, isTest: true)
         default: return nil
         }
