@@ -2,11 +2,12 @@
 import Digests
 import Foundation
 import Glibc
+import TestSupport
 import Testing
 
 @testable import Sandbox
 
-@Suite(.enabled(if: geteuid() == 0, "needs root")) struct `A cache` {
+@Suite(.tags(.io), .enabled(if: geteuid() == 0, "needs root")) struct `A cache` {
     private func names(_ lease: CacheMounts.Lease) throws -> [String] {
         try Kernel.names(in: lease.directory).map(\.text)
     }
@@ -83,11 +84,11 @@ import Testing
         let request = CacheMounts.Request(id: "x", sharing: .locked)
         let first = try await caches.take(request)
         try await withThrowingTaskGroup(of: [String].self) { group in
-            group.addTask {
+            // It runs up to its first suspension, so it has found the cache locked before the test goes on.
+            group.addImmediateTask {
                 let lease = try await caches.take(request)
                 return try Kernel.names(in: lease.directory).map(\.text)
             }
-            try await Task.sleep(for: .milliseconds(50))
             try write("last", in: first)
             first.end()
             #expect(try await group.next() == ["last"])
@@ -117,8 +118,7 @@ import Testing
         let request = CacheMounts.Request(id: "x", sharing: .locked)
         let first = try await caches.take(request)
         await withThrowingTaskGroup(of: Void.self) { group in
-            group.addTask { _ = try await caches.take(request) }
-            try? await Task.sleep(for: .milliseconds(30))
+            group.addImmediateTask { _ = try await caches.take(request) }
             group.cancelAll()
             await #expect(throws: CancellationError.self) { try await group.next() }
         }

@@ -3,6 +3,7 @@
 import CLinux
 import Glibc
 import SystemPackage
+import TestSupport
 import Testing
 
 @testable import Sandbox
@@ -57,7 +58,7 @@ let globs: CopyRequest.Parents = { pattern in
     }
 }
 
-@Suite(.enabled(if: geteuid() == 0, "needs root")) struct `Copying files` {
+@Suite(.tags(.io), .enabled(if: geteuid() == 0, "needs root")) struct `Copying files` {
     struct Case: Sendable, CustomTestStringConvertible {
         var sources: [String]
         var destination: String

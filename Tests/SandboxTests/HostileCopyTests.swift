@@ -1,13 +1,14 @@
 // COPY against sources and roots that want to reach outside.
 import CLinux
 import Glibc
+import TestSupport
 import Testing
 
 @testable import Sandbox
 
 // Safety: paths and small buffers are passed to system calls for the length of the call only.
 
-@Suite(.enabled(if: geteuid() == 0, "needs root")) struct `Hostile copies` {
+@Suite(.tags(.io), .enabled(if: geteuid() == 0, "needs root")) struct `Hostile copies` {
     @Test(arguments: ["/../../../../../../tmp", "../outside", "ABSOLUTE", "/proc/self/root/tmp", "/proc/self/cwd"])
     func `through a link in the destination stay inside`(_ target: String) throws {
         let copy = try CopyWorld()

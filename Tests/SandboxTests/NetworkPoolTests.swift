@@ -2,6 +2,7 @@
 import CLinux
 import Glibc
 import Synchronization
+import TestSupport
 import Testing
 
 @testable import Sandbox
@@ -40,7 +41,7 @@ extension `A network of its own` {
                     }
                     for try await output in group { #expect(output == "outside\n") }
                 }
-                try await becomes("the pool is full again") { pool.counts.ready == 2 }
+                try await waitUntil("the pool is full again") { pool.counts.ready == 2 }
             }
             #expect(pool.counts.made >= 16)
             #expect(try NodeWorld.processes() == [])
@@ -51,12 +52,12 @@ extension `A network of its own` {
             let warnings = Mutex<[String]>([])
             let pool = try world.pool { text in warnings.withLock { $0.append(text) } }
             try await withNetworks(pool) {
-                try await becomes("the pool is full") { pool.counts.ready == 2 }
+                try await waitUntil("the pool is full") { pool.counts.ready == 2 }
                 let before = try NodeWorld.processes()
                 #expect(before.count == 2)
                 for process in before { kill(process, SIGKILL) }
-                try await becomes("both are missed") { pool.counts.lost == 2 }
-                try await becomes("the pool is full again") { pool.counts.ready == 2 }
+                try await waitUntil("both are missed") { pool.counts.lost == 2 }
+                try await waitUntil("the pool is full again") { pool.counts.ready == 2 }
                 let network = try await pool.take()
                 #expect(try await SmallServer.connect(from: network.namespace, to: "10.77.0.2", 80) == 0)
                 #expect(try Set(NodeWorld.processes()).isDisjoint(with: before))
@@ -69,9 +70,9 @@ extension `A network of its own` {
             let pool = try world.pool(size: 1)
             try await withNetworks(pool) {
                 for lost in 1...NetworkPool.lossesMax {
-                    try await becomes("one is ready") { pool.counts.ready == 1 }
+                    try await waitUntil("one is ready") { pool.counts.ready == 1 }
                     for process in try NodeWorld.processes() { kill(process, SIGKILL) }
-                    try await becomes("it is missed") { pool.counts.lost == lost }
+                    try await waitUntil("it is missed") { pool.counts.lost == lost }
                 }
                 #expect(pool.counts == NetworkPool.Counts(ready: 0, made: 3, lost: 3))
                 #expect(try await pool.take().isAlive)
@@ -101,22 +102,27 @@ extension `A network of its own` {
                 var network: PooledNetwork? = try await pool.take()
                 #expect(network?.isAlive == true)
                 network = nil
-                try await becomes("its NAT is gone") { try NodeWorld.processes() == [] }
+                try await waitUntil("its NAT is gone") { try NodeWorld.processes() == [] }
             }
         }
 
         @Test(.timeLimit(.minutes(5))) func `leaves nothing of a killed weft`() async throws {
-            await #expect(processExitsWith: .signal(SIGKILL)) {
+            let files = try World()
+            let list = files.path + "/processes"
+            await #expect(processExitsWith: .signal(SIGKILL)) { [list = list as String] in
                 let world = try await NodeWorld()
                 let pool = try world.pool()
                 try await withNetworks(pool) {
                     let network = try await pool.take()
-                    try await becomes("the pool is full") { pool.counts.ready == 2 }
-                    #expect(try NodeWorld.processes().count == 3)
+                    try await waitUntil("the pool is full") { pool.counts.ready == 2 }
+                    let text = try NodeWorld.processes().map { String($0) }.joined(separator: " ")
+                    try Kernel.writeFile(try FileName(list), Array(text.utf8), mode: 0o600)
                     withExtendedLifetime(network) { _ = kill(getpid(), SIGKILL) }
                 }
             }
-            try await becomes("its processes are gone") { try NodeWorld.processes() == [] }
+            let processes = try files.read("processes").split(separator: " ").compactMap { CInt($0) }
+            #expect(processes.count == 3)
+            try await waitUntil("its processes are gone") { !processes.contains(where: NodeWorld.isOfNetwork) }
         }
     }
 

@@ -2,11 +2,12 @@
 import CLinux
 import Glibc
 import Synchronization
+import TestSupport
 import Testing
 
 @testable import Sandbox
 
-@Suite(.serialized, .enabled(if: Ground.hasNetworks, Ground.networkNeed)) struct `A network of its own` {
+@Suite(.tags(.io), .serialized, .enabled(if: Ground.hasNetworks, Ground.networkNeed)) struct `A network of its own` {
     @Test(arguments: Ground.ways) func `reaches what is outside, by address and by name`(_ name: String)
         async throws
     {
@@ -150,12 +151,9 @@ import Testing
             try world.change("addr add 10.88.0.1/32 dev o0")
             let server = try await SmallServer.start(
                 in: world.node, ports: [("10.88.0.1", 8083)], names: [], text: "node")
-            var code: CInt = 0
-            for _ in 0..<500 where code != ECONNREFUSED {
-                code = try await SmallServer.connect(from: network.namespace, to: "10.88.0.1", 8083)
-                try await Task.sleep(for: .milliseconds(2))
+            try await waitUntil("the new address is refused") {
+                try await SmallServer.connect(from: network.namespace, to: "10.88.0.1", 8083) == ECONNREFUSED
             }
-            #expect(code == ECONNREFUSED)
             withExtendedLifetime(server) {}
         }
     }

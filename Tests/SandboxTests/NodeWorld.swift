@@ -104,18 +104,31 @@ final class NodeWorld: Sendable {
         return Set(servers.filter { !$0.contains(":") }).sorted()
     }
 
-    /// Processes that belong to networks of steps, this host over; of the dead only those that this one has to wait for.
+    /// Processes of steps' networks that descend from this process; of zombies only those that it has to reap itself.
     static func processes() throws -> [CInt] {
-        let directory = try Kernel.openDirectory("/proc")
-        return try Kernel.names(in: directory).compactMap { name in
-            guard let process = CInt(name.text), let path = try? FileName(name.text + "/status"),
-                let file = try? Kernel.open(path, at: directory, flags: O_RDONLY),
-                let status = try? String(decoding: Kernel.readAll(file, limit: 64 << 10), as: UTF8.self),
-                status.contains("\nUid:\t\(NetworkPrograms.user)\t"),
-                !status.contains("\nState:\tZ") || status.contains("\nPPid:\t\(getpid())\n")
-            else { return nil }
-            return process
+        let all = try Kernel.names(in: Kernel.openDirectory("/proc")).compactMap { CInt($0.text) }
+        return all.filter { process in
+            guard isOfNetwork(process) else { return false }
+            let ancestors = sequence(first: process) { field("PPid", of: $0).flatMap { CInt($0) } }
+            return ancestors.contains(getpid())
         }
+    }
+
+    /// Whether `process` has the user of steps' networks, and is running or is a zombie child of this process.
+    static func isOfNetwork(_ process: CInt) -> Bool {
+        guard field("Uid", of: process) == NetworkPrograms.user, let state = field("State", of: process) else {
+            return false
+        }
+        return !state.hasPrefix("Z") || field("PPid", of: process) == String(getpid())
+    }
+
+    /// The first value of a line of /proc/PID/status; nil when the process is gone.
+    private static func field(_ name: String, of process: CInt) -> String? {
+        guard let file = try? Kernel.open(try FileName("/proc/\(process)/status"), flags: O_RDONLY),
+            let bytes = try? Kernel.readAll(file, limit: 64 << 10)
+        else { return nil }
+        let line = String(decoding: bytes, as: UTF8.self).split(separator: "\n").first { $0.hasPrefix(name + ":") }
+        return line?.split(separator: "\t").dropFirst().first.map(String.init)
     }
 }
 
@@ -139,17 +152,4 @@ extension RunRequest {
 
     /// A mount's descriptor stays open as long as the run.
     private static let held = Mutex<[Handle]>([])
-}
-
-/// Waits for something that nobody reports; fails after a minute.
-func becomes(_ what: String, _ condition: () throws -> Bool) async throws {
-    let clock = ContinuousClock()
-    let deadline = clock.now.advanced(by: .seconds(60))
-    while try !condition() {
-        guard clock.now < deadline else {
-            Issue.record("never: \(what)")
-            return
-        }
-        try await Task.sleep(for: .milliseconds(5))
-    }
 }

@@ -1,9 +1,10 @@
 // Steps in real containers: what they see, what they may, and how they end.
+import TestSupport
 import Testing
 
 @testable import Sandbox
 
-@Suite(.enabled(if: Ground.isReady, Ground.need)) struct `A step` {
+@Suite(.tags(.io), .enabled(if: Ground.isReady, Ground.need)) struct `A step` {
     @Test(arguments: Ground.ways) func `gives its exit code and its output in order`(_ name: String) async throws {
         let step = try StepWorld(name)
         let result = try await step.run("echo one; echo two; echo wrong >&2; exit 7")

@@ -1,13 +1,14 @@
 // Steps that can't start, must stop, or outlive their weft.
 import Glibc
 import Synchronization
+import TestSupport
 import Testing
 
 @testable import Sandbox
 
 // Safety: paths and small buffers are passed to system calls for the length of the call only.
 
-@Suite(.enabled(if: Ground.isReady, Ground.need)) struct `The end of a step` {
+@Suite(.tags(.io), .enabled(if: Ground.isReady, Ground.need)) struct `The end of a step` {
     @Test(arguments: Ground.ways) func `names the shell that an image lacks`(_ name: String) async throws {
         let step = try StepWorld(name) { try Kernel.removeTree(try FileName($0.path + "/lower/bin/sh")) }
         await #expect(
@@ -110,11 +111,13 @@ import Testing
         let step = try StepWorld(name)
         let runtime = step.runtime.kind.rawValue
         let (path, hasUsers) = (step.world.path, step.users != nil)
+        // Cgroups are shared by the whole host.
+        let id = "orphan-\(path.suffix(6))"
         await #expect(processExitsWith: .signal(SIGKILL)) {
-            [path = path as String, kind = runtime as String, hasUsers = hasUsers as Bool] in
+            [id = id as String, path = path as String, kind = runtime as String, hasUsers = hasUsers as Bool] in
             let runtime = try Runtime.probe(preferred: kind)
             var request = RunRequest(
-                rootfs: path + "/merged", workDirectory: path + "/run", stateRoot: path + "/state", id: "orphan",
+                rootfs: path + "/merged", workDirectory: path + "/run", stateRoot: path + "/state", id: id,
                 arguments: ["/bin/sh", "-c", "echo up; sleep 600"])
             request.network = .none
             if hasUsers {
@@ -125,16 +128,16 @@ import Testing
             _ = try await runtime.run(request) { _, _ in kill(getpid(), SIGKILL) }
         }
         if step.users != nil { try Overlay.unmount(step.world.path + "/seen") }
-        let state = "state/\(runtime)/orphan"
+        let state = "state/\(runtime)/\(id)"
         #expect(try step.world.status(state) != nil)
-        #expect(try Runtime.reap(stateRoot: step.stateRoot) == ["orphan"])
+        #expect(try Runtime.reap(stateRoot: step.stateRoot) == [id])
         #expect(try step.world.status("state") == nil)
-        #expect(!Cgroup(id: "orphan").exists)
+        #expect(!Cgroup(id: id).exists)
         #expect(try Runtime.reap(stateRoot: step.stateRoot) == [])
     }
 }
 
-@Suite(.enabled(if: Ground.isReady, Ground.need)) struct `A runtime that is warm` {
+@Suite(.tags(.io), .enabled(if: Ground.isReady, Ground.need)) struct `A runtime that is warm` {
     @Test(arguments: Ground.runtimes) func `holds steps to the same filter`(_ name: String) async throws {
         let step = try StepWorld(name)
         let cache = try step.world.folder("cache", mode: 0o700)

@@ -1,6 +1,7 @@
 // Limits of a step: too much memory, too many processes, too long.
 import Glibc
 import Synchronization
+import TestSupport
 import Testing
 
 @testable import Sandbox
@@ -8,7 +9,7 @@ import Testing
 /// Whether this host has the controllers: cgroup v2 with them, or v1 trees.
 private let controllers = Set(Cgroup.controllers()).union(LegacyGroups.controllers().keys)
 
-@Suite(.serialized, .enabled(if: Ground.isReady, Ground.need)) struct `The limit of a step` {
+@Suite(.tags(.io), .serialized, .enabled(if: Ground.isReady, Ground.need)) struct `The limit of a step` {
     @Test(.enabled(if: controllers.contains("pids")), .timeLimit(.minutes(5)), arguments: Ground.ways)
     func `stops a fork bomb`(_ name: String) async throws {
         let step = try StepWorld(name)
@@ -17,7 +18,8 @@ private let controllers = Set(Cgroup.controllers()).union(LegacyGroups.controlle
         }
         #expect(result.outcome.outOfProcesses)
         #expect(!result.output.contains("all"))
-        let bomb = try await step.run("b() { b | b & }; b; usleep 300000; ps | wc -l") {
+        // The step ends with the first complaint about a failed fork.
+        let bomb = try await step.run("b() { b | b & }; b 2>&1 | grep -m 1 fork") {
             $0.limits.processes = 32
             $0.limits.time = .seconds(20)
         }

@@ -2,13 +2,14 @@
 import Glibc
 import Synchronization
 import SystemPackage
+import TestSupport
 import Testing
 
 @testable import Sandbox
 
 // Safety: paths and small buffers are passed to system calls for the length of the call only.
 
-@Suite(.enabled(if: Ground.isReady, Ground.need)) struct `Mounts of a step` {
+@Suite(.tags(.io), .enabled(if: Ground.isReady, Ground.need)) struct `Mounts of a step` {
     @Test(arguments: Ground.ways) func `are read-only where that is asked`(_ name: String) async throws {
         let step = try StepWorld(name)
         try step.world.write("data/file", "content")
@@ -196,7 +197,7 @@ import Testing
     }
 }
 
-@Suite(.enabled(if: Ground.isReady, Ground.need)) struct `Overlays` {
+@Suite(.tags(.io), .enabled(if: Ground.isReady, Ground.need)) struct `Overlays` {
     @Test(arguments: [1, 2, 130, 500]) func `take as many layers as the kernel`(_ count: Int) async throws {
         let world = try World()
         var lower: [String] = []

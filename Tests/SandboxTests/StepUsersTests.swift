@@ -5,13 +5,14 @@ import Glibc
 import Layers
 import Synchronization
 import SystemPackage
+import TestSupport
 import Testing
 
 @testable import Sandbox
 
 // Safety: paths and small buffers are passed to system calls for the length of the call only.
 
-@Suite(.enabled(if: Ground.isReady, Ground.need)) struct `A step with users of its own` {
+@Suite(.tags(.io), .enabled(if: Ground.isReady, Ground.need)) struct `A step with users of its own` {
     private static let hasLocale = unsafe setlocale(LC_CTYPE, "C.UTF-8") != nil
     private static let ways = Ground.ways.filter { Ground.parts(of: $0).hasUsers }
 
@@ -149,7 +150,7 @@ import Testing
     }
 }
 
-@Suite(.enabled(if: Ground.isReady, Ground.need)) struct `Users of steps` {
+@Suite(.tags(.io), .enabled(if: Ground.isReady, Ground.need)) struct `Users of steps` {
     @Test func `are tried without a trace, and refused with a reason`() throws {
         let world = try World()
         try StepUsers.trial(.usual, in: world.path)

@@ -1,12 +1,13 @@
 // What a folder is said to take of the disk.
 import Glibc
+import TestSupport
 import Testing
 
 @testable import Sandbox
 
 // Safety: paths are passed to system calls for the length of the call only.
 
-@Suite struct `The size of a folder` {
+@Suite(.tags(.io)) struct `The size of a folder` {
     @Test func `is that of all files below it, each counted once`() throws {
         let world = try World()
         #expect(TreeSize.bytes(below: world.path + "/none") == 0)
