@@ -8,46 +8,48 @@ import SystemPackage
 import Testing
 
 @Suite(Privilege.trait) struct `Reading layers` {
-    @Test func `upper, layer and upper again are the same`() throws {
-        let scratch = try Scratch()
-        try scratch.makeDirectory("upper/deep/er")
-        try scratch.makeDirectory("upper/hidden")
-        try scratch.write("upper/deep/file", String(repeating: "text ", count: 100_000))
-        try scratch.write("upper/deep/er/suid", "s")
-        try run("/bin/ln", scratch["upper/deep/file"].string, scratch["upper/same"].string)
-        try run("/bin/ln", "-s", "../x", scratch["upper/deep/link"].string)
-        try run("/bin/mknod", "-m", "666", scratch["upper/zero"].string, "c", "1", "5")
-        try run("/bin/chown", "-h", "12:34", scratch["upper/deep/link"].string)
-        try run("/bin/chmod", "6711", scratch["upper/deep/er/suid"].string)
-        try run("/bin/chmod", "0500", scratch["upper/deep/er"].string)
-        try scratch.whiteout("upper/deep/gone")
-        try scratch.setAttribute("upper/hidden", "trusted.overlay.opaque", [UInt8(ascii: "y")])
-        // cap_net_raw=ep
-        let capability: [UInt8] = [1, 0, 0, 2, 0, 32, 0, 0] + [UInt8](repeating: 0, count: 12)
-        try scratch.setAttribute("upper/deep/er/suid", "security.capability", capability)
-        for name in ["deep/er", "deep", "hidden", "same", "zero"] {
-            try run("/usr/bin/touch", "-d", "@1234567890", scratch["upper/" + name].string)
+    /// In a child process, as all threads share the umask.
+    @Test func `upper, layer and upper again are the same`() async {
+        await #expect(processExitsWith: .success) {
+            let scratch = try Scratch()
+            try scratch.makeDirectory("upper/deep/er")
+            try scratch.makeDirectory("upper/hidden")
+            try scratch.write("upper/deep/file", String(repeating: "text ", count: 100_000))
+            try scratch.write("upper/deep/er/suid", "s")
+            try run("/bin/ln", scratch["upper/deep/file"].string, scratch["upper/same"].string)
+            try run("/bin/ln", "-s", "../x", scratch["upper/deep/link"].string)
+            try run("/bin/mknod", "-m", "666", scratch["upper/zero"].string, "c", "1", "5")
+            try run("/bin/chown", "-h", "12:34", scratch["upper/deep/link"].string)
+            try run("/bin/chmod", "6711", scratch["upper/deep/er/suid"].string)
+            try run("/bin/chmod", "0500", scratch["upper/deep/er"].string)
+            try scratch.whiteout("upper/deep/gone")
+            try scratch.setAttribute("upper/hidden", "trusted.overlay.opaque", [UInt8(ascii: "y")])
+            // cap_net_raw=ep
+            let capability: [UInt8] = [1, 0, 0, 2, 0, 32, 0, 0] + [UInt8](repeating: 0, count: 12)
+            try scratch.setAttribute("upper/deep/er/suid", "security.capability", capability)
+            for name in ["deep/er", "deep", "hidden", "same", "zero"] {
+                try run("/usr/bin/touch", "-d", "@1234567890", scratch["upper/" + name].string)
+            }
+            for name in ["deep/er/suid", "deep/link", "deep/gone"] {
+                try run("/usr/bin/touch", "-h", "-d", "@1111111111", scratch["upper/" + name].string)
+            }
+            let file = try scratch.create("layer.gz")
+            defer { try? file.close() }
+            let layer = try LayerWriter(times: .kept).writeCompressed(scratch["upper"], to: file, cores: 2)
+            try file.seek(offset: 0, from: .start)
+            _ = umask(0o077)
+            let read = try LayerReader().extract(
+                from: ByteSource(file), into: scratch["back"], expecting: layer.summary.diffID)
+            #expect(read.entryCount == layer.summary.entryCount)
+            #expect(read.byteCount == layer.summary.byteCount)
+            #expect(try scratch.listing("upper") == scratch.listing("back"))
+            #expect(try scratch.status("back/deep/gone")?.isWhiteout == true)
+            #expect(try scratch.isOpaque("back/hidden"))
+            #expect(try scratch.attribute("back/deep/er/suid", "security.capability") == capability)
+            #expect(try scratch.status("back/same")?.linkCount == 2)
+            #expect(try scratch.read("back/same") == scratch.read("upper/same"))
+            #expect(try LayerWriter(times: .kept).summarize(scratch["back"]) == layer.summary)
         }
-        for name in ["deep/er/suid", "deep/link", "deep/gone"] {
-            try run("/usr/bin/touch", "-h", "-d", "@1111111111", scratch["upper/" + name].string)
-        }
-        let file = try scratch.create("layer.gz")
-        defer { try? file.close() }
-        let layer = try LayerWriter(times: .kept).writeCompressed(scratch["upper"], to: file, cores: 2)
-        try file.seek(offset: 0, from: .start)
-        let mask = umask(0o077)
-        defer { _ = umask(mask) }
-        let read = try LayerReader().extract(
-            from: ByteSource(file), into: scratch["back"], expecting: layer.summary.diffID)
-        #expect(read.entryCount == layer.summary.entryCount)
-        #expect(read.byteCount == layer.summary.byteCount)
-        #expect(try scratch.listing("upper") == scratch.listing("back"))
-        #expect(try scratch.status("back/deep/gone")?.isWhiteout == true)
-        #expect(try scratch.isOpaque("back/hidden"))
-        #expect(try scratch.attribute("back/deep/er/suid", "security.capability") == capability)
-        #expect(try scratch.status("back/same")?.linkCount == 2)
-        #expect(try scratch.read("back/same") == scratch.read("upper/same"))
-        #expect(try LayerWriter(times: .kept).summarize(scratch["back"]) == layer.summary)
     }
 
     @Test(arguments: [1, 7, 511, 4096])
@@ -152,13 +154,15 @@ import Testing
         #expect(try scratch.status("out/file")?.modified.seconds == read)
     }
 
-    @Test func `directories that are not described get 0755 and a fixed time`() throws {
-        let scratch = try Scratch()
-        let mask = umask(0o077)
-        defer { _ = umask(mask) }
-        try scratch.extract(TarBytes.of { $0.add("made/for/file") }, into: "out")
-        let made = try #require(try scratch.status("out/made"))
-        #expect(made.permissions == 0o755 && made.owner == 0 && made.modified.seconds == 0)
+    /// In a child process, as all threads share the umask.
+    @Test func `directories that are not described get 0755 and a fixed time`() async {
+        await #expect(processExitsWith: .success) {
+            let scratch = try Scratch()
+            _ = umask(0o077)
+            try scratch.extract(TarBytes.of { $0.add("made/for/file") }, into: "out")
+            let made = try #require(try scratch.status("out/made"))
+            #expect(made.permissions == 0o755 && made.owner == 0 && made.modified.seconds == 0)
+        }
     }
 
     @Test func `names behind a link of the same layer go where it points, inside`() throws {
