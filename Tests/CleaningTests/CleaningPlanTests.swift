@@ -1,4 +1,5 @@
 // What goes and what stays: by examples, and by rules that hold for stores of every shape.
+import TestSupport
 import Testing
 
 @testable import Cleaning
@@ -157,7 +158,7 @@ private struct RandomStore {
 }
 
 @Suite struct `Plans of cleaning of any store` {
-    private static let seeds: Range<UInt64> = 0..<1_000
+    private static let seeds = Seeds.all
 
     @Test func `never take what a kept item needs, and leave nothing that names what is gone`() {
         for seed in Self.seeds {

@@ -1,6 +1,7 @@
 // Packets: the same bytes in every release, read back whole, and no bytes that harm.
 import Membership
 import MembershipSimulation
+import TestSupport
 import Testing
 
 @Suite struct `Packets` {
@@ -93,7 +94,7 @@ import Testing
 
     @Test func `of any bytes never trap, and what is read is within the limits`() throws {
         let samples = try samples().map { $0.encoded() }
-        Seeds.check(3000) { seed in
+        Seeds.check(Seeds.first(3000)) { seed in
             var choices = SeededChoices(seed: seed)
             var bytes = samples[choices.below(samples.count)]
             for _ in 0...choices.below(6) where !bytes.isEmpty {

@@ -1,11 +1,12 @@
 // What must hold in every simulated mesh, over many seeds.
 import Membership
 import MembershipSimulation
+import TestSupport
 import Testing
 
 @Suite struct `Simulated meshes` {
     @Test func `without faults declare nobody dead`() {
-        Seeds.check(12) { seed in
+        Seeds.check(Seeds.first(12)) { seed in
             var mesh = SimulatedMesh(count: 3 + Int(seed * 3 % 60), seed: seed)
             mesh.usesBytes = seed.isMultiple(of: 4)
             mesh.run(seconds: 60)
@@ -15,7 +16,7 @@ import Testing
     }
 
     @Test func `form from one address`() {
-        Seeds.check(8) { seed in
+        Seeds.check(Seeds.first(8)) { seed in
             var mesh = SimulatedMesh(count: 2 + Int(seed * 5 % 80), seed: seed, knowsAll: false)
             let seconds = mesh.seconds(atMost: 60) { $0.agree() }
             return seconds == nil ? "not one after a minute" : nil
@@ -23,7 +24,7 @@ import Testing
     }
 
     @Test func `know in bounded time that a node is dead`() {
-        Seeds.check(8) { seed in
+        Seeds.check(Seeds.first(8)) { seed in
             let count = 3 + Int(seed * 27 % 200)
             var mesh = SimulatedMesh(count: count, seed: seed)
             mesh.usesBytes = seed.isMultiple(of: 4)
@@ -41,7 +42,7 @@ import Testing
     }
 
     @Test func `of healed partitions become one`() {
-        Seeds.check(6) { seed in
+        Seeds.check(Seeds.first(6)) { seed in
             let count = 6 + Int(seed * 7 % 60)
             var mesh = SimulatedMesh(count: count, seed: seed)
             mesh.usesBytes = seed.isMultiple(of: 4)
@@ -56,7 +57,7 @@ import Testing
     }
 
     @Test func `take in a node that lost its incarnation`() {
-        Seeds.check(12) { seed in
+        Seeds.check(Seeds.first(12)) { seed in
             var mesh = SimulatedMesh(count: 8, seed: seed)
             for _ in 0..<5 {
                 mesh.send(.changed(SimulatedMesh.card(mesh.nodes[3].name)), to: 3)
@@ -72,7 +73,7 @@ import Testing
     }
 
     @Test func `settle after everything at once`() {
-        Seeds.check(10) { seed in
+        Seeds.check(Seeds.first(10)) { seed in
             var choices = SeededChoices(seed: seed)
             let count = 4 + choices.below(24)
             var mesh = SimulatedMesh(count: count, seed: seed)
@@ -117,7 +118,7 @@ import Testing
     }
 
     @Test func `that lose one packet in twenty declare nobody dead`() {
-        Seeds.check(6) { seed in
+        Seeds.check(Seeds.first(6)) { seed in
             var mesh = SimulatedMesh(count: 40, seed: seed)
             mesh.usesBytes = false
             mesh.links.lossPercent = 5
@@ -128,7 +129,7 @@ import Testing
 
     /// Each false suspicion is news for all: when they are many, thousands of nodes have no room for refutations.
     @Test func `that lose one packet in five suspect few`() {
-        Seeds.check(3) { seed in
+        Seeds.check(Seeds.first(3)) { seed in
             var mesh = SimulatedMesh(count: 300, seed: seed)
             mesh.usesBytes = false
             mesh.links.lossPercent = 20
@@ -140,7 +141,7 @@ import Testing
     }
 
     @Test func `with nodes that stand still for two seconds declare nobody dead`() {
-        Seeds.check(6) { seed in
+        Seeds.check(Seeds.first(6)) { seed in
             var choices = SeededChoices(seed: seed)
             var mesh = SimulatedMesh(count: 40, seed: seed)
             mesh.usesBytes = false

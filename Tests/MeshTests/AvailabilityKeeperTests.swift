@@ -6,6 +6,7 @@ import MembershipSimulation
 import Mesh
 import MeshSimulation
 import Synchronization
+import TestSupport
 import Testing
 
 @Suite struct `What nodes hold is told` {
@@ -72,7 +73,7 @@ import Testing
         }
     }
 
-    @Test(arguments: 1...20 as ClosedRange<UInt64>)
+    @Test(arguments: Seeds.first(20))
     func `to all, though packets are lost, and so is what went`(seed: UInt64) throws {
         let layer = HeldName(layer: BlobDigest(of: [1]))
         let heard = try Self.tell(seed: seed) { keepers, clock in

@@ -2,11 +2,12 @@
 import Mesh
 import MeshSimulation
 import Reports
+import TestSupport
 import Testing
 
 @Suite struct `A link between systems` {
     @Test func `that share no version says at both ends who must be upgraded`() throws {
-        for seed in UInt64(0)..<20 {
+        for seed in Seeds.first(20) {
             let ends = try Simulation.run(seed: seed) { clock in
                 let pair = DeskPair(clock, seed: seed, rightProtocols: 2...3)
                 async let left = pair.left.serve(pair.leftLink)
@@ -128,7 +129,7 @@ import Testing
 
     /// Frames of every kind with bytes that are wrong, after a right hello.
     @Test func `ends with a reason when the peer talks nonsense`() throws {
-        for seed in UInt64(0)..<400 {
+        for seed in Seeds.first(400) {
             let (end, violations, running) = try Simulation.run(seed: seed) { clock in
                 let pair = DeskPair(clock, seed: seed, time: .seconds(1_000))
                 async let end = pair.right.serve(pair.rightLink)

@@ -2,6 +2,7 @@
 import Mesh
 import MeshSimulation
 import Synchronization
+import TestSupport
 import Testing
 
 @Suite struct `Seeded calls` {

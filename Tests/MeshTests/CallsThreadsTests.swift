@@ -2,9 +2,10 @@
 import Mesh
 import MeshSimulation
 import Reports
+import TestSupport
 import Testing
 
-@Suite struct `Calls on many threads` {
+@Suite(.tags(.io)) struct `Calls on many threads` {
     private struct Echo: NodeServices {
         func card() async -> NodeCard { Drawn.card }
         func members() async -> MemberRows { MemberRows(rows: []) }

@@ -3,6 +3,7 @@ import Mesh
 import MeshSimulation
 import Reports
 import Synchronization
+import TestSupport
 import Testing
 
 @Suite struct `A watcher` {
@@ -13,7 +14,7 @@ import Testing
     }
 
     @Test func `hears everything in order before the outcome`() throws {
-        for seed in UInt64(0)..<30 {
+        for seed in Seeds.first(30) {
             let told = try `Calls between nodes`.tell(seed: seed, lines: 2_500) { pair, _, diary in
                 let watcher = BuildWatcher.open("ear", on: pair.left) { event in
                     if case .stageOutput(_, let line, _) = event { diary.write(line) }

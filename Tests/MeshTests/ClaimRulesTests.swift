@@ -1,6 +1,7 @@
 // All short stories of a home, and many long ones, under its rules.
 import Mesh
 import MeshSimulation
+import TestSupport
 import Testing
 
 @Suite struct `Every story of a home` {

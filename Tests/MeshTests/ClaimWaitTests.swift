@@ -1,6 +1,7 @@
 // One order on its way to its claim, or to another's result.
 import Mesh
 import MeshSimulation
+import TestSupport
 import Testing
 
 @Suite struct `An order that wants a claim` {
@@ -84,7 +85,7 @@ import Testing
 
     /// Whatever is answered, as long as somebody doesn't hold it all the time.
     @Test func `comes to an end`() {
-        for seed in UInt64(0)..<3_000 {
+        for seed in Seeds.first(3_000) {
             var random = SeededGenerator(seed: seed)
             var (wait, now) = (ClaimWait(at: .zero), Duration.zero)
             var action = wait.step(.begin, at: now)

@@ -1,6 +1,7 @@
 // The coordinator around the machine: questions are bounded, and an end waits for what is under way.
 import Mesh
 import MeshSimulation
+import TestSupport
 import Testing
 
 @Suite struct `Coordinator` {
@@ -18,7 +19,7 @@ import Testing
     }
 
     @Test func `ends although answers are under way that nobody waits for`() throws {
-        for seed in UInt64(0)..<100 {
+        for seed in Seeds.first(100) {
             let violations = try Simulation.run(seed: seed) { clock in
                 var faults = Faults.none
                 faults.failingQuestions = 50

@@ -1,6 +1,7 @@
 // Stopping one job: before it begins, twice, late, and together with its caller, in every order that seeds find.
 import MeshSimulation
 import Synchronization
+import TestSupport
 import Testing
 
 @testable import Mesh
@@ -35,7 +36,7 @@ import Testing
     }
 
     @Test func `lets a job end by itself, and a later stop changes nothing`() throws {
-        for seed in UInt64(0)..<100 {
+        for seed in Seeds.first(100) {
             let end = try Self.run(seed) { stopper, clock in
                 try? await clock.sleep(for: .seconds(2))
                 stopper.stop()
@@ -47,7 +48,7 @@ import Testing
 
     @Test func `ends a job once, however often it is asked`() throws {
         var begun: Set<Bool> = []
-        for seed in UInt64(0)..<200 {
+        for seed in Seeds.first(200) {
             let end = try Self.run(seed) { stopper, _ in
                 stopper.stop()
                 await Task.yield()
@@ -56,11 +57,11 @@ import Testing
             #expect(!end.hasFinished && end.isStopped)
             begun.insert(end.hasBegun)
         }
-        #expect(begun == [true, false], "the seeds did not find both orders")
+        if Seeds.first(200).count >= 200 { #expect(begun == [true, false], "the seeds did not find both orders") }
     }
 
     @Test func `begins nothing that was stopped before`() throws {
-        for seed in UInt64(0)..<100 {
+        for seed in Seeds.first(100) {
             let hasBegun = try Simulation.run(seed: seed) { _ in
                 let stopper = JobStopper()
                 stopper.stop()
@@ -74,7 +75,7 @@ import Testing
     }
 
     @Test func `passes on the cancellation of its caller`() throws {
-        for seed in UInt64(0)..<200 {
+        for seed in Seeds.first(200) {
             let end = try Simulation.run(seed: seed) { clock in
                 let end = Shared(End())
                 await withTaskGroup(of: Void.self) { group in

@@ -1,5 +1,6 @@
 // The real coordinator and worker in simulated worlds, seed by seed: whatever happens, the rules hold and it ends.
 import MeshSimulation
+import TestSupport
 import Testing
 
 /// Tests/Simulation/run tells thousands of each, in a release build.
@@ -29,7 +30,7 @@ import Testing
     @Test func `checks build nothing`() { Self.check(.checks) }
 
     @Test func `the same seed gives the same trace`() throws {
-        for seed in UInt64(0)..<50 {
+        for seed in Seeds.first(50) {
             let traces = try (0..<2).map { _ in try SeededStory.wildHistory.tell(seed).lines }
             #expect(traces[0] == traces[1])
             #expect(!traces[0].isEmpty)

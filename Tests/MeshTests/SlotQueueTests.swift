@@ -1,4 +1,5 @@
 // Who runs next on a node: never more than there are slots, and no build starves another.
+import TestSupport
 import Testing
 
 @testable import Mesh
@@ -66,7 +67,7 @@ import Testing
     }
 
     @Test func `are never held by more than there are, whatever happens`() {
-        for seed in UInt64(1)...200 {
+        for seed in Seeds.first(200) {
             var (queue, state, open) = (SlotQueue(slots: 3), seed, [SlotQueue.Ticket]())
             for _ in 0..<300 {
                 state = state &* 6_364_136_223_846_793_005 &+ 1_442_695_040_888_963_407
@@ -114,13 +115,13 @@ import Testing
                     return "first"
                 }
             }
-            while admission.counts.running == 0 { await Task.yield() }
+            try await waitUntil("one runs") { admission.counts.running > 0 }
             let waiting = Task { try await admission.run("one") { "cancelled" } }
-            while admission.counts.waiting == 0 { await Task.yield() }
+            try await waitUntil("one waits") { admission.counts.waiting > 0 }
             waiting.cancel()
             await #expect(throws: CancellationError.self) { try await waiting.value }
             group.addTask { try await admission.run("one") { "next" } }
-            while admission.counts.waiting == 0 { await Task.yield() }
+            try await waitUntil("one waits") { admission.counts.waiting > 0 }
             gate.continuation.yield()
             var results: Set<String?> = []
             for try await result in group { results.insert(result) }
@@ -138,9 +139,9 @@ import Testing
                     return "ran"
                 }
             }
-            while admission.counts.running == 0 { await Task.yield() }
+            try await waitUntil("one runs") { admission.counts.running > 0 }
             group.addTask { try await admission.run("one") { "waited" } }
-            while admission.counts.waiting == 0 { await Task.yield() }
+            try await waitUntil("one waits") { admission.counts.waiting > 0 }
             admission.close()
             gate.continuation.yield()
             var results: [String?] = []

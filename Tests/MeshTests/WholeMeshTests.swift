@@ -1,6 +1,7 @@
 // The whole mesh in simulated worlds, seed by seed: several builds on several nodes, and whatever can happen to them.
 import Mesh
 import MeshSimulation
+import TestSupport
 import Testing
 
 /// These stories are long: Tests/Simulation/run tells thousands of them, in a release build.

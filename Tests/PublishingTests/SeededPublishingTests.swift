@@ -2,12 +2,13 @@
 import Digests
 import Ledgers
 import MeshSimulation
+import TestSupport
 import Testing
 
 @Suite struct `Seeded publishing` {
     /// Tests/Simulation/run tells thousands.
     @Test func `of several hosts at once gives each stage one publication`() {
-        Self.check(.publishing, SeedRange.first(50), "of several hosts at once")
+        Seeds.check(Seeds.first(50)) { SeededStory.publishing.trouble(seed: $0) }
     }
 
     /// After each line that is told while nothing else happens: between the push, the record, the tag and the word that it
@@ -32,7 +33,7 @@ import Testing
 
     /// A story takes seconds here: Tests/Simulation/run tells thousands.
     @Test func `of a mesh in which everything fails keeps the same rules`() {
-        Self.check(.publishingInWildMesh, SeedRange.first(3), "of a mesh in which everything fails")
+        Seeds.check(Seeds.first(3)) { SeededStory.publishingInWildMesh.trouble(seed: $0) }
     }
 
     /// The rules find what they are for.
@@ -45,15 +46,6 @@ import Testing
             return world?.violations.contains { $0.contains("can be chosen beside") } ?? false
         }
         #expect(found)
-    }
-
-    /// - Parameter name: words of the test's.
-    private static func check(_ story: SeededStory, _ seeds: Range<UInt64>, _ name: String) {
-        for seed in seeds {
-            guard let trouble = story.trouble(seed: seed) else { continue }
-            Issue.record("seed \(seed): \(trouble)\nTests/Simulation/run --seed \(seed) '\(name)'")
-            return
-        }
     }
 }
 

@@ -1,5 +1,6 @@
 // Random graphs on random meshes: every stage once, never before its parents, limits kept, and always an end.
 
+import TestSupport
 import Testing
 
 @testable import Scheduling
@@ -38,7 +39,7 @@ import Testing
     }
 
     @Test func `the same seed gives the same effects`() {
-        for seed in UInt64(0)..<20 {
+        for seed in Seeds.first(20) {
             var (first, second) = (Story(seed: seed, faults: .everything), Story(seed: seed, faults: .everything))
             first.run()
             second.run()
