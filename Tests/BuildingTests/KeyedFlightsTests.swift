@@ -1,10 +1,11 @@
 // One at a time for each key, and nobody waits who was told not to.
 import Synchronization
+import TestSupport
 import Testing
 
 @testable import Building
 
-@Suite(.timeLimit(.minutes(5))) struct `Work on a key` {
+@Suite(.tags(.io), .timeLimit(.minutes(5))) struct `Work on a key` {
     /// Fires once.
     private final class Signal: Sendable {
         private let pair = AsyncStream.makeStream(of: Void.self)

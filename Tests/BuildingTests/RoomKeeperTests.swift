@@ -1,11 +1,12 @@
 // Room on a node's disk: which steps are ended when it gets scarce.
 import Synchronization
+import TestSupport
 import Testing
 
 @testable import Building
 @testable import Sandbox
 
-@Suite struct `Room on the disk` {
+@Suite(.tags(.io)) struct `Room on the disk` {
     private static let floor: Int64 = 1_000
 
     /// What the steps of a test share.
@@ -37,7 +38,7 @@ import Testing
             for (number, folder) in folders.enumerated() {
                 group.addTask { (number, await Self.outcome(of: folder, keeper, disk)) }
             }
-            while disk.started.withLock({ $0 }) < sizes.count { try await Task.sleep(for: .milliseconds(1)) }
+            try await waitUntil("all steps have started") { disk.started.withLock { $0 } == sizes.count }
             for room in rooms {
                 disk.free.withLock { $0 = room }
                 await keeper.makeRoom()
@@ -57,7 +58,7 @@ import Testing
         do {
             return try await keeper.watching(folder) {
                 disk.started.withLock { $0 += 1 }
-                while !disk.isOver.withLock({ $0 }) { try await Task.sleep(for: .milliseconds(1)) }
+                try await waitUntil("the test lets the step end") { disk.isOver.withLock { $0 } }
                 return "done"
             }
         } catch { return "\(type(of: error))" }

@@ -62,7 +62,8 @@ import Testing
             // The file stays for a while, or it would hardly be met.
             if round % 4 == 2 { usleep(300) }
         } _: {
-            for _ in 0..<400 {
+            // On a busy host the other thread may not have put the file there in the first rounds.
+            for round in 0..<100_000 where round < 400 || hashedCount == 0 {
                 do {
                     try TreeHasher(threadCount: 2).tree(sample.folder).forEachFile { file in
                         guard file.path == Array("victim".utf8) else { return }

@@ -4,11 +4,12 @@ import Foundation
 import Glibc
 import Synchronization
 import SystemPackage
+import TestSupport
 import Testing
 
 @testable import Git
 
-@Suite struct `Files of a checkout` {
+@Suite(.tags(.io)) struct `Files of a checkout` {
     private struct Text: FileSink {
         var files: [Int: String] = [:]
         private var current = 0

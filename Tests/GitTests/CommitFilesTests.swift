@@ -2,11 +2,12 @@
 import FileTrees
 import Foundation
 import SystemPackage
+import TestSupport
 import Testing
 
 @testable import Git
 
-@Suite struct `Files of a commit` {
+@Suite(.tags(.io)) struct `Files of a commit` {
     @Test func `the tree of a commit is git's`() throws {
         let fixture = try GitFixture(committing: ["a/x": "1", "a.b": "2", "a/b/c": "3", "z": ""])
         try fixture.write("run", "x", mode: 0o755)

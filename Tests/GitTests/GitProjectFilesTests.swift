@@ -2,11 +2,12 @@
 import FileTrees
 import Foundation
 import SystemPackage
+import TestSupport
 import Testing
 
 @testable import Git
 
-@Suite struct `Files under giterminism` {
+@Suite(.tags(.io)) struct `Files under giterminism` {
     private func files(
         _ fixture: GitFixture, _ folder: String = "", allowing allows: (@Sendable (String) -> Bool)? = nil,
         isDevelopment: Bool = false

@@ -2,11 +2,12 @@
 import FileTrees
 import Foundation
 import SystemPackage
+import TestSupport
 import Testing
 
 @testable import Git
 
-@Suite struct `Repositories` {
+@Suite(.tags(.io)) struct `Repositories` {
     @Test func `a project in a folder of the work tree`() throws {
         let fixture = try GitFixture(committing: ["sub/dir/werf.yaml": "x"])
         let repository = try fixture.repository("sub/dir")

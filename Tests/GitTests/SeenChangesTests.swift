@@ -2,11 +2,12 @@
 import FileTrees
 import Foundation
 import SystemPackage
+import TestSupport
 import Testing
 
 @testable import Git
 
-@Suite struct `Changes that git is asked for beside the reading` {
+@Suite(.tags(.io)) struct `Changes that git is asked for beside the reading` {
     private struct OtherError: Error {}
 
     private func files(_ repository: Repository, _ changes: SeenChanges) throws -> GitProjectFiles {

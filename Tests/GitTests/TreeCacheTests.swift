@@ -2,11 +2,12 @@
 import FileTrees
 import Foundation
 import SystemPackage
+import TestSupport
 import Testing
 
 @testable import Git
 
-@Suite struct `Kept trees` {
+@Suite(.tags(.io)) struct `Kept trees` {
     private let folder = FileManager.default.temporaryDirectory
         .appendingPathComponent("weft-trees-\(UUID().uuidString)")
     private var cache: TreeCache { TreeCache(folder: FilePath(folder.path)) }

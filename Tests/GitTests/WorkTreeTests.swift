@@ -2,11 +2,12 @@
 import FileTrees
 import Foundation
 import SystemPackage
+import TestSupport
 import Testing
 
 @testable import Git
 
-@Suite struct `Work trees` {
+@Suite(.tags(.io)) struct `Work trees` {
     private func changed(_ repository: Repository, _ globs: [String] = []) throws -> [String] {
         try repository.uncommitted(matching: IncludeGlobs(globs)).map { GoPath.text($0) }.sorted()
     }

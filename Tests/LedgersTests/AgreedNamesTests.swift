@@ -3,11 +3,13 @@ import Digests
 import Etcd
 import EtcdTesting
 import Settings
+import TestSupport
 import Testing
 
 @testable import Ledgers
 
-@Suite(.enabled(if: RealCluster.isExpected, Comment(rawValue: RealCluster.missing)), .timeLimit(.minutes(5)))
+@Suite(
+    .tags(.io), .enabled(if: RealCluster.isExpected, Comment(rawValue: RealCluster.missing)), .timeLimit(.minutes(5)))
 struct `Names of a repo` {
     private static let none = RepoNames(groups: [])
     private static let both = RepoNames(groups: [["a.corp", "b.corp"]])

@@ -7,6 +7,7 @@ import LedgerTesting
 import Ledgers
 import MeshSimulation
 import Synchronization
+import TestSupport
 import Testing
 
 /// Several that publish the same digests with different bytes, again and again, and write down what they were told.
@@ -99,10 +100,12 @@ struct Proposers: Sendable {
 
 @Suite(.timeLimit(.minutes(5))) struct `Proposers of a simulated ledger` {
     /// One order of things for a seed; time jumps.
-    @Test(arguments: 0..<100) func `publish each thing once, whatever becomes of their calls`(_ seed: Int) throws {
+    @Test(arguments: Seeds.first(100)) func `publish each thing once, whatever becomes of their calls`(_ seed: UInt64)
+        throws
+    {
         let proposers = Proposers(digests: 3, rounds: 3, count: 4)
-        let faults = try Simulation.run(seed: UInt64(seed)) { clock in
-            let ledger = SimulatedLedger(random: SeededGenerator(seed: UInt64(seed)), clock: clock, faults: .many)
+        let faults = try Simulation.run(seed: seed) { clock in
+            let ledger = SimulatedLedger(random: SeededGenerator(seed: seed), clock: clock, faults: .many)
             let told = Proposers.Told()
             do {
                 try await proposers.run(told, clock: clock) { _ in ledger }
@@ -128,7 +131,8 @@ struct Proposers: Sendable {
     }
 }
 
-@Suite(.enabled(if: RealCluster.isExpected, Comment(rawValue: RealCluster.missing)), .timeLimit(.minutes(5)))
+@Suite(
+    .tags(.io), .enabled(if: RealCluster.isExpected, Comment(rawValue: RealCluster.missing)), .timeLimit(.minutes(5)))
 struct `Proposers of three voters` {
     @Test func `publish each thing once while leaders are killed`() async throws {
         var timeouts = EtcdTimeouts()
@@ -140,7 +144,7 @@ struct `Proposers of three voters` {
             let lists = try await Self.withLedgers(cluster, timeouts) { ledgers in
                 try await withThrowingTaskGroup(of: Void.self) { group in
                     group.addTask { try await proposers.run(told, clock: ContinuousClock()) { ledgers[$0] } }
-                    group.addTask { try await Self.killLeaders(cluster, 4) }
+                    group.addTask { try await Self.killLeaders(cluster, after: [15, 30, 45, 60], told) }
                     try await group.waitForAll()
                 }
                 try await cluster.waitUntilReady()
@@ -172,10 +176,15 @@ struct `Proposers of three voters` {
         }
     }
 
-    private static func killLeaders(_ cluster: RealCluster, _ count: Int) async throws {
-        for _ in 0..<count {
-            try await ContinuousClock().sleep(for: .seconds(2))
-            if let leader = try await cluster.leader() { cluster.send(SIGKILL, to: leader) }
+    /// Kills the leader each time that so many proposals have won.
+    private static func killLeaders(_ cluster: RealCluster, after counts: [Int], _ told: Proposers.Told) async throws {
+        for count in counts {
+            try await waitUntil("\(count) proposals have won") { told.all.count >= count }
+            try await waitUntil("there is a leader to kill") {
+                guard let leader = try await cluster.leader() else { return false }
+                cluster.send(SIGKILL, to: leader)
+                return true
+            }
         }
     }
 }

@@ -4,9 +4,11 @@ import EtcdTesting
 import Foundation
 import Ledgers
 import SystemPackage
+import TestSupport
 import Testing
 
-@Suite(.enabled(if: RealCluster.isExpected, Comment(rawValue: RealCluster.missing)), .timeLimit(.minutes(5)))
+@Suite(
+    .tags(.io), .enabled(if: RealCluster.isExpected, Comment(rawValue: RealCluster.missing)), .timeLimit(.minutes(5)))
 struct `A ledger that may use its own keys alone` {
     private static let prefix = "shop/"
 

@@ -3,9 +3,11 @@ import Digests
 import Etcd
 import EtcdTesting
 import Ledgers
+import TestSupport
 import Testing
 
-@Suite(.enabled(if: RealCluster.isExpected, Comment(rawValue: RealCluster.missing)), .timeLimit(.minutes(5)))
+@Suite(
+    .tags(.io), .enabled(if: RealCluster.isExpected, Comment(rawValue: RealCluster.missing)), .timeLimit(.minutes(5)))
 struct `What counts no more in etcd` {
     private static let repo = "registry.example.com/shop"
     private static let states: [(String, Publication.State)] = [

@@ -1,6 +1,7 @@
 // Which proposals share a transaction: seeded runs, and the rules that no run may break.
 import Digests
 import MeshSimulation
+import TestSupport
 import Testing
 
 @testable import Ledgers
@@ -104,8 +105,8 @@ import Testing
         #expect(group.step(.answered(transaction: 5, .silent)) == [.commit(transaction: 7, [8])])
     }
 
-    @Test(arguments: 0..<200) func `every run keeps the rules, and nobody is forgotten`(_ seed: Int) {
-        var run = Run(seed: UInt64(seed))
+    @Test(arguments: Seeds.first(200)) func `every run keeps the rules, and nobody is forgotten`(_ seed: UInt64) {
+        var run = Run(seed: seed)
         run.go()
         #expect(run.faults == [])
         #expect(run.answered == run.asked)

@@ -4,6 +4,7 @@ import LedgerTesting
 import Ledgers
 import MeshSimulation
 import Synchronization
+import TestSupport
 import Testing
 
 @Suite struct `Histories of a ledger` {
@@ -87,7 +88,7 @@ import Testing
     }
 
     @Test func `of the simulated ledger are right, whatever becomes of its calls`() throws {
-        for seed in UInt64(0)..<30 { #expect(try Self.troubles(seed) == []) }
+        for seed in Seeds.first(30) { #expect(try Self.troubles(seed) == []) }
     }
 
     @Test func `of one that answers from an old copy are wrong`() {

@@ -1,9 +1,10 @@
 // What every ledger does, whatever it is kept in.
 import Digests
 import Ledgers
+import TestSupport
 import Testing
 
-@Suite(.timeLimit(.minutes(5))) struct `A ledger` {
+@Suite(.tags(.io), .timeLimit(.minutes(5))) struct `A ledger` {
     @Test(arguments: World.all) func `records one publication on one version of a list`(_ world: World) async throws {
         try await world.run { ledger in
             let first = Samples.publication("a", at: 1, nonce: "1")

@@ -5,9 +5,10 @@ import EtcdTesting
 import LedgerTesting
 import Ledgers
 import MeshSimulation
+import TestSupport
 import Testing
 
-@Suite(.timeLimit(.minutes(5))) struct `A listed ledger` {
+@Suite(.tags(.io), .timeLimit(.minutes(5))) struct `A listed ledger` {
     private static func record(_ publications: [Publication], in ledger: any Ledger) async throws {
         for publication in publications {
             let list = try await ledger.publications(of: publication.id.digest)
@@ -51,7 +52,8 @@ import Testing
     }
 }
 
-@Suite(.enabled(if: RealCluster.isExpected, Comment(rawValue: RealCluster.missing)), .timeLimit(.minutes(5)))
+@Suite(
+    .tags(.io), .enabled(if: RealCluster.isExpected, Comment(rawValue: RealCluster.missing)), .timeLimit(.minutes(5)))
 struct `A ledger in etcd` {
     private static let repo = RepoID(name: "test")
 

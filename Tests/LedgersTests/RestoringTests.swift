@@ -2,6 +2,7 @@
 import Etcd
 import EtcdTesting
 import Ledgers
+import TestSupport
 import Testing
 
 @Suite struct `The key of an epoch` {
@@ -15,7 +16,8 @@ import Testing
     }
 }
 
-@Suite(.enabled(if: RealCluster.isExpected, Comment(rawValue: RealCluster.missing)), .timeLimit(.minutes(5)))
+@Suite(
+    .tags(.io), .enabled(if: RealCluster.isExpected, Comment(rawValue: RealCluster.missing)), .timeLimit(.minutes(5)))
 struct `A ledger that is restored` {
     @Test func `has the records as they were, and is made once`() async throws {
         try await RealCluster.run { cluster in

@@ -3,6 +3,7 @@ import Foundation
 import Locks
 import Synchronization
 import SystemPackage
+import TestSupport
 import Testing
 
 @testable import LockServer
@@ -15,7 +16,7 @@ private final class SteppedClock: Sendable {
     func pass(_ duration: Duration) { time.withLock { $0 += duration } }
 }
 
-@Suite struct `Leases of one host` {
+@Suite(.tags(.io)) struct `Leases of one host` {
     private let clock = SteppedClock()
 
     private static func withFolder<Value>(_ body: (FilePath) async throws -> Value) async throws -> Value {

@@ -6,6 +6,7 @@ import Glibc
 import HTTPTypes
 import Locks
 import Synchronization
+import TestSupport
 import Testing
 
 @testable import LockServer
@@ -24,7 +25,8 @@ private final class Holders: Sendable {
     func leave() { count.withLock { $0 -= 1 } }
 }
 
-@Suite(.enabled(if: RealCluster.isExpected, Comment(rawValue: RealCluster.missing)), .timeLimit(.minutes(5)))
+@Suite(
+    .tags(.io), .enabled(if: RealCluster.isExpected, Comment(rawValue: RealCluster.missing)), .timeLimit(.minutes(5)))
 struct `Leases of a mesh` {
     private static let prefix = "weft/"
 
@@ -124,8 +126,8 @@ struct `Leases of a mesh` {
             await #expect(throws: LockRefusal.shouldWait) { try await leases.acquire(held, LockWish()) }
             try await Self.making(up: leases) {
                 // The release is made up for: long before the lease would run out, or after it.
-                while (try? await leases.acquire(released, LockWish())) == nil {
-                    try await Task.sleep(for: .milliseconds(100))
+                try await waitUntil("the released lock is free", interval: .milliseconds(100)) {
+                    (try? await leases.acquire(released, LockWish())) != nil
                 }
             }
         }

@@ -8,12 +8,13 @@ import Membership
 import Mesh
 import Synchronization
 import SystemPackage
+import TestSupport
 import Testing
 import Transport
 
 @testable import Peering
 
-@Suite struct `Deny lists` {
+@Suite(.tags(.io)) struct `Deny lists` {
     private let makers: Makers
 
     init() throws { makers = try Makers() }
@@ -75,7 +76,7 @@ import Transport
     }
 }
 
-@Suite struct `A node that is denied` {
+@Suite(.tags(.io)) struct `A node that is denied` {
     private let nodes: TestNodes
 
     init() throws { nodes = try TestNodes() }
@@ -97,7 +98,7 @@ import Transport
             a.denied.take(try nodes.denying("name b broken into\n"))
             let end = await ended.value(ifCancelled: .init(name: "", reason: ""))
             #expect(end.name == "b" && end.reason == "b is denied: broken into")
-            while stream.isUsable { await Task.yield() }
+            try await waitUntil("the connection is closed") { !stream.isUsable }
             let words = "is not called: b is denied: broken into"
             #expect(await trouble { _ = try await a.links.node(at: b.address) }.contains(words))
             #expect(await trouble { _ = try await a.links.stream(to: b.address) }.contains(words))
@@ -154,7 +155,7 @@ import Transport
     }
 }
 
-@Suite struct `Links to nodes` {
+@Suite(.tags(.io)) struct `Links to nodes` {
     @Test func `are made anew at every address of a node that was away`() async throws {
         let nodes = try TestNodes()
         let (a, b) = (try await nodes.add("a"), try await nodes.add("b"))
@@ -164,13 +165,13 @@ import Transport
             for address in [b.address, b.otherAddress] { _ = try await a.links.node(at: address) }
             #expect(a.links.system.linkedNodes == ["b"])
             b.listener.close { _ in true }
-            while ends.withLock({ $0 }) < 2 { await Task.yield() }
+            try await waitUntil("both links have ended") { ends.withLock { $0 } >= 2 }
             #expect(a.links.system.linkedNodes.isEmpty)
             for address in [b.address, b.otherAddress] {
                 _ = try await a.links.node(at: address)
                 #expect(a.links.system.linkedNodes == ["b"])
                 b.listener.close { _ in true }
-                while !a.links.system.linkedNodes.isEmpty { await Task.yield() }
+                try await waitUntil("the link has ended") { a.links.system.linkedNodes.isEmpty }
             }
         }
     }

@@ -6,6 +6,7 @@ import HTTPMessages
 import Mesh
 import Registry
 import SystemPackage
+import TestSupport
 import Testing
 
 @testable import Peering
@@ -26,7 +27,7 @@ final class TemporaryStore {
     }
 }
 
-@Suite struct `A stream of files` {
+@Suite(.tags(.io)) struct `A stream of files` {
     private static let files: [[UInt8]] = [
         [], Array("hello".utf8), [UInt8](repeating: 7, count: 300_000), Array("last".utf8),
     ]

@@ -1,9 +1,10 @@
 // Of several nodes the first that answers counts: silence and failure hold up nobody.
+import TestSupport
 import Testing
 
 @testable import Peering
 
-@Suite struct `The first answer` {
+@Suite(.tags(.io)) struct `The first answer` {
     private struct Failure: Error, Equatable {
         let number: Int
     }

@@ -3,11 +3,12 @@ import Availability
 import Digests
 import Mesh
 import Stages
+import TestSupport
 import Testing
 
 @testable import Peering
 
-@Suite struct `The word of a holder` {
+@Suite(.tags(.io)) struct `The word of a holder` {
     private static let blob = TestBlob(parts: 1)
 
     @Test func `counts when the bytes have come`() async throws {

@@ -1,43 +1,49 @@
 // How many layers a node fetches side by side.
 import BlobStore
 import HTTPMessages
+import Mesh
 import Synchronization
+import TestSupport
 import Testing
 
-/// Lets everybody stay for a while, and counts.
-private final class Crowd: Sendable {
-    private let counts = Mutex((now: 0, most: 0))
+@testable import Peering
 
-    var most: Int { counts.withLock { $0.most } }
+/// Counts transfers, and holds them until it is opened.
+private final class Gate: Sendable {
+    private let state = Mutex((arrived: 0, isOpen: false))
+
+    var arrived: Int { state.withLock { $0.arrived } }
+
+    func open() { state.withLock { $0.isOpen = true } }
 
     func pass() async {
-        counts.withLock { counts in
-            counts.now += 1
-            counts.most = max(counts.most, counts.now)
-        }
-        try? await Task.sleep(for: .milliseconds(200))
-        counts.withLock { $0.now -= 1 }
+        state.withLock { $0.arrived += 1 }
+        try? await waitUntil("the gate is open") { state.withLock { $0.isOpen } }
     }
 }
 
-@Suite struct `Layers from other nodes` {
+@Suite(.tags(.io)) struct `Layers from other nodes` {
     /// `capacity.transfers` of a node's config.
     @Test(arguments: [1, 2]) func `come no more at once than the config says`(atOnce: Int) async throws {
         let nodes = try TestNodes()
-        let (crowd, blobs) = (Crowd(), (1...3).map { TestBlob(parts: $0) })
+        let (gate, blobs) = (Gate(), (1...3).map { TestBlob(parts: $0) })
         _ = try await nodes.add("maker", blobs) { _, answer in
-            if case .file = answer.body { await crowd.pass() }
+            if case .file = answer.body { await gate.pass() }
             return nil
         }
         let fetcher = try await nodes.add("a", atOnce: atOnce)
         try await nodes.running {
             let found = try await withThrowingTaskGroup(of: Bool.self) { group in
                 for blob in blobs { group.addTask { try await fetcher.fetch(blob) } }
+                try await waitUntil("each fetch is at the gate or queued") {
+                    gate.arrived + fetcher.layers.turns.counts.waiting == blobs.count
+                }
+                #expect(gate.arrived == atOnce)
+                gate.open()
                 return try await group.reduce(into: 0) { $0 += $1 ? 1 : 0 }
             }
             #expect(found == blobs.count)
         }
-        #expect((1...atOnce).contains(crowd.most))
     }
 
     /// A build on the node's host may share its store.
@@ -49,17 +55,25 @@ private final class Crowd: Sendable {
         try await nodes.running {
             let blobs = fetcher.store.blobs
             let other = try #require(try blobs.partial(taken.digest, size: taken.size))
-            async let first = fetcher.fetch(taken)
-            // Long enough to take the only turn.
-            try await Task.sleep(for: .milliseconds(200))
-            async let second = fetcher.fetch(free)
-            while !blobs.contains(free.digest) {
+            // Both queue behind the test, so that `taken` gets the only turn first.
+            let turns = fetcher.layers.turns
+            let queued = try await turns.run("") {
+                var fetches: [Task<Bool, any Error>] = []
+                for blob in [taken, free] {
+                    fetches.append(Task { try await fetcher.fetch(blob) })
+                    try await waitUntil("the fetch is queued") { turns.counts.waiting == fetches.count }
+                }
+                return fetches
+            }
+            let fetches = try #require(queued)
+            try await waitUntil("the free blob is here", timeout: .seconds(30), interval: .milliseconds(50)) {
+                // A download that does not grow would be taken over.
                 try other.append([taken.bytes[Int(other.offset)]])
-                try await Task.sleep(for: .milliseconds(100))
+                return blobs.contains(free.digest)
             }
             try other.append(Array(taken.bytes[Int(other.offset)...]))
             try other.finish()
-            let found = try await [first, second]
+            let found = try await [fetches[0].value, fetches[1].value]
             #expect(found == [true, true])
         }
     }

@@ -5,9 +5,11 @@ import EtcdTesting
 import Ledgers
 import Mesh
 import Peering
+import TestSupport
 import Testing
 
-@Suite(.enabled(if: RealCluster.isExpected, Comment(rawValue: RealCluster.missing)), .timeLimit(.minutes(5)))
+@Suite(
+    .tags(.io), .enabled(if: RealCluster.isExpected, Comment(rawValue: RealCluster.missing)), .timeLimit(.minutes(5)))
 struct `Records that count no more` {
     @Test func `are forgotten for builds that may add some`() async throws {
         let answers = try await RealCluster.run { cluster in

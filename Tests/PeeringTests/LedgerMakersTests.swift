@@ -1,11 +1,12 @@
 // Who may have a voter make the ledger.
 import Mesh
+import TestSupport
 import Testing
 import Transport
 
 @testable import Peering
 
-@Suite struct `A ledger that is not made yet` {
+@Suite(.tags(.io)) struct `A ledger that is not made yet` {
     private static let ann = PeerIdentity(name: "ann", role: .client, classes: ["default"])
 
     /// One that somebody made while an administrator restores it would end that.

@@ -5,11 +5,13 @@ import EtcdTesting
 import Ledgers
 import Mesh
 import Settings
+import TestSupport
 import Testing
 
 @testable import Peering
 
-@Suite(.enabled(if: RealCluster.isExpected, Comment(rawValue: RealCluster.missing)), .timeLimit(.minutes(5)))
+@Suite(
+    .tags(.io), .enabled(if: RealCluster.isExpected, Comment(rawValue: RealCluster.missing)), .timeLimit(.minutes(5)))
 struct `A repo of two names` {
     private static let now: Int64 = 1_700_000_000_000
     private static let repos = ["a:5080/shop", "b:5080/shop"]

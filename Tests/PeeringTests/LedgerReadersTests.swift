@@ -1,12 +1,13 @@
 // Who is told what the ledger has of a repo.
 import Digests
 import Mesh
+import TestSupport
 import Testing
 import Transport
 
 @testable import Peering
 
-@Suite struct `Records of a repo` {
+@Suite(.tags(.io)) struct `Records of a repo` {
     /// A voter whose ledger can't be asked: whoever hears of that was let in.
     private let voter = LedgerService(
         LedgerService.World(

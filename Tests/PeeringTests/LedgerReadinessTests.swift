@@ -5,9 +5,11 @@ import Glibc
 import Ledgers
 import Mesh
 import Peering
+import TestSupport
 import Testing
 
-@Suite(.enabled(if: RealCluster.isExpected, Comment(rawValue: RealCluster.missing)), .timeLimit(.minutes(5)))
+@Suite(
+    .tags(.io), .enabled(if: RealCluster.isExpected, Comment(rawValue: RealCluster.missing)), .timeLimit(.minutes(5)))
 struct `A voter that the others left` {
     private static let others = 1...2
 

@@ -4,11 +4,13 @@ import Etcd
 import EtcdTesting
 import Ledgers
 import Mesh
+import TestSupport
 import Testing
 
 @testable import Peering
 
-@Suite(.enabled(if: RealCluster.isExpected, Comment(rawValue: RealCluster.missing)), .timeLimit(.minutes(5)))
+@Suite(
+    .tags(.io), .enabled(if: RealCluster.isExpected, Comment(rawValue: RealCluster.missing)), .timeLimit(.minutes(5)))
 struct `A publication ahead of its voter's clock` {
     private static let now: Int64 = 1_700_000_000_000
     private static let minute: Int64 = 60_000

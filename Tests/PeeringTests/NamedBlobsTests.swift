@@ -2,11 +2,12 @@
 import Digests
 import Images
 import Mesh
+import TestSupport
 import Testing
 
 @testable import Peering
 
-@Suite struct `The blob of a layer` {
+@Suite(.tags(.io)) struct `The blob of a layer` {
     @Test func `is named by who has it for this build, and not sent`() async throws {
         let (layer, blob) = (BlobDigest(of: [1]), BlobDigest(of: [2]))
         let script = ScriptedNode(has: { query in

@@ -1,5 +1,6 @@
 // Parts of a blob for several nodes at once: in any order of events all come, and the one who has them sends few twice.
 import BlobStore
+import TestSupport
 import Testing
 
 @testable import Peering
@@ -238,7 +239,7 @@ private struct Played {
         #expect(played.areComplete)
     }
 
-    @Test(arguments: 1...60 as ClosedRange<UInt64>)
+    @Test(arguments: Seeds.first(60))
     func `come whole whatever sources do`(seed: UInt64) throws {
         var state = seed
         func draw(_ bound: UInt64) -> Int {

@@ -8,12 +8,13 @@ import Mesh
 import Reports
 import Synchronization
 import SystemPackage
+import TestSupport
 import Testing
 import Transport
 
 @testable import Peering
 
-@Suite struct `A big blob between nodes` {
+@Suite(.tags(.io)) struct `A big blob between nodes` {
     private static let blob = TestBlob(parts: 12)
 
     private let nodes: TestNodes
@@ -80,10 +81,9 @@ import Transport
         try await nodes.running {
             try await withThrowingTaskGroup(of: Void.self) { group in
                 group.addTask { try await fetchAll([first]) }
-                while !first.store.blobs.contains(Self.blob.digest),
-                    first.store.blobs.partialBytes(of: Self.blob.digest) < 2 * BlobParts.byteCount
-                {
-                    try await Task.sleep(for: .milliseconds(5))
+                try await waitUntil("the first has two parts") {
+                    first.store.blobs.contains(Self.blob.digest)
+                        || first.store.blobs.partialBytes(of: Self.blob.digest) >= 2 * BlobParts.byteCount
                 }
                 group.addTask { try await fetchAll([second]) }
                 try await group.waitForAll()

@@ -2,11 +2,12 @@
 import Foundation
 import HTTPMessages
 import HTTPTypes
+import TestSupport
 import Testing
 
 @testable import Peering
 
-@Suite struct `Clocks of linked nodes` {
+@Suite(.tags(.io)) struct `Clocks of linked nodes` {
     private static var now: Int64 { Int64(Date().timeIntervalSince1970 * 1_000) }
 
     @Test func `are compared with the host's own, each once`() async throws {
@@ -19,17 +20,20 @@ import Testing
         }
         let own = try await nodes.add("own")
         try await nodes.running {
+            let start = Self.now
             for address in [right.address, right.otherAddress, ahead.address] {
                 _ = try await own.links.node(at: address)
             }
+            // A reading is uncertain by its round trip and by the whole seconds of a Date header.
+            var slack: Int64 { Self.now - start + 2_000 }
             let offsets = own.links.clockOffsets(now: Self.now)
             #expect(offsets.count == 2)
             #expect(offsets["right"] == 0)
-            #expect((-600_000 ... -500_000).contains(offsets["ahead"] ?? 0))
+            #expect((-600_000 ... -600_000 + slack).contains(offsets["ahead"] ?? 0))
             // The host's clock is set while the links go on.
             let later = own.links.clockOffsets(now: Self.now + 900_000)
-            #expect((200_000...300_000).contains(later["ahead"] ?? 0))
-            #expect((800_000...900_000).contains(later["right"] ?? 0))
+            #expect((300_000 - slack...300_000).contains(later["ahead"] ?? 0))
+            #expect((900_000 - slack...900_000).contains(later["right"] ?? 0))
         }
     }
 }

@@ -2,11 +2,12 @@
 import BlobStore
 import Digests
 import Mesh
+import TestSupport
 import Testing
 
 @testable import Peering
 
-@Suite struct `Files of a context` {
+@Suite(.tags(.io)) struct `Files of a context` {
     private static let blob = TestBlob(parts: 1)
 
     /// More nodes are nearer than are asked.

@@ -4,12 +4,13 @@ import Digests
 import Mesh
 import Stages
 import Synchronization
+import TestSupport
 import Testing
 import Transport
 
 @testable import Peering
 
-@Suite struct `A node's worker` {
+@Suite(.tags(.io)) struct `A node's worker` {
     /// The node may be cut off from a holder that the client reaches.
     @Test func `lacks a layer only when the client finds it nowhere either`() async throws {
         let mesh = try await ScriptedMesh()

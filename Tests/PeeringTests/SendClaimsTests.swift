@@ -27,11 +27,11 @@ import Testing
     @Test func `wake those who wait for one of them`() async {
         let claims = SendClaims()
         _ = claims.claim(digests)
-        async let waited: Void = claims.waitForChange(of: [digests[1]])
-        async let other: Void = claims.waitForChange(of: [digests[2]])
-        for _ in 0..<10 { await Task.yield() }
-        claims.giveBack(digests)
-        _ = await (waited, other)
+        await withTaskGroup(of: Void.self) { group in
+            // Each runs up to its first suspension, so both are waiting before the claims are given back.
+            for digest in digests[1...2] { group.addImmediateTask { await claims.waitForChange(of: [digest]) } }
+            claims.giveBack(digests)
+        }
         await claims.waitForChange(of: digests)
     }
 }

@@ -6,9 +6,10 @@ import Foundation
 import Mesh
 import Stages
 import SystemPackage
+import TestSupport
 import Testing
 
-@Suite struct `Files of an order` {
+@Suite(.tags(.io)) struct `Files of an order` {
     private static let text = Array("hello\n".utf8)
     /// `git hash-object` of the text, and the same in a repository with SHA-256.
     private static let names = [

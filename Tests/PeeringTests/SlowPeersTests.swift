@@ -6,6 +6,7 @@ import HTTPTypes
 import Mesh
 import RegistryServer
 import Synchronization
+import TestSupport
 import Testing
 import Transport
 
@@ -26,7 +27,7 @@ private struct BlobRegistry: HTTPService {
     }
 }
 
-@Suite struct `A peer that is no good` {
+@Suite(.tags(.io)) struct `A peer that is no good` {
     /// Of less than is fetched in parts.
     private static let blob = TestBlob(parts: 2)
 

@@ -1,6 +1,7 @@
 // Who is asked for what: peers for what they have, upstreams for what only they know.
 import Digests
 import Logging
+import TestSupport
 import Testing
 
 @testable import Peering
@@ -8,7 +9,7 @@ import Testing
 
 let quiet = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
 
-@Suite struct `Sources in order` {
+@Suite(.tags(.io)) struct `Sources in order` {
     private struct Asked: Error {}
 
     /// Has lists of tags, and fails at all else.

@@ -4,11 +4,12 @@ import Building
 import Digests
 import Mesh
 import Stages
+import TestSupport
 import Testing
 
 @testable import Peering
 
-@Suite struct `Results in a node's store` {
+@Suite(.tags(.io)) struct `Results in a node's store` {
     private static let step = RememberedStep(layer: nil, on: .anything, reading: [nil, BlobDigest(of: [3])])
     private static let digest = StageDigest(of: ["step"])
     private static let ci = StepScope(buildClass: "ci")

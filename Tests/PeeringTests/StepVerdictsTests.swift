@@ -2,11 +2,12 @@
 import Authority
 import Digests
 import Stages
+import TestSupport
 import Testing
 
 @testable import Peering
 
-@Suite struct `A result of a step` {
+@Suite(.tags(.io)) struct `A result of a step` {
     static let step = RememberedStep(
         layer: LayerName(diffID: BlobDigest(of: [1]), byteCount: 9), on: .chain(BlobDigest(of: [2])),
         reading: [nil, BlobDigest(of: [3])])

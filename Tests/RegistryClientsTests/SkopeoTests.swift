@@ -2,11 +2,12 @@
 import Digests
 import Foundation
 import SystemPackage
+import TestSupport
 import Testing
 
 @testable import RegistryServer
 
-@Suite(.serialized) struct `Other programs` {
+@Suite(.tags(.io), .serialized) struct `Other programs` {
     @Test(.enabled(if: Programs.areExpected("skopeo"), "skopeo is not installed"))
     func `copy, inspect, list and delete: skopeo`() async throws {
         try await ServedNode.run { node in

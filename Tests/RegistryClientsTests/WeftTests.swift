@@ -3,9 +3,10 @@ import BlobStore
 import Foundation
 import Glibc
 import SystemPackage
+import TestSupport
 import Testing
 
-@Suite(.serialized) struct `Builds and containers` {
+@Suite(.tags(.io), .serialized) struct `Builds and containers` {
     @Test(.enabled(if: Programs.areExpected("weft", "git", "skopeo"), "weft, git or skopeo is not there"))
     func `publish into it and reuse from it: weft`() async throws {
         try await ServedNode.run { node in
@@ -124,13 +125,7 @@ import Testing
                 output: String(decoding: try Data(contentsOf: URL(filePath: log)), as: UTF8.self))
         }
         do {
-            var tries = 0
-            while try await !docker(["info"]).isGood {
-                tries += 1
-                // 60 s: loaded machines start slowly. Nothing is asserted about the time.
-                try #require(tries < 300, "dockerd did not start")
-                try await Task.sleep(for: .milliseconds(200))
-            }
+            try await waitUntil("dockerd answers", interval: .milliseconds(200)) { try await docker(["info"]).isGood }
             try await body(docker)
         } catch {
             daemon.terminate()

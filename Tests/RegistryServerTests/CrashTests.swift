@@ -7,11 +7,12 @@ import HTTPTypes
 import Images
 import Layers
 import SystemPackage
+import TestSupport
 import Testing
 
 @testable import RegistryServer
 
-@Suite struct `After a crash` {
+@Suite(.tags(.io)) struct `After a crash` {
     let scratch: Scratch
     let registry: CalledRegistry
     let image = TestImage("app")
@@ -99,9 +100,9 @@ import Testing
         let first = scratch.registry(missing: elsewhere)
         let second = try CalledRegistry.second(scratch, missing: elsewhere)
         async let one = first(.get, "/v2/app/blobs/\(digest)")
-        let gate = await elsewhere.gate()
+        let gate = try await elsewhere.gate()
         async let two = second(.get, "/v2/app/blobs/\(digest)")
-        while elsewhere.change({ $0.blobQuestions }) < 2 { await Task.yield() }
+        try await waitUntil("both have asked") { elsewhere.change { $0.blobQuestions } >= 2 }
         gate.offer(blob)
         gate.finish()
         let areSame = await (one.bytes == blob, two.bytes == blob)

@@ -3,6 +3,7 @@ import Digests
 import HTTPMessages
 import Images
 import Synchronization
+import TestSupport
 
 @testable import RegistryServer
 
@@ -130,10 +131,8 @@ final class Elsewhere: MissingContents {
     }
 
     /// The body that was opened last, once there are `count`.
-    func gate(_ count: Int = 1) async -> Body {
-        while true {
-            if let body = change({ $0.gates.count >= count ? $0.gates[count - 1] : nil }) { return body }
-            await Task.yield()
-        }
+    func gate(_ count: Int = 1) async throws -> Body {
+        try await waitUntil("body \(count) is opened") { change { $0.gates.count } >= count }
+        return change { $0.gates[count - 1] }
     }
 }

@@ -8,11 +8,14 @@ import HTTPTypes
 import Images
 import Layers
 import SystemPackage
+import TestSupport
 import Testing
 
 @testable import RegistryServer
 
-@Suite(.enabled(if: geteuid() == 0 || ProcessInfo.processInfo.environment["CI"] == "true", "needs root: mounts"))
+@Suite(
+    .tags(.io),
+    .enabled(if: geteuid() == 0 || ProcessInfo.processInfo.environment["CI"] == "true", "needs root: mounts"))
 struct `A full disk` {
     private static let large = pattern(6 << 20)
 

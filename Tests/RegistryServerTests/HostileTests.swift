@@ -4,11 +4,12 @@ import HTTPMessages
 import HTTPTypes
 import Images
 import Synchronization
+import TestSupport
 import Testing
 
 @testable import RegistryServer
 
-@Suite struct `Hostile callers` {
+@Suite(.tags(.io)) struct `Hostile callers` {
     let scratch: Scratch
     let registry: CalledRegistry
 

@@ -3,11 +3,12 @@ import Digests
 import Foundation
 import HTTPTypes
 import Images
+import TestSupport
 import Testing
 
 @testable import RegistryServer
 
-@Suite struct `Lists` {
+@Suite(.tags(.io)) struct `Lists` {
     let scratch: Scratch
     let registry: CalledRegistry
 

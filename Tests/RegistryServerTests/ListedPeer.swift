@@ -47,8 +47,7 @@ final class ListedPeer: Sendable {
 
     static func silent(_ name: String = "silent") -> ListedPeer {
         ListedPeer(name) { _, _ in
-            try await Task.sleep(for: .seconds(3_600))
-            return nil
+            while true { try await Task.sleep(for: .seconds(3_600)) }
         }
     }
 

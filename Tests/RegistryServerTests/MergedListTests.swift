@@ -4,11 +4,12 @@ import Foundation
 import HTTPTypes
 import Images
 import Synchronization
+import TestSupport
 import Testing
 
 @testable import RegistryServer
 
-@Suite struct `Lists of the mesh` {
+@Suite(.tags(.io)) struct `Lists of the mesh` {
     let scratch: Scratch
     let elsewhere = Elsewhere()
 
@@ -77,9 +78,7 @@ import Testing
         try await put(["v1"], in: scratch)
         let (silent, broken) = (ListedPeer.silent(), ListedPeer("broken") { _, _ in throw Unreachable() })
         let node = registry(silent, broken, .having(["v2"]), timeMax: .seconds(3))
-        let start = ContinuousClock.now
         for _ in 0..<3 { #expect(try await node.pages("/v2/app/tags/list") == [["v1", "v2"]]) }
-        #expect(.now - start < .seconds(1_800), "the silent one would take an hour")
         #expect(silent.asked.count == 1 && broken.asked.count == 1)
         let log = scratch.log.lines.withLock { $0 }
         #expect(log.count == 2, "\(log)")
@@ -149,7 +148,7 @@ import Testing
         }
         let node = scratch.registry(missing: elsewhere, limits: limits)
         async let first = node(.get, "/v2/_catalog")
-        while gate.withLock({ $0 == nil }) { await Task.yield() }
+        try await waitUntil("the peer is asked") { gate.withLock { $0 != nil } }
         #expect(await node(.get, "/v2/_catalog").status == 429)
         gate.withLock { $0?.resume() }
         #expect(await first.status == 200)

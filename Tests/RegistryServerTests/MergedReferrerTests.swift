@@ -5,11 +5,12 @@ import Foundation
 import HTTPTypes
 import Images
 import SystemPackage
+import TestSupport
 import Testing
 
 @testable import RegistryServer
 
-@Suite struct `Referrers of the mesh` {
+@Suite(.tags(.io)) struct `Referrers of the mesh` {
     private struct Index: Decodable {
         let manifests: [Referrer]
     }

@@ -7,11 +7,12 @@ import HTTPTypes
 import Images
 import Layers
 import SystemPackage
+import TestSupport
 import Testing
 
 @testable import RegistryServer
 
-@Suite struct `Projects built here` {
+@Suite(.tags(.io)) struct `Projects built here` {
     let scratch: Scratch
     let registry: CalledRegistry
 

@@ -5,11 +5,12 @@ import HTTPMessages
 import HTTPTypes
 import Images
 import Synchronization
+import TestSupport
 import Testing
 
 @testable import RegistryServer
 
-@Suite struct `What is not here` {
+@Suite(.tags(.io)) struct `What is not here` {
     let scratch: Scratch
     let elsewhere = Elsewhere()
     let registry: CalledRegistry

@@ -2,11 +2,12 @@
 import Digests
 import HTTPTypes
 import Images
+import TestSupport
 import Testing
 
 @testable import RegistryServer
 
-@Suite struct `Pulling` {
+@Suite(.tags(.io)) struct `Pulling` {
     let scratch: Scratch
     let registry: CalledRegistry
 

@@ -2,11 +2,12 @@
 import Digests
 import HTTPTypes
 import Images
+import TestSupport
 import Testing
 
 @testable import RegistryServer
 
-@Suite struct `Pushing what a peer has` {
+@Suite(.tags(.io)) struct `Pushing what a peer has` {
     let scratch: Scratch
     let elsewhere = Elsewhere()
     let registry: CalledRegistry

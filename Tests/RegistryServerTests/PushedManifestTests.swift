@@ -6,11 +6,12 @@ import Foundation
 import HTTPMessages
 import HTTPTypes
 import Images
+import TestSupport
 import Testing
 
 @testable import RegistryServer
 
-@Suite struct `Pushing manifests` {
+@Suite(.tags(.io)) struct `Pushing manifests` {
     let scratch: Scratch
     let registry: CalledRegistry
 

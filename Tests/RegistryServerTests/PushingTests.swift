@@ -5,11 +5,12 @@ import HTTPMessages
 import HTTPTypes
 import Images
 import Synchronization
+import TestSupport
 import Testing
 
 @testable import RegistryServer
 
-@Suite struct `Pushing` {
+@Suite(.tags(.io)) struct `Pushing` {
     let scratch: Scratch
     let registry: CalledRegistry
 
@@ -88,7 +89,7 @@ import Testing
         let hanging = Body()
         async let old = registry.response(.patch, location, body: hanging)
         hanging.offer(Array(blob[..<1_000]))
-        while await registry(.get, location).fields[.range] != "0-999" { await Task.yield() }
+        try await waitUntil("the first bytes are stored") { await registry(.get, location).fields[.range] == "0-999" }
         #expect(
             await registry(.patch, location, [.contentRange: "1000-1999"], body: Array(blob[1_000...])).status == 202)
         hanging.offer([0])

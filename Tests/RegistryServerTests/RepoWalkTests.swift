@@ -1,10 +1,11 @@
 // Repos page by page, out of folders in folders.
 import Images
+import TestSupport
 import Testing
 
 @testable import RegistryServer
 
-@Suite struct `Repos of a store` {
+@Suite(.tags(.io)) struct `Repos of a store` {
     @Test func `are found in the order of their names, from any name on`() throws {
         let scratch = try Scratch()
         let names = ["a", "a-b", "a-b/c", "a.b/c", "a/b", "a/b/c", "a0", "b/c/d/e", "b/c/d-e", "c", "z/a"]

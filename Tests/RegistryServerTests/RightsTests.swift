@@ -5,11 +5,12 @@ import Foundation
 import HTTPMessages
 import HTTPTypes
 import Synchronization
+import TestSupport
 import Testing
 
 @testable import RegistryServer
 
-@Suite struct `Rights` {
+@Suite(.tags(.io)) struct `Rights` {
     let scratch: Scratch
     let registry: CalledRegistry
 

@@ -7,11 +7,12 @@ import HTTPTypes
 import Images
 import Settings
 import SystemPackage
+import TestSupport
 import Testing
 
 @testable import RegistryServer
 
-@Suite struct `Pushed images` {
+@Suite(.tags(.io)) struct `Pushed images` {
     let scratch: Scratch
     let registry: CalledRegistry
 

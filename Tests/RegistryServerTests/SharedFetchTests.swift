@@ -5,11 +5,12 @@ import HTTPMessages
 import HTTPTypes
 import Images
 import Synchronization
+import TestSupport
 import Testing
 
 @testable import RegistryServer
 
-@Suite struct `A fetch for many` {
+@Suite(.tags(.io)) struct `A fetch for many` {
     let scratch: Scratch
     let elsewhere = Elsewhere()
     let registry: CalledRegistry
@@ -27,7 +28,7 @@ import Testing
             state.isGated = true
         }
         let (registry, firstHalf) = (registry, Counter())
-        await withTaskGroup(of: [UInt8].self) { group in
+        try await withThrowingTaskGroup(of: [UInt8].self) { group in
             for _ in 0..<10 {
                 group.addTask {
                     let response = await registry.response(.get, "/v2/app/blobs/\(digest)")
@@ -46,13 +47,13 @@ import Testing
                     return bytes
                 }
             }
-            let gate = await elsewhere.gate()
+            let gate = try await elsewhere.gate()
             gate.offer(Array(blob[..<300_000]))
             // Nobody waits for the end to get the beginning.
-            while firstHalf.value < 10 { await Task.yield() }
+            try await waitUntil("all have the first half") { firstHalf.value >= 10 }
             gate.offer(Array(blob[300_000...]))
             gate.finish()
-            for await bytes in group {
+            for try await bytes in group {
                 let isSame = bytes == blob
                 #expect(isSame)
             }
@@ -70,14 +71,14 @@ import Testing
         }
         let registry = registry
         let first = Task { await registry(.get, "/v2/app/blobs/\(digest)") }
-        let gate = await elsewhere.gate()
+        let gate = try await elsewhere.gate()
         gate.offer(Array(blob[..<200_000]))
         let second = Task { await registry(.get, "/v2/app/blobs/\(digest)") }
         // The second one asked for the size, and so follows the first.
-        while elsewhere.change({ $0.blobQuestions }) < 2 { await Task.yield() }
+        try await waitUntil("both have asked") { elsewhere.change { $0.blobQuestions } >= 2 }
         first.cancel()
         _ = await first.value
-        let next = await elsewhere.gate(2)
+        let next = try await elsewhere.gate(2)
         let offset = try #require(elsewhere.change { $0.opened.last })
         next.offer(Array(blob[Int(offset)...]))
         next.finish()

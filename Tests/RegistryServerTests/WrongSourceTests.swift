@@ -5,11 +5,12 @@ import HTTPMessages
 import HTTPTypes
 import Images
 import Synchronization
+import TestSupport
 import Testing
 
 @testable import RegistryServer
 
-@Suite struct `What comes and is wrong` {
+@Suite(.tags(.io)) struct `What comes and is wrong` {
     let scratch: Scratch
     let elsewhere = Elsewhere()
     let registry: CalledRegistry
@@ -148,7 +149,7 @@ import Testing
         #expect(length == Int64(blob.count))
         let body = Body()
         async let made: Void = make(body)
-        let gate = await elsewhere.gate()
+        let gate = try await elsewhere.gate()
         gate.offer(lie)
         // The source has sent all, but not said that it is the end: nobody knows yet that it is wrong.
         let safe = blob.count - (64 << 10)

@@ -1,9 +1,10 @@
 // Stacks of work: all of it is done once, by any number of threads, and none of them waits for ever.
 import Synchronization
+import TestSupport
 import Testing
 import Threads
 
-@Suite struct `Work stacks` {
+@Suite(.tags(.io)) struct `Work stacks` {
     /// A tree of works: each number below `limit` adds two more.
     private func visited(_ threads: Int, limit: Int) -> [Int] {
         let stack = WorkStack([1])

@@ -1,13 +1,14 @@
 // Connecting to a place that takes no notice.
 import Glibc
 import TLS
+import TestSupport
 import Testing
 
 @testable import Transport
 
 // Safety: addresses are passed to system calls for the length of the call only.
 
-@Suite(.timeLimit(.minutes(5))) struct `A dial` {
+@Suite(.tags(.io), .timeLimit(.minutes(5))) struct `A dial` {
     /// A listening socket whose queue is full: the kernel drops what else comes.
     private final class FullListener {
         private var sockets: [Int32] = []
@@ -46,14 +47,13 @@ import Testing
         let tls = PeerTLS(context: try peersContext(.client, "node-2"), name: .dns("node-1"))
         let port = listener.port
         await withTaskGroup(of: Void.self) { group in
-            group.addTask {
+            // It runs up to its first suspension, so it is dialling when it is cancelled.
+            group.addImmediateTask {
                 await #expect(throws: CancellationError.self) {
                     _ = try await PeerConnection.connect(
                         to: "127.0.0.1", port: port, tls: tls, deadline: .seconds(3_600), logger: quiet)
                 }
             }
-            // It may be cancelled before it dials, and mostly is while it waits.
-            try? await ContinuousClock().sleep(for: .milliseconds(50))
             group.cancelAll()
         }
         withExtendedLifetime(listener) {}

@@ -3,11 +3,12 @@ import Glibc
 import HTTPMessages
 import HTTPTypes
 import LinkTesting
+import TestSupport
 import Testing
 
 @testable import Transport
 
-@Suite struct `Exchanges between nodes` {
+@Suite(.tags(.io)) struct `Exchanges between nodes` {
     @Test func `a request gets its response and the certificates are known to both`() async throws {
         try await withPeersListener { listener in
             let peer = try await connect(to: listener)

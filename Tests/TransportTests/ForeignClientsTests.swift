@@ -3,6 +3,7 @@ import Foundation
 import HTTPMessages
 import HTTPTypes
 import LinkTesting
+import TestSupport
 import Testing
 
 @testable import Transport
@@ -23,7 +24,7 @@ private let files = FunctionService { request in
     return ServedResponse(HTTPResponse(status: .ok), body: .file(part))
 }
 
-@Suite struct `Clients of others` {
+@Suite(.tags(.io)) struct `Clients of others` {
     @Test(arguments: ["--http1.1", "--http2"], [true, false])
     func `curl gets and posts`(version: String, tls: Bool) async throws {
         try await withRegistryListener(tls: tls) { listener in

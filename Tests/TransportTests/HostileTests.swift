@@ -6,6 +6,7 @@ import LinkTesting
 import NIOCore
 import NIOPosix
 import TLS
+import TestSupport
 import Testing
 
 @testable import Transport
@@ -68,7 +69,7 @@ private func failure(_ body: () async throws -> Void) async -> TransportFailure?
     }
 }
 
-@Suite struct `Hostile peers` {
+@Suite(.tags(.io)) struct `Hostile peers` {
     @Test func `peers without or with a wrong certificate are refused, told so and counted`() async throws {
         try await withPeersListener { listener in
             let mesh = TestCertificates.shared.authority("mesh")
@@ -91,7 +92,7 @@ private func failure(_ body: () async throws -> Void) async -> TransportFailure?
                     deadline: .seconds(10), logger: quiet)
             }
             #expect(wrongName == .tls(.wrongName))
-            while listener.traffic.failedHandshakes < 3 { await Task.yield() }
+            try await waitUntil("all failed handshakes are counted") { listener.traffic.failedHandshakes >= 3 }
             let refused = listener.refusals.counts
             #expect(
                 refused[.certificateMissing] == 1 && refused[.certificateForeign] == 1 && refused[.handshakeFailed] == 1
@@ -219,7 +220,7 @@ private func failure(_ body: () async throws -> Void) async -> TransportFailure?
             #expect(listener.traffic.refusedConnections == 1)
             _ = try await first.exchange(get("/hello"))
             second.close()
-            while listener.traffic.openConnections > 1 { await Task.yield() }
+            try await waitUntil("at most one connection is open") { listener.traffic.openConnections <= 1 }
             _ = try await connect(to: listener)
         }
     }

@@ -6,6 +6,7 @@ import LinkTesting
 import Mesh
 import Synchronization
 import TLS
+import TestSupport
 import Testing
 
 @testable import Transport
@@ -39,7 +40,7 @@ private func failure(_ body: () async throws -> Void) async -> TransportFailure?
 
 private let someone = PeerIdentity(name: "someone", role: .node, classes: [])
 
-@Suite struct `Ends of exchanges` {
+@Suite(.tags(.io)) struct `Ends of exchanges` {
     @Test func `cancelling the caller cancels the service's task`() async throws {
         let service = Waiting()
         try await withPeersListener(service) { listener in
@@ -178,7 +179,7 @@ private let someone = PeerIdentity(name: "someone", role: .node, classes: [])
     }
 }
 
-@Suite struct `Goodbyes` {
+@Suite(.tags(.io)) struct `Goodbyes` {
     @Test func `a listener that drains finishes what runs and refuses what is new`() async throws {
         let service = Waiting()
         try await withPeersListener(service) { listener in
@@ -195,7 +196,7 @@ private let someone = PeerIdentity(name: "someone", role: .node, classes: [])
                 }
                 group.addTask {
                     await service.asked.wait()
-                    while peer.isUsable { await Task.yield() }
+                    try await waitUntil("the peer has heard the goodbye") { !peer.isUsable }
                     let failed = await failure { _ = try await peer.exchange(get("/")) }
                     #expect(failed == .refused)
                     service.released.fire()
@@ -212,7 +213,7 @@ private let someone = PeerIdentity(name: "someone", role: .node, classes: [])
             _ = try await peer.exchange(get("/hello"))
             peer.close()
             _ = await peer.ended()
-            while listener.traffic.openConnections > 0 { await Task.yield() }
+            try await waitUntil("all connections are closed") { listener.traffic.openConnections == 0 }
             #expect(listener.traffic.bytesIn > 0 && listener.traffic.bytesOut > 0)
         }
     }
@@ -223,12 +224,12 @@ private let someone = PeerIdentity(name: "someone", role: .node, classes: [])
                 let peer = try await connect(to: listener)
                 _ = try await peer.exchange(get("/hello"))
             }
-            while listener.traffic.openConnections > 0 { await Task.yield() }
+            try await waitUntil("all connections are closed") { listener.traffic.openConnections == 0 }
         }
     }
 }
 
-@Suite struct `Links of frames` {
+@Suite(.tags(.io)) struct `Links of frames` {
     /// Sends every frame back until the other side closes, then closes.
     private static let mirror = FunctionService { request in
         ServedResponse(

@@ -3,11 +3,12 @@ import HTTPMessages
 import HTTPTypes
 import LinkTesting
 import Synchronization
+import TestSupport
 import Testing
 
 @testable import Transport
 
-@Suite struct `Slow peers` {
+@Suite(.tags(.io)) struct `Slow peers` {
     /// `/trickle` sends a byte now and then, `/late` nothing at all, the rest is quick.
     private static let service = FunctionService { request in
         switch request.path {
@@ -64,8 +65,8 @@ import Testing
         try await withPeersListener(endless, limits: limits) { listener in
             let connection = try await connect(to: listener, limits: limits)
             let (_, body) = try await connection.exchange(get("/"))
-            while listener.refusals.counts[.slowness] == 0, connection.isUsable {
-                try await Task.sleep(for: .milliseconds(20))
+            try await waitUntil("the answer or the connection is ended") {
+                listener.refusals.counts[.slowness] != 0 || !connection.isUsable
             }
             #expect(connection.isUsable && listener.refusals.counts[.slowness] == 1)
             await #expect(throws: TransportFailure.self) { while try await body.next() != nil {} }

@@ -7,11 +7,12 @@ import Peering
 import Settings
 import SystemPackage
 import TLS
+import TestSupport
 import Testing
 
 @testable import weft
 
-@Suite struct `The next certificate` {
+@Suite(.tags(.io)) struct `The next certificate` {
     /// An authority and two nodes in a folder that goes with the test.
     private final class Folder {
         let path: FilePath

@@ -3,11 +3,12 @@ import Foundation
 import Ledgers
 import Mesh
 import SystemPackage
+import TestSupport
 import Testing
 
 @testable import weft
 
-@Suite struct `A copy of a ledger` {
+@Suite(.tags(.io)) struct `A copy of a ledger` {
     private static let questions = [
         LedgerQuery(.succeed(keys: ["a", "b"])), LedgerQuery(.restore([]), repo: "h/r"),
     ]

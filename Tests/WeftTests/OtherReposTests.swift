@@ -5,11 +5,12 @@ import Images
 import Registry
 import Reports
 import Synchronization
+import TestSupport
 import Testing
 
 @testable import weft
 
-@Suite struct `Repos beside the repo` {
+@Suite(.tags(.io)) struct `Repos beside the repo` {
     private final class Said: Sendable {
         let warnings = Mutex<[String]>([])
     }

@@ -3,11 +3,12 @@ import Digests
 import Foundation
 import Ledgers
 import SystemPackage
+import TestSupport
 import Testing
 
 @testable import weft
 
-@Suite struct `Times of sweeps` {
+@Suite(.tags(.io)) struct `Times of sweeps` {
     @Test func `are an hour apart, for each repo, and the first is not at once`() throws {
         let folder = FileManager.default.temporaryDirectory.appending(path: "weft-\(UUID().uuidString)")
         defer { try? FileManager.default.removeItem(at: folder) }
