@@ -29,7 +29,8 @@ def isolate(has_host_network):
         raise Missing(f'namespaces are not allowed here: {os.strerror(ctypes.get_errno())}')
     os.makedirs('/run/netns', exist_ok=True)
     # Private first, so that nothing reaches the host; then shared as under systemd, so that a mount that weft leaks is seen.
-    commands = [['mount', '--make-rprivate', '/'], ['mount', '-t', 'tmpfs', 'tmpfs', '/run/netns'], ['mount', '--make-rshared', '/']]
+    commands = [['mount', '--make-rprivate', '/'], ['mount', '--make-rshared', '/'],
+                ['mount', '-t', 'tmpfs', 'tmpfs', '/run/netns']]
     if not has_host_network:
         commands.append([need('ip'), 'link', 'set', 'lo', 'up'])
     for command in commands:
