@@ -8,6 +8,7 @@ let modules: [Target] = [
     library("CNghttp2", pkgConfig: "libnghttp2", apt: "libnghttp2-dev"),
     library("CArchive", pkgConfig: "libarchive", apt: "libarchive-dev"),
     library("CISAL", pkgConfig: "libisal", apt: "libisal-dev"),
+    library("CYAML", pkgConfig: "yaml-0.1", apt: "libyaml-dev"),
     .target(name: "CLinux"),
     .target(name: "CKeccak"),
 
@@ -16,10 +17,11 @@ let modules: [Target] = [
     module("Images", uses: ["Digests"]),
     module("Dockerfiles"),
     module("Templates"),
-    module("Projects", uses: ["Images", "Templates", .yams]),
+    module("YAML", uses: ["CYAML"]),
+    module("Projects", uses: ["Images", "Templates", "YAML"]),
     module("Stages", uses: ["Digests", "Dockerfiles", "Images", "Projects"]),
     module("Reports", uses: ["Digests", "Stages"]),
-    module("Settings", uses: [.yams]),
+    module("Settings", uses: ["YAML"]),
     module("HTTPMessages", uses: [.httpTypes]),
 
     // Machines: decisions, as `step(event) -> [effect]`.
@@ -57,7 +59,7 @@ let modules: [Target] = [
     module("Etcd", uses: ["CLinux", "HTTP2", .httpTypes, .nioCore, .nioPosix, .nioSSL, .system]),
     // Before Publishing: voters keep the records of repos that they publish nothing to.
     module("Ledgers", uses: ["Digests", "Etcd", "Flocks", "Settings", .system]),
-    module("Locks", uses: ["Digests", "Flocks", .http, .nioCore, .nioHTTP1, .nioSSL, .subprocess, .system, .yams]),
+    module("Locks", uses: ["Digests", "Flocks", "YAML", .http, .nioCore, .nioHTTP1, .nioSSL, .subprocess, .system]),
     module(
         "Building",
         uses: [
@@ -110,6 +112,7 @@ let modules: [Target] = [
     tests(of: "Images", with: ["Digests"]),
     tests(of: "Dockerfiles", inputs: true),
     tests(of: "Templates", inputs: true),
+    tests(of: "YAML"),
     tests(of: "Projects", with: ["Images", "Templates"], inputs: true),
     tests(of: "Reports", with: ["Digests", "Stages"], inputs: true),
     tests(of: "Stages", with: ["Digests", "Dockerfiles", "Images", "Projects"]),
@@ -325,7 +328,6 @@ let package = Package(
         .package(url: "https://github.com/apple/swift-crypto", exact: "4.5.2"),
         .package(url: "https://github.com/apple/swift-http-types", exact: "1.8.0"),
         .package(url: "https://github.com/apple/swift-log", exact: "1.16.2"),
-        .package(url: "https://github.com/jpsim/Yams", exact: "6.2.2"),
         .package(url: "https://github.com/swiftlang/swift-subprocess", exact: "1.0.2", traits: []),
         .package(url: "https://github.com/apple/swift-system", exact: "1.8.1"),
     ]
@@ -389,7 +391,6 @@ extension Target.Dependency {
     static var subprocess: Self { .product(name: "Subprocess", package: "swift-subprocess") }
     static var system: Self { .product(name: "SystemPackage", package: "swift-system") }
     static var x509: Self { .product(name: "X509", package: "swift-certificates") }
-    static var yams: Self { .product(name: "Yams", package: "Yams") }
 }
 
 extension [LinkerSetting] {

@@ -9,7 +9,7 @@ import Testing
     ]
 
     static let values: Set = [
-        "Digests", "Images", "Dockerfiles", "Templates", "Projects", "Stages", "Reports", "Settings",
+        "Digests", "Images", "Dockerfiles", "Templates", "Projects", "Stages", "Reports", "Settings", "YAML",
     ]
     static let machines: Set = ["Naming", "Planning", "Scheduling", "Membership", "Availability", "Cleaning"]
 
@@ -78,7 +78,7 @@ import Testing
     @Test func `keep libraries behind one door`() {
         let doors: [String: Set<String>] = [
             "CKeccak": ["Digests"], "COpenSSL": ["Digests", "TLS"], "CArchive": ["Layers"], "CISAL": ["Layers"],
-            "CNghttp2": ["HTTP2"], "Yams": ["Locks", "Projects", "Settings"], "ArgumentParser": ["weft"],
+            "CNghttp2": ["HTTP2"], "CYAML": ["YAML"], "ArgumentParser": ["weft"],
             "AsyncHTTPClient": ["Locks", "Registry"],
             "NIOCore": ["Etcd", "Locks", "Registry", "Transport"],
             "NIOHTTP1": ["Locks", "Registry", "Transport"],

@@ -1,5 +1,5 @@
 // A kubeconfig as text → clusters, users, and contexts that join them.
-import Yams
+import YAML
 
 /// Several files count as one, where what stands first goes.
 struct Kubeconfig: Sendable {
@@ -41,11 +41,11 @@ struct Kubeconfig: Sendable {
 
     /// - Parameter folder: paths in the file begin there.
     init(_ text: String, folder: String) throws(LockError) {
-        let root: Node?
+        let root: YAMLValue?
         do {
-            root = try Yams.compose(yaml: text)
+            root = try YAMLValue.parse(text, keys: .textAndQuoting)
         } catch { throw LockError("it is no YAML") }
-        guard let root, root.mapping != nil else { throw LockError("it holds no clusters, users and contexts") }
+        guard let root, root.isMapping else { throw LockError("it holds no clusters, users and contexts") }
         let place = Place(folder: folder)
         clusters = Self.named(root["clusters"], "cluster") { place.cluster($0) }
         users = Self.named(root["users"], "user") { place.user($0) }
@@ -56,10 +56,10 @@ struct Kubeconfig: Sendable {
     }
 
     private static func named<Value>(
-        _ list: Node?, _ key: String, _ value: (Node) -> Value?
+        _ list: YAMLValue?, _ key: String, _ value: (YAMLValue) -> Value?
     ) -> [String: Value] {
         var found: [String: Value] = [:]
-        for item in list?.array() ?? [] {
+        for item in list?.items ?? [] {
             guard let name = item["name"]?.text, found[name] == nil, let node = item[key] else { continue }
             found[name] = value(node)
         }
@@ -96,7 +96,7 @@ struct Kubeconfig: Sendable {
 private struct Place {
     let folder: String
 
-    func cluster(_ node: Node) -> Kubeconfig.Cluster? {
+    func cluster(_ node: YAMLValue) -> Kubeconfig.Cluster? {
         guard let server = node["server"]?.text else { return nil }
         return Kubeconfig.Cluster(
             server: server, authority: bytes(node, "certificate-authority"),
@@ -104,40 +104,40 @@ private struct Place {
             unknown: present(node, ["proxy-url", "tls-server-name"]))
     }
 
-    func user(_ node: Node) -> Kubeconfig.User {
+    func user(_ node: YAMLValue) -> Kubeconfig.User {
         Kubeconfig.User(
             certificate: bytes(node, "client-certificate"), key: bytes(node, "client-key"),
             token: node["token"]?.text, tokenFile: node["tokenFile"]?.text.map(path),
             exec: node["exec"].flatMap(command), unknown: present(node, ["auth-provider", "username"]))
     }
 
-    private func command(_ node: Node) -> CredentialCommand? {
+    private func command(_ node: YAMLValue) -> CredentialCommand? {
         guard let name = node["command"]?.text else { return nil }
-        let variables = (node["env"]?.array() ?? []).compactMap { item in
+        let variables = (node["env"]?.items ?? []).compactMap { item in
             item["name"]?.text.map { ($0, item["value"]?.text ?? "") }
         }
         return CredentialCommand(
             // A name is looked for on the PATH, anything else is relative to the config.
             command: name.contains("/") ? path(name) : name,
-            arguments: (node["args"]?.array() ?? []).compactMap(\.text),
+            arguments: (node["args"]?.items ?? []).compactMap(\.text),
             environment: Dictionary(variables) { $1 },
             version: node["apiVersion"]?.text ?? "client.authentication.k8s.io/v1")
     }
 
     /// What stands in the config goes before a file.
-    private func bytes(_ node: Node, _ key: String) -> Kubeconfig.Bytes? {
+    private func bytes(_ node: YAMLValue, _ key: String) -> Kubeconfig.Bytes? {
         if let data = node[key + "-data"]?.text { return .base64(data) }
         return node[key]?.text.map { .file(path($0)) }
     }
 
-    private func present(_ node: Node, _ keys: [String]) -> [String] {
-        keys.filter { key in node[key].map { $0.text != nil || $0.mapping != nil } ?? false }
+    private func present(_ node: YAMLValue, _ keys: [String]) -> [String] {
+        keys.filter { key in node[key].map { $0.text != nil || $0.isMapping } ?? false }
     }
 
     private func path(_ text: String) -> String { text.hasPrefix("/") ? text : folder + "/" + text }
 }
 
-extension Node {
+extension YAMLValue {
     /// Nil when there is nothing in it.
-    fileprivate var text: String? { scalar.flatMap { $0.string.isEmpty || $0.string == "null" ? nil : $0.string } }
+    fileprivate var text: String? { scalar.flatMap { $0.text.isEmpty || $0.text == "null" ? nil : $0.text } }
 }

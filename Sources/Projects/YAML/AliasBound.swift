@@ -1,7 +1,7 @@
 // A bound on what aliases can expand to, taken from the text alone.
 //
-// The parser hashes the keys of a mapping, and a key may be, or hold, an alias: a few lines of nested anchors would
-// keep it busy for ever before any tree exists. So where an alias can stand in a key, the product is bounded first.
+// A key may be, or hold, an alias, and a few lines of nested anchors can make it exponentially large. So where an
+// alias can stand in a key, the product is bounded before the text is parsed.
 // Aliases in values are bounded when the tree is converted.
 
 extension YAMLComposer {

@@ -1,5 +1,5 @@
-// Text → tree, through Yams; bounded, because anchors can make a small text expand without end.
-import Yams
+// Text → tree, with merge keys resolved; bounded, because anchors can make a small text expand without end.
+import YAML
 
 struct YAMLComposer {
     /// Levels of lists and mappings.
@@ -30,11 +30,9 @@ struct YAMLComposer {
             throw source.error(firstLine, "the YAML text is longer than \(Self.maximumBytes) bytes.")
         }
         try checkAliases(of: text)
-        let root: Node?
+        let root: YAMLValue?
         do {
-            // No resolver: what a scalar means is decided here, as yaml.v2 does.
-            // Nor the default encoding: it looks through the environment for every document.
-            root = try Yams.compose(yaml: text, .basic, .default, .utf8)
+            root = try YAMLValue.parse(text)
         } catch {
             throw describe(error)
         }
@@ -44,19 +42,17 @@ struct YAMLComposer {
 
     // MARK: Conversion
 
-    private mutating func convert(_ node: Node, depth: Int) throws(ConfigError) -> YAMLNode {
-        let line = firstLine - 1 + (node.mark?.line ?? 1)
-        let column = node.mark?.column ?? 1
+    private mutating func convert(_ node: YAMLValue, depth: Int) throws(ConfigError) -> YAMLNode {
+        let line = firstLine - 1 + node.mark.line
+        let column = node.mark.column
         nodes += 1
         guard nodes <= Self.maximumNodes else {
             throw source.error(line, column, "the document expands to more than \(Self.maximumNodes) values.")
         }
-        guard depth <= Self.maximumDepth else {
-            throw source.error(line, column, "lists and mappings are nested deeper than \(Self.maximumDepth) levels.")
-        }
-        switch node {
+        guard depth <= Self.maximumDepth else { throw tooDeep(line, column) }
+        switch node.content {
         case .scalar(let scalar):
-            let value = YAMLScalar(text: scalar.string, plain: scalar.style == .plain, tag: scalar.tag.rawValue)
+            let value = YAMLScalar(text: scalar.text, plain: scalar.isPlain, tag: scalar.tag)
             return YAMLNode(content: .scalar(value), line: line, column: column)
         case .sequence(let sequence):
             var items: [YAMLNode] = []
@@ -65,32 +61,30 @@ struct YAMLComposer {
         case .mapping(let mapping):
             let pairs = try convert(mapping, line: line, column: column, depth: depth)
             return YAMLNode(content: .mapping(pairs), line: line, column: column)
-        case .alias:
-            throw source.error(line, column, "an alias without its anchor.")
         }
     }
 
     private mutating func convert(
-        _ mapping: Node.Mapping, line: Int, column: Int, depth: Int
+        _ mapping: [(key: YAMLValue, value: YAMLValue)], line: Int, column: Int, depth: Int
     ) throws(ConfigError) -> [YAMLPair] {
         var pairs: [YAMLPair] = []
         var merged: [YAMLPair] = []
         var seen: Set<String> = []
         for (key, value) in mapping {
-            let place = (line: firstLine - 1 + (key.mark?.line ?? 1), column: key.mark?.column ?? 1)
-            guard case .scalar(let scalar) = key else {
+            let place = (line: firstLine - 1 + key.mark.line, column: key.mark.column)
+            guard let scalar = key.scalar else {
                 throw source.error(place.line, place.column, "a key must be a scalar, not a list or a mapping.")
             }
             let converted = try convert(value, depth: depth + 1)
-            if scalar.string == "<<", scalar.style == .plain {
+            if scalar.text == "<<", scalar.isPlain {
                 merged += try mergedPairs(of: converted)
                 continue
             }
-            guard seen.insert(scalar.string).inserted else {
-                throw source.error(place.line, place.column, "the key `\(scalar.string)` is set twice.")
+            guard seen.insert(scalar.text).inserted else {
+                throw source.error(place.line, place.column, "the key `\(scalar.text)` is set twice.")
             }
             pairs.append(
-                YAMLPair(key: scalar.string, keyLine: place.line, keyColumn: place.column, value: converted))
+                YAMLPair(key: scalar.text, keyLine: place.line, keyColumn: place.column, value: converted))
         }
         for pair in merged where seen.insert(pair.key).inserted { pairs.append(pair) }
         return pairs
@@ -115,27 +109,23 @@ struct YAMLComposer {
 
     // MARK: Errors
 
-    private func describe(_ error: any Error) -> ConfigError {
-        guard let error = error as? YamlError else { return source.error(firstLine, "\(error)") }
-        func at(_ mark: Mark, _ problem: String) -> ConfigError {
-            source.error(firstLine - 1 + mark.line, mark.column, "this is not YAML: \(problem).")
-        }
+    private func tooDeep(_ line: Int, _ column: Int) -> ConfigError {
+        source.error(line, column, "lists and mappings are nested deeper than \(Self.maximumDepth) levels.")
+    }
+
+    private func describe(_ error: YAMLError) -> ConfigError {
         switch error {
-        case .scanner(let context, let problem, let mark, _), .parser(let context, let problem, let mark, _),
-            .composer(let context, let problem, let mark, _):
-            return at(mark, context.map { "\($0.text.trimmed), \(problem)" } ?? problem)
-        case .duplicatedKeysInMapping(let duplicates, let context):
+        case .syntax(let problem, let mark):
+            return source.error(firstLine - 1 + mark.line, mark.column, "this is not YAML: \(problem).")
+        case .duplicateKeys(let duplicates, let mark):
             let keys = duplicates.map { "`\($0)`" }.joined(separator: ", ")
-            let line = firstLine - 1 + context.mark.line
             let problem = duplicates.count == 1 ? "the key \(keys) is set twice." : "the keys \(keys) are set twice."
             let advice = keys == "`<<`" ? " Merge several with one: `<<: [*one, *other]`." : ""
-            return source.error(line, context.mark.column, problem + advice)
-        case .reader(let problem, let offset, _, let yaml):
-            let before = offset.map { yaml.prefix($0) } ?? yaml[...]
-            let line =
-                offset == nil ? 1 : before.reduce(into: 1) { count, character in count += character.isNewline ? 1 : 0 }
+            return source.error(firstLine - 1 + mark.line, mark.column, problem + advice)
+        case .character(let problem, let line):
             return source.error(firstLine - 1 + line, "this is not YAML: \(problem).")
-        default:
+        case .tooDeep(let mark): return tooDeep(firstLine - 1 + mark.line, mark.column)
+        case .outOfMemory:
             return source.error(firstLine, "this text can't be read as YAML: it is nested too deeply or too large.")
         }
     }

@@ -1,5 +1,5 @@
-// Text → tree, through Yams. Bounded; without anchors, by which a small text could expand without end.
-import Yams
+// YAML text → tree. Bounded; without anchors, by which a small text could expand without end.
+import YAML
 
 struct SettingsText {
     /// Bytes of a config file.
@@ -16,23 +16,20 @@ struct SettingsText {
             throw error(1, 1, "the file is longer than \(Self.bytesMax) bytes.", "Is it the right file?")
         }
         try checkAliases(text)
-        let root: Node?
+        let root: YAMLValue?
         do {
-            // The parser itself ends at 1,000 levels.
-            // No resolver: what a value means is decided by the key it belongs to.
-            root = try Yams.compose(yaml: text, .basic, .default, .utf8)
+            root = try YAMLValue.parse(text)
         } catch { throw describe(error) }
         guard let root else { throw self.error(1, 1, "the file holds nothing.", "See cluster-config for examples.") }
         return try convert(root, depth: 1)
     }
 
-    private func convert(_ node: Node, depth: Int) throws(SettingsError) -> SettingsNode {
-        let (line, column) = (node.mark?.line ?? 1, node.mark?.column ?? 1)
+    private func convert(_ node: YAMLValue, depth: Int) throws(SettingsError) -> SettingsNode {
+        let (line, column) = (node.mark.line, node.mark.column)
         guard depth <= Self.depthMax else { throw tooDeep(line, column) }
-        switch node {
+        switch node.content {
         case .scalar(let scalar):
-            return SettingsNode(
-                content: .scalar(scalar.string, isPlain: scalar.style == .plain), line: line, column: column)
+            return SettingsNode(content: .scalar(scalar.text, isPlain: scalar.isPlain), line: line, column: column)
         case .sequence(let sequence):
             var items: [SettingsNode] = []
             for item in sequence { items.append(try convert(item, depth: depth + 1)) }
@@ -41,17 +38,16 @@ struct SettingsText {
             var pairs: [SettingsPair] = []
             for (key, value) in mapping { pairs.append(try pair(key, value, depth: depth)) }
             return SettingsNode(content: .mapping(pairs), line: line, column: column)
-        case .alias: throw alias(line, column)
         }
     }
 
-    private func pair(_ key: Node, _ value: Node, depth: Int) throws(SettingsError) -> SettingsPair {
-        let (line, column) = (key.mark?.line ?? 1, key.mark?.column ?? 1)
-        guard case .scalar(let name) = key else {
+    private func pair(_ key: YAMLValue, _ value: YAMLValue, depth: Int) throws(SettingsError) -> SettingsPair {
+        let (line, column) = (key.mark.line, key.mark.column)
+        guard let name = key.scalar else {
             throw error(line, column, "a key is a list or a mapping.", "Write it as `key: value`.")
         }
         return SettingsPair(
-            key: name.string, line: line, column: column, value: try convert(value, depth: depth + 1))
+            key: name.text, line: line, column: column, value: try convert(value, depth: depth + 1))
     }
 
     /// Before the parser runs, which would follow them. An alias without an anchor is the parser's to refuse.
@@ -85,21 +81,16 @@ struct SettingsText {
         error(line, column, "anchors and aliases (`&a`, `*a`) are not read here.", "Write the value out.")
     }
 
-    private func describe(_ problem: any Error) -> SettingsError {
+    private func describe(_ problem: YAMLError) -> SettingsError {
         let hint = "Colons and dashes are followed by a space; a value with special characters goes in quotes."
-        switch problem as? YamlError {
-        case .scanner(let context, let problem, let mark, _), .parser(let context, let problem, let mark, _),
-            .composer(let context, let problem, let mark, _):
-            if problem.contains("nesting level") { return tooDeep(mark.line, mark.column) }
-            let detail =
-                context.map { "\($0.text.split(separator: " ").joined(separator: " ")), \(problem)" } ?? problem
-            return error(max(mark.line, 1), max(mark.column, 1), "this is not YAML: \(detail).", hint)
-        case .duplicatedKeysInMapping(let duplicates, let context):
+        switch problem {
+        case .syntax(let problem, let mark): return error(mark.line, mark.column, "this is not YAML: \(problem).", hint)
+        case .duplicateKeys(let duplicates, let mark):
             let key = duplicates.map { "`\($0)`" }.sorted().joined(separator: ", ")
-            return error(
-                context.mark.line, context.mark.column, "the key \(key) is set twice.", "Keep one of the two.")
-        case .reader(let problem, _, _, _): return error(1, 1, "this is not YAML: \(problem).", hint)
-        default: return error(1, 1, "this file can't be read as YAML.", hint)
+            return error(mark.line, mark.column, "the key \(key) is set twice.", "Keep one of the two.")
+        case .character(let problem, _): return error(1, 1, "this is not YAML: \(problem).", hint)
+        case .tooDeep(let mark): return tooDeep(mark.line, mark.column)
+        case .outOfMemory: return error(1, 1, "this file can't be read as YAML.", hint)
         }
     }
 

@@ -1,0 +1,70 @@
+// Events → the nodes of one document, without recursion: resolves aliases and rejects duplicate keys.
+
+struct DocumentBuilder {
+    private let events: EventParser
+    private let keyEquality: YAMLValue.KeyEquality
+    private var nodes: [YAMLValue.Node] = []
+    /// A collection is entered when it ends, so it can't contain itself. A later anchor replaces one of the same name.
+    private var anchors: [String: Int] = [:]
+    /// Collections that have not ended, the innermost last.
+    private var open: [(index: Int, anchor: String?)] = []
+
+    init(events: EventParser, keyEquality: YAMLValue.KeyEquality) {
+        self.events = events
+        self.keyEquality = keyEquality
+    }
+
+    mutating func onlyDocument() throws(YAMLError) -> YAMLValue? {
+        while true {
+            let (event, mark) = try events.next()
+            switch event {
+            case .streamStart, .documentEnd: break
+            case .streamEnd: return nodes.isEmpty ? nil : YAMLValue(nodes: nodes, index: 0)
+            case .documentStart:
+                guard nodes.isEmpty else {
+                    throw .syntax(problem: "expected a single document in the stream, but found another document", mark)
+                }
+            case .scalar(let scalar, let anchor): finish(add(.scalar(scalar), at: mark), anchor: anchor)
+            case .alias(let name):
+                guard let index = anchors[name] else { throw .syntax(problem: "found undefined alias", mark) }
+                finish(index, anchor: nil)
+            case .collectionStart(let kind, let anchor):
+                let index = add(kind, at: mark)
+                open.append((index, anchor))
+            case .collectionEnd:
+                let (index, anchor) = open.removeLast()
+                if case .mapping = nodes[index].kind { try checkKeys(of: index) }
+                finish(index, anchor: anchor)
+            }
+        }
+    }
+
+    private mutating func add(_ kind: YAMLValue.Node.Kind, at mark: YAMLMark) -> Int {
+        nodes.append(YAMLValue.Node(kind: kind, mark: mark))
+        return nodes.count - 1
+    }
+
+    private mutating func finish(_ index: Int, anchor: String?) {
+        if let anchor { anchors[anchor] = index }
+        if let parent = open.last { nodes[parent.index].children.append(index) }
+    }
+
+    /// Lists and mappings as keys are not compared: through aliases that could take exponential time.
+    private mutating func checkKeys(of mapping: Int) throws(YAMLError) {
+        var firstMarks: [YAMLValue.Scalar: YAMLMark] = [:]
+        var duplicates: [YAMLValue.Scalar: YAMLMark] = [:]
+        for (position, index) in nodes[mapping].children.enumerated() where position.isMultiple(of: 2) {
+            guard case .scalar(var scalar) = nodes[index].kind else { continue }
+            if scalar.tag.isEmpty || scalar.tag == "!" {
+                // A key is a string, also where an alias uses it as a value.
+                scalar.tag = YAMLValue.Scalar.stringTag
+                nodes[index].kind = .scalar(scalar)
+            }
+            let isPlain = keyEquality == .textAndQuoting && scalar.isPlain
+            let key = YAMLValue.Scalar(text: scalar.text, isPlain: isPlain, tag: scalar.tag)
+            if let mark = firstMarks[key] { duplicates[key] = mark } else { firstMarks[key] = nodes[index].mark }
+        }
+        let sorted = duplicates.sorted { ($0.key.text, $0.key.tag) < ($1.key.text, $1.key.tag) }
+        if let first = sorted.first { throw .duplicateKeys(sorted.map(\.key.text), first.value) }
+    }
+}
