@@ -91,6 +91,10 @@ let modules: [Target] = [
             "Transport", .httpTypes, .logging, .system,
         ]),
 
+    // The commit that `weft --version` prints.
+    .plugin(name: "CommitPlugin", capability: .buildTool(), path: "cluster-config/commit-plugin"),
+    .target(name: "Commit", swiftSettings: .house, plugins: [.commit]),
+
     // The command line, and the one place that joins the parts.
     .executableTarget(
         name: "weft",
@@ -100,6 +104,7 @@ let modules: [Target] = [
             "Peering",
             "Planning", "Projects", "Publishing", "Registry",
             "RegistryServer", "Reports", "Sandbox", "Scheduling", "Stages", "TLS", "Templates", "Transport", .arguments,
+            "Commit",
             .httpTypes, .logging,
             .system,
         ],
@@ -366,6 +371,7 @@ func selected(_ targets: [Target]) -> [Target] {
         count = needed.count
         needed.formUnion(targets.filter { needed.contains($0.name) }.flatMap(\.localDependencies))
     }
+    if needed.contains("Commit") { needed.insert("CommitPlugin") }
     return targets.filter { needed.contains($0.name) }
 }
 
@@ -391,6 +397,10 @@ extension Target.Dependency {
     static var subprocess: Self { .product(name: "Subprocess", package: "swift-subprocess") }
     static var system: Self { .product(name: "SystemPackage", package: "swift-system") }
     static var x509: Self { .product(name: "X509", package: "swift-certificates") }
+}
+
+extension Target.PluginUsage {
+    static var commit: Self { .plugin(name: "CommitPlugin") }
 }
 
 extension [LinkerSetting] {

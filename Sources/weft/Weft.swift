@@ -1,8 +1,10 @@
 // The program's commands, and how each ends: errors on standard error, exit codes that scripts expect.
 import ArgumentParser
+import Commit
 import Foundation
 
 struct Weft: AsyncParsableCommand {
+    /// Without the commit: peers, reports and registries see this.
     static let version = "0.1.0"
 
     static let configuration = CommandConfiguration(
@@ -28,7 +30,7 @@ struct Weft: AsyncParsableCommand {
 
             Completions for a shell: weft --generate-completion-script bash (or zsh, fish).
             """,
-        version: version,
+        version: version + (SourceCommit.id().map { " (commit \($0))" } ?? ""),
         subcommands: [
             BuildCommand.self, RunCommand.self, ExportCommand.self, ExplainCommand.self, ConfigCommand.self,
             StageCommand.self, DigestCommand.self, NodeCommand.self, MeshCommand.self, CACommand.self,
