@@ -296,8 +296,7 @@ def test_a_truncated_blob_fails_soon(world):
     whole = made.blobs[0]
     reference = ours.serve(made)
     ours.answers['/v2/bad/blobs/' + made.layers[0]['digest']] = (200, 'application/octet-stream', (len(whole), whole[:1000]))
-    run = world.fails(project(world, reference), 'build')
-    assert run.seconds < 15, run
+    world.fails(project(world, reference), 'build', timeout=15)
 
 
 def test_another_blob_under_the_name_of_a_known_layer(world):

@@ -197,21 +197,18 @@ def test_nodes_hear_what_others_hold(world):
 
 
 def test_logs_stream_while_a_stage_runs(world):
+    """The step ends well only if the client prints its first line while it runs."""
     mesh = Mesh(world, 'ab')
-    ours = world.project({
-        'busybox': busybox(), 'werf.yaml': werf(image('app')),
-        'Dockerfile': SHELL + 'RUN echo $((6 * 7)) is said; sleep 4; echo $((6 * 9)) is said\n'})
+    step = ('RUN --mount=type=cache,target=/c touch /c/started; echo $((6 * 7)) is said; '
+            'timeout 60 sh -c "until [ -e /c/go ]; do sleep 0.1; done" && echo $((6 * 9)) is said\n')
+    ours = world.project({'busybox': busybox(), 'werf.yaml': werf(image('app')), 'Dockerfile': SHELL + step})
     process = mesh.start_build(ours)
-    seen = {}
-    for line in process.stdout:
-        for text in ('42 is said', '54 is said'):
-            if text in line:
-                seen[text] = time.monotonic()
+    assert any('42 is said' in line for line in process.stdout), finish(process)
+    started, = glob.glob(world.path('nodes/*/caches/*/started'))
+    open(os.path.dirname(started) + '/go', 'w').close()
+    assert any('54 is said' in line for line in process.stdout), finish(process)
     run = finish(process)
     assert run.code == 0, run
-    assert set(seen) == {'42 is said', '54 is said'}, f'lines are missing: {seen} {run}'
-    between = seen['54 is said'] - seen['42 is said']
-    assert between > 3, f'the first line came only {between:.1f} s before the last'
 
 
 def test_a_failing_stage_is_explained(world):

@@ -49,15 +49,11 @@ def disturbed(world, disturb, count=6, seconds=3, names='abc', noticed=NOTICE_SE
     ours = waits(world, count, seconds)
     process = mesh.start_build(ours)
     busy_nodes(mesh, process)
-    at = time.monotonic()
     disturb(mesh)
-    run = finish(process)
-    run.after = time.monotonic() - at
+    # Stages that were lost wait for their node to be missed, for a slot, and for their time.
+    run = finish(process, timeout=noticed + 3 * seconds + 3)
     assert run.code == 0, run
     assert_made(world, ours, count)
-    # Stages that were lost wait for their node to be missed, for a slot, and for their time.
-    bound = noticed + 3 * seconds + 3
-    assert run.after < bound, f'{run.after:.1f} s after the disturbance, not {bound}: {run}'
     return mesh, ours, run
 
 
@@ -195,13 +191,11 @@ def test_a_node_is_asked_to_end(world):
     ours = waits(world, 12, 3)
     process = mesh.start_build(ours)
     busy_nodes(mesh, process)
-    started = time.monotonic()
     code = mesh['b'].stop()
-    took = time.monotonic() - started
     run = finish(process)
     assert run.code == 0, run
     assert code == 0 and 'has ended' in mesh['b'].log, (code, mesh['b'].log[-1000:])
-    assert took > 1, f'it did not wait for its stages: {took:.1f} s'
+    assert sorted(mesh['b'].titles(that='is made')) == sorted(mesh['b'].titles()), f'it did not wait for its stages: {mesh["b"].log}'
     titles = [title for node in mesh.nodes.values() for title in node.titles() if '/RUN3' in title]
     assert len(titles) == len(set(titles)) == 12, f'a stage ran twice: {sorted(titles)}'
     mesh.wait_for_members({'a': 'alive', 'b': 'left', 'c': 'alive'}, seconds=5)
@@ -229,12 +223,10 @@ def stopped(world, number):
     busy_nodes(mesh, process)
     wait_until(lambda: len([words for words in mesh.stages() if MARK in words]) >= 6, 'all stages run')
     process.send_signal(number)
-    started = time.monotonic()
-    run = finish(process, timeout=20)
-    return mesh, ours, run, started
+    return mesh, ours, finish(process, timeout=20)
 
 
-def assert_stages_end(mesh, started, seconds):
+def assert_stages_end(mesh, seconds):
     wait_until(lambda: not mesh.stages(), f'the stages end on the nodes; left: {mesh.stages()}', seconds)
     for node in mesh.nodes.values():
         assert node.is_running, f'{node.name} died: {node.log[-1000:]}'
@@ -243,16 +235,16 @@ def assert_stages_end(mesh, started, seconds):
 
 
 def test_interrupted(world):
-    mesh, ours, run, started = stopped(world, signal.SIGINT)
+    mesh, ours, run = stopped(world, signal.SIGINT)
     assert run.code == 1 and 'stopped' in run.errors, run
-    assert_stages_end(mesh, started, 3)
+    assert_stages_end(mesh, 3)
     mesh.build(waits(world, 3, 0, name='next'))
 
 
 def test_the_client_is_killed(world):
     """It could be started again: nodes can't tell that from a link that broke."""
-    mesh, ours, run, started = stopped(world, signal.SIGKILL)
-    assert_stages_end(mesh, started, ABSENCE_SECONDS + 10)
+    mesh, ours, run = stopped(world, signal.SIGKILL)
+    assert_stages_end(mesh, ABSENCE_SECONDS + 10)
     mesh.build(waits(world, 3, 0, name='next'))
 
 
@@ -280,10 +272,9 @@ def test_a_slow_link(world):
     ours = world.project({
         'busybox': busybox(), 'big': os.urandom(3_000_000), 'werf.yaml': werf(*[image(f'app-{n}', dockerfile=f'Dockerfile.{n}') for n in range(6)]),
         **{f'Dockerfile.{n}': SHELL + f'RUN sleep 0.{n}\nCOPY big /big\nRUN sha256sum /big; sleep 1; echo {n} > /number\n' for n in range(6)}})
-    run = mesh.build(ours)
+    mesh.build(ours, timeout=60)
     assert_made(world, ours, 6)
     mesh.wait_for_members({name: 'alive' for name in 'abc'})
-    assert run.seconds < 60, f'{run.seconds:.0f} s'
 
 
 def small_disk(world, node, mib):
@@ -449,9 +440,8 @@ def test_a_drain_has_an_end(world):
     ours = waits(world, 4, 8)
     process = mesh.start_build(ours)
     busy_nodes(mesh, process)
-    started = time.monotonic()
-    code = mesh['b'].stop()
-    assert code == 0 and time.monotonic() - started < 8, f'{code} after {time.monotonic() - started:.1f} s'
+    assert mesh['b'].stop() == 0, mesh['b'].log[-1000:]
+    assert not [title for title in mesh['b'].titles(that='is made') if '/RUN3' in title], 'it waited for its stages'
     wait_until(lambda: len([1 for words in mesh.stages() if MARK in words and words.startswith('/bin/sh')]) <= SLOTS,
                'what ran on it is gone', 3)
     run = finish(process)

@@ -498,7 +498,6 @@ def test_floods_of_connections(world):
 def test_floods_of_requests(world):
     mesh = Mesh(world, 'ab')
     process = mesh.start_build(waits(world, 4, 3, name='meanwhile'))
-    started = time.monotonic()
     url = f'https://{mesh["a"].address}:{PORT}/weft/blobs/sha256:[1000-4999]'
     answer = subprocess.run(
         [*mesh.inside(CLIENT), 'curl', '-sS', '-Z', '--parallel-max', '100', '--http2', '-o', '/dev/null', '-w', '%{http_code}\n', '--cacert',
@@ -588,10 +587,8 @@ def test_limits_of_a_class(world):
         'memory': 'RUN head -c 200000000 /dev/zero | tail -c 190000000 > /dev/null'}
     for what, line in cases.items():
         ours = world.project({'busybox': busybox(), 'Dockerfile': SHELL + line + '\n', 'werf.yaml': werf(image('app'))}, folder=what)
-        started = time.monotonic()
-        run = world.run(ours, 'build', *mesh.flags(work={'here': 'never'}), timeout=50)
+        run = world.run(ours, 'build', *mesh.flags(work={'here': 'never'}), timeout=30)
         assert run.code != 0, f'{what}: there is no limit: {run}'
-        assert time.monotonic() - started < 30, f'{what}: {time.monotonic() - started:.0f} s'
     assert_good(mesh)
 
 

@@ -1,5 +1,5 @@
 """Lists of nodes' registries: tags, catalogs and referrers are the same on every node, whoever built or was pushed to."""
-import json, re, subprocess, time
+import json, re, subprocess
 from images import HandMade, entry, push_shell, sha256, tar
 from mesh_world import Mesh
 from services import wait_until
@@ -31,8 +31,8 @@ class Listed:
         assert answer.returncode == 0, answer
         return answer.stdout + answer.stderr
 
-    def skopeo(self, name, *words):
-        answer = subprocess.run([*self.mesh.inside(name), need('skopeo'), *words], capture_output=True, text=True, timeout=60)
+    def skopeo(self, name, *words, timeout=60):
+        answer = subprocess.run([*self.mesh.inside(name), need('skopeo'), *words], capture_output=True, text=True, timeout=timeout)
         assert answer.returncode == 0, f'{words}: {answer.stdout}{answer.stderr}'
         return answer.stdout
 
@@ -44,8 +44,8 @@ class Listed:
             self.skopeo(name, 'copy', '--insecure-policy', '--src-tls-verify=false', '--dest-tls-verify=false',
                         f'--dest-creds={USER}:{self.token}', f'docker://{source}', f'docker://{LISTEN}/{each}')
 
-    def tags(self, name, repo):
-        said = self.skopeo(name, 'list-tags', '--tls-verify=false', f'docker://{LISTEN}/{repo}')
+    def tags(self, name, repo, **options):
+        said = self.skopeo(name, 'list-tags', '--tls-verify=false', f'docker://{LISTEN}/{repo}', **options)
         return json.loads(said)['Tags']
 
     def curl(self, name, path, *words, user=None):
@@ -137,14 +137,11 @@ def test_a_dead_node_holds_no_list_up(world):
     assert listed.tags('c', 'open/app') == ['v1', 'v2']
     # Its connections stay open, and nobody answers.
     listed.mesh['b'].pause()
-    start = time.monotonic()
-    assert listed.tags('c', 'open/app') == ['v1']
-    assert time.monotonic() - start < 10, f'{time.monotonic() - start:.1f} s'
-    again = time.monotonic()
-    assert listed.tags('c', 'open/app') == ['v1']
-    assert time.monotonic() - again < 2, f'{time.monotonic() - again:.1f} s'
-    assert listed.mesh['c'].log.count('peer b is left out of lists') == 1, listed.mesh['c'].log[-2000:]
+    assert listed.tags('c', 'open/app', timeout=10) == ['v1']
+    # The next list does not wait for b: b would answer by now, and is not asked.
     listed.mesh['b'].resume()
+    assert listed.tags('c', 'open/app') == ['v1']
+    assert listed.mesh['c'].log.count('peer b is left out of lists') == 1, listed.mesh['c'].log[-2000:]
     wait_until(lambda: listed.tags('c', 'open/app') == ['v1', 'v2'], 'b is listed again', 30)
 
 
@@ -212,6 +209,4 @@ def test_a_node_that_takes_no_connection_holds_no_list_up(world):
     listed = Listed(world)
     listed.push('a', 'open/app:v1')
     listed.mesh['b'].cut()
-    start = time.monotonic()
-    assert listed.tags('c', 'open/app') == ['v1']
-    assert time.monotonic() - start < 10, f'{time.monotonic() - start:.1f} s'
+    assert listed.tags('c', 'open/app', timeout=10) == ['v1']

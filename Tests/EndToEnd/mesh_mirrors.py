@@ -1,5 +1,5 @@
 """Nodes as mirrors of registries: what one fetched, all have, whether the registry still answers or not."""
-import json, os, subprocess, time
+import json, os, subprocess
 from images import HandMade, entry, push_shell, tar
 from mesh_world import NOWHERE, Mesh, ip
 from other_tools import Docker
@@ -67,11 +67,13 @@ def test_a_silent_registry_holds_nobody_up(world):
     push_shell(registry, busybox(), 'team/base')
     known = got(mesh, 'a', 'base.example/team/base:1', 'known')
     # Packets to it vanish: no answer, and no refusal either.
-    ip('-n', mesh['a'].space, 'neigh', 'replace', registry.host.split(':')[0], 'lladdr', NOWHERE, 'nud', 'permanent', 'dev', 'eth0')
+    address = registry.host.split(':')[0]
+    ip('-n', mesh['a'].space, 'neigh', 'replace', address, 'lladdr', NOWHERE, 'nud', 'permanent', 'dev', 'eth0')
+    HandMade([tar([entry('news', b'x')])]).push(registry, 'team/base', '1')
     assert got(mesh, 'a', 'base.example/team/base:1', 'first') == known
-    start = time.monotonic()
+    # The next pull does not wait for it: it would answer with the moved tag by now, and is not asked.
+    ip('-n', mesh['a'].space, 'neigh', 'del', address, 'dev', 'eth0')
     assert got(mesh, 'a', 'base.example/team/base:1', 'second') == known
-    assert time.monotonic() - start < 5, f'{time.monotonic() - start:.1f} s'
 
 
 def test_only_what_may_be_fetched(world):

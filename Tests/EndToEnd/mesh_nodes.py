@@ -1,5 +1,5 @@
 """What an operator does with nodes: certificates, draining, zones, memory, numbers, logs, and the commands that scripts read."""
-import contextlib, json, os, pathlib, re, signal, ssl, subprocess
+import contextlib, json, os, pathlib, re, signal, socket, ssl, subprocess
 from mesh_faults import wait_for_stage, waits
 from mesh_ledger import INIT_SECONDS
 from mesh_world import CLIENT, NET, PORT, Mesh, built_by, holders, ip, within
@@ -227,10 +227,12 @@ def test_a_silent_node_holds_nobody_up(world):
     ours = waits(world, 2, 0, name='next')
     for name in 'ab':
         mesh[name].pause()
+    # One silence alone is noticed after 5 s: waited for one after the other, these would take longer than the command may.
+    silent = within(mesh.hub, lambda: [socket.create_server((f'{NET}.1', 0)) for _ in range(10)])
+    join = ['%s:%d' % each.getsockname() for each in silent] + [f'{mesh[name].address}:{PORT}' for name in 'abc']
     try:
-        # One silence alone is noticed after 5 s, and they would be waited for one after the other.
-        run = mesh.weft('mesh', 'members', '--json')
-        assert run.code == 0 and run.seconds < 4, run
+        run = mesh.weft('mesh', 'members', '--json', mesh=mesh.config(join=join), timeout=20)
+        assert run.code == 0, run
         run = mesh.build(ours)
         assert set(built_by(run)) == {'c'}, built_by(run)
     finally:

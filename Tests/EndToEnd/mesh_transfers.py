@@ -1,5 +1,5 @@
 """What goes from host to host while a build runs: much, odd, slowly, and broken off in the middle."""
-import os, signal, subprocess, time
+import os, signal, subprocess
 from mesh_faults import small_disk
 from mesh_world import Mesh, built_by, holders
 from services import wait_until
@@ -49,10 +49,8 @@ def test_interrupted_while_much_is_sent(world):
     process = mesh.start_build(ours)
     moved(mesh, 'a', start, 3_000_000)
     process.send_signal(signal.SIGINT)
-    started = time.monotonic()
-    run = finish(process, timeout=30)
+    run = finish(process, timeout=5)
     assert run.code == 1 and 'stopped' in run.errors, run
-    assert time.monotonic() - started < 5, f'{time.monotonic() - started:.1f} s after Ctrl-C'
     wait_until(lambda: mesh.status()['a']['running'] == 0, 'nothing runs', 5)
 
 
@@ -65,10 +63,8 @@ def test_interrupted_while_much_is_fetched(world):
     wait_until(lambda: 'a stage is made stage=app-0/RUN3' in mesh['a'].log, 'the big layer', 30)
     moved(mesh, 'a', sum(mesh.traffic('a')), 2_000_000)
     process.send_signal(signal.SIGINT)
-    started = time.monotonic()
-    run = finish(process, timeout=30)
+    run = finish(process, timeout=5)
     assert run.code == 1 and 'stopped' in run.errors, run
-    assert time.monotonic() - started < 5, f'{time.monotonic() - started:.1f} s after Ctrl-C'
     # What came before is not fetched again.
     start = sum(mesh.traffic('a'))
     mesh.build(ours)
@@ -86,12 +82,10 @@ def broken(world, disturb):
     other = mesh.add('a')
     other.start(join=[mesh['b'].address])
     moved(mesh, 'b', sum(mesh.traffic('b')), 2_000_000)
-    started = time.monotonic()
     disturb(mesh['b'])
-    run = finish(process, timeout=100)
+    run = finish(process, timeout=60)
     assert run.code == 0, run
     assert world.weft(ours, 'run', 'app-0', '--', 'sh', '-c', 'cat /number; wc -c < /big').output.split() == ['0', str(BIG_BYTES)]
-    assert time.monotonic() - started < 60, f'{time.monotonic() - started:.1f} s'
 
 
 @long

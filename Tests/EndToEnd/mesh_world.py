@@ -389,9 +389,9 @@ class Mesh:
             if int(number) == os.getpid() or int(number) in but:
                 continue
             try:
-                words = open(f'/proc/{number}/cmdline').read().replace('\0', ' ')
+                words = open(f'/proc/{number}/cmdline', errors='replace').read().replace('\0', ' ')
                 marked = f'WEFT_TEST={self.tag}' in open(f'/proc/{number}/environ', errors='replace').read()
-                mounts = {line.split()[4] for line in open(f'/proc/{number}/mountinfo') if self.world.folder + '/' in line}
+                mounts = {line.split()[4] for line in open(f'/proc/{number}/mountinfo', errors='replace') if self.world.folder + '/' in line}
             except OSError:
                 continue
             if words and (marked or mounts - own):
@@ -404,7 +404,7 @@ class Mesh:
         found = []
         for number, words in self.leftovers():
             try:
-                root = next(line for line in open(f'/proc/{number}/mountinfo') if line.split()[4] == '/')
+                root = next(line for line in open(f'/proc/{number}/mountinfo', errors='replace') if line.split()[4] == '/')
             except (OSError, StopIteration):
                 continue
             # Steps with users of their own see their node's store at another place.

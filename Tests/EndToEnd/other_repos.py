@@ -43,10 +43,9 @@ def test_a_cache_repo_that_is_away_or_closed(world):
     closed = world.registry(locked=True)
     near.stop()
     flags = [f'--cache-repo={near.host}/near', f'--cache-repo={closed.host}/near']
-    run = world.build(project, repo, *flags)
+    run = world.build(project, repo, *flags, timeout=60)
     for cache in (near, closed):
         assert f'the cache repo {cache.host}/near is left alone' in run.errors, run
-    assert run.seconds < 60, run
     assert said(world, project, repo, *flags, store=world.path('store-b')) == 'first\n'
 
 

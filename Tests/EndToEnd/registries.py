@@ -55,8 +55,7 @@ def test_no_registry_there(world):
     project.commit()
     registry = world.registry()
     registry.stop()
-    run = world.fails(project, 'build', f'--repo={registry.host}/shop', says=registry.host)
-    assert run.seconds < 60, run
+    world.fails(project, 'build', f'--repo={registry.host}/shop', says=registry.host, timeout=60)
 
 
 def test_a_registry_that_dies_while_it_is_pushed_to(world):

@@ -171,8 +171,7 @@ def test_a_wrong_address_is_said(world):
     world.fails(ours, 'build', '--synchronization=http://localhost:1', says=['--synchronization', '--repo'])
     world.fails(ours, 'build', repo, '--synchronization=mesh', says=['--synchronization', '--mesh'])
     # A registry is no lock server.
-    run = world.fails(ours, 'build', repo, f'--synchronization=http://{registry.host}', says=['--synchronization', '404'])
-    assert run.seconds < 60, run
+    world.fails(ours, 'build', repo, f'--synchronization=http://{registry.host}', says=['--synchronization', '404'], timeout=60)
     world.fails(ours, 'build', repo, '--synchronization=kubernetes://ns', says=['kubeconfig', '--kube-config'])
 
 

@@ -1,5 +1,5 @@
 """The timeline of a build, what is learned from it, and builds that go on after a failure."""
-import json, os, signal, time
+import json, os, signal
 from world import SHELL, busybox, finish, image, werf
 
 RUNS = SHELL + 'RUN echo {name}-{word} && {command}\n'
@@ -71,9 +71,8 @@ def test_trace_of_a_stopped_build(world):
 
 def test_trace_that_can_not_be_written(world):
     project = world.project(images(world))
-    began = time.monotonic()
-    world.fails(project, 'build', '--trace', world.path('missing/trace.json'), says=['--trace', 'there is no folder'])
-    assert time.monotonic() - began < 20 and not os.path.exists(world.path('store/blobs')), 'it was built first'
+    world.fails(project, 'build', '--trace', world.path('missing/trace.json'), says=['--trace', 'there is no folder'], timeout=20)
+    assert not os.path.exists(world.path('store/blobs')), 'it was built first'
 
 
 def test_keep_going(world):

@@ -19,8 +19,8 @@ def processes(folder):
             continue
         try:
             # A container sees its root as "/", with the folder among the overlay's options.
-            targets = {line.split()[4] for line in open(place + '/mountinfo') if folder + '/' in line}
-            words = open(place + '/cmdline').read().replace('\0', ' ')
+            targets = {line.split()[4] for line in open(place + '/mountinfo', errors='replace') if folder + '/' in line}
+            words = open(place + '/cmdline', errors='replace').read().replace('\0', ' ')
         except OSError:
             continue
         if targets - host or f'={folder}/store' in words:
