@@ -1,0 +1,246 @@
+"""What the released commit stored and accepted still works. Tests/Released/record wrote the fixtures with its binary."""
+import json
+import os
+import subprocess
+
+import released_world as released
+from images import push_shell
+from mesh_ledger import INIT_SECONDS, VOTES_SECONDS, votes
+from mesh_world import CLIENT, Mesh, built_by
+from services import wait_until
+from tiers import long, quick
+from world import Skipped, busybox, image, need, werf
+
+FIXTURES = os.path.join(os.path.dirname(os.path.abspath(__file__)), '../Released/0ea29c2')
+HOUR = 3600
+
+
+def expected(key):
+    with open(f'{FIXTURES}/expected.json') as file:
+        return json.load(file)[key]
+
+
+def unpack(world, name):
+    subprocess.run([*released.TAR, '-C', world.folder, '-xpzf', f'{FIXTURES}/{name}'], check=True)
+
+
+def cut_to(found, recorded):
+    """`found` without the keys that the release did not have: JSON may gain keys."""
+    return {key: found.get(key) for key in recorded}
+
+
+def stored_project(world):
+    if os.uname().machine != 'x86_64':
+        raise Skipped('the stored images are for linux/amd64')
+    unpack(world, 'store.tar.gz')
+    return released.ExistingProject(world.path('shop'))
+
+
+@quick
+def test_stored_images_are_cache_hits_with_the_same_ids_and_files(world):
+    project = stored_project(world)
+    run = world.build(project)
+    assert 'damaged' not in run.all, run
+    for name, recorded in expected('images').items():
+        row = run.report['Images'][name]
+        assert not row['Rebuilt'], f'{name} was built again: {run}'
+        assert cut_to(row, recorded['ids']) == recorded['ids'], row
+        assert [stage['DockerTag'] for stage in row['Stages']] == recorded['stages'], row
+        assert (found := released.exported(world, project, name)) == recorded['export'], found
+
+
+@quick
+def test_stored_stages_and_steps_are_parents_of_new_ones(world):
+    """The stored RUN wrote random bytes, so equal layers were not built again."""
+    project = stored_project(world)
+    project.write({'busybox': busybox()})
+    for name in expected('images'):
+        with open(f'{project.folder}/Dockerfile.{name}', 'a') as file:
+            file.write('COPY --chmod=755 busybox /busybox\n'
+                       'RUN ["/busybox", "sh", "-ec", "/busybox cp random /seen; test ! -e deleted; test ! -e replaced/old"]\n')
+    project.commit()
+    world.build(project)
+    for name, recorded in expected('images').items():
+        before, after = recorded['export'], released.exported(world, project, name)
+        assert after['layers'][:len(before['layers'])] == before['layers'], f'{name}: {after["layers"]}'
+        assert cut_to(after['files'], before['files']) == before['files'], f'{name}: {after["files"]}'
+        assert after['files']['seen'].split()[-1] == before['files']['data/random'].split()[-1], after['files']
+
+
+@quick
+def test_a_saved_ledger_is_restored_with_the_same_records(world):
+    mesh = Mesh(world, 'a', voters='a')
+    wait_until(lambda: votes(mesh) == {'a': 'not made'}, 'a voter with an empty ledger', VOTES_SECONDS)
+    run = mesh.weft('mesh', 'ledger', 'restore', f'{FIXTURES}/ledger.copy', timeout=INIT_SECONDS + 10)
+    assert run.code == 0, run
+    found, recorded = released.publications(mesh), expected('publications')
+    assert found.keys() == recorded.keys(), found.keys()
+    for repo, rows in recorded.items():
+        assert [cut_to(row, rows[0]) for row in found[repo]] == rows, f'{repo}: {found[repo]}'
+
+
+def issued_mesh(world):
+    """A mesh whose node `a` is not started, and the clock at which the fixture's certificates are valid."""
+    mesh = Mesh(world, 'a', start=False)
+    # The certificates are for 127.0.0.1.
+    world.prefix = mesh.inside('a')
+    unpack(world, 'mesh.tar.gz')
+    return mesh, released.clock_after_issue(mesh, HOUR)
+
+
+@quick
+def test_a_ca_directory_is_read_and_renews_its_certificates(world):
+    _, clock = issued_mesh(world)
+    recorded, ca = expected('certificates'), world.path('ca')
+    found = released.certificates(world, ca, clock)
+    assert {name: cut_to(row, recorded[name]) for name, row in found.items()} == recorded, found
+    for config in ('node-voter.yaml', 'node-etcd.yaml', 'ca/nodes/a/node.yaml'):
+        released.answer(world, 'node', '--check', f'--config={config}', **clock)
+    subprocess.run(['cp', '-a', ca, world.path('before')], check=True)
+    released.answer(world, 'ca', 'renew', '--all', f'--dir={ca}', **clock)
+    for name, row in released.certificates(world, ca, clock).items():
+        is_renewed = row['serial'] != recorded[name]['serial']
+        assert row['isValid'] == is_renewed == recorded[name]['isValid'], f'{name}: {row}'
+        assert row.get('ledgerNotAfter', '~') > recorded[name].get('ledgerNotAfter', ''), f'{name}: {row}'
+    for issuer, leaf in (('authority.pem', 'a.pem'), ('ledger-authority.pem', 'ledger.pem')):
+        verified = subprocess.run(
+            [need('openssl'), 'verify', '-attime', str(released.ISSUED + 2 * HOUR),
+             '-CAfile', world.path('before/nodes/a', issuer), f'{ca}/nodes/a/{leaf}'], capture_output=True, text=True)
+        assert verified.returncode == 0, verified
+
+
+def start_etcd(mesh):
+    """Serves with the fixture's ledger certificate. It asks for none: a Go program's clock can't be shifted."""
+    own, peers, files = 'https://127.0.0.1:2379', 'http://127.0.0.1:2380', mesh.world.path('ca/nodes/a/ledger')
+    with open(mesh.world.path('etcd.log'), 'ab') as log:
+        subprocess.Popen(
+            [*mesh.inside('a'), need('etcd'), '--data-dir', mesh.world.path('etcd'), '--listen-client-urls', own,
+             '--advertise-client-urls', own, '--cert-file', f'{files}.pem', '--key-file', f'{files}.key',
+             '--listen-peer-urls', peers, '--initial-advertise-peer-urls', peers, '--initial-cluster', f'default={peers}'],
+            stdin=subprocess.DEVNULL, stdout=log, stderr=log, env=mesh.environment())
+
+
+@quick
+def test_a_node_and_clients_run_on_released_configs_certificates_and_token(world):
+    mesh, clock = issued_mesh(world)
+    start_etcd(mesh)
+    mesh['a'].launch(world.path('node-etcd.yaml'), **clock)
+    mesh['a'].wait_up()
+    released.answer(world, 'mesh', 'ledger', 'init', '--mesh=ca/clients/me/mesh.yaml', **clock)
+    for client, reason in (('left', 'left the team'), ('stolen', 'lost laptop')):
+        run = released.attempt(world, 'mesh', 'status', f'--mesh=ca/clients/{client}/mesh.yaml', **clock)
+        assert run.code == 1 and reason in run.errors, f'{client} is revoked: {run}'
+
+    project = world.project({'Dockerfile': 'FROM scratch\nCOPY word /word\n', 'word': 'one\n', 'werf.yaml': werf(image('app'))})
+    repo = '127.0.0.1:5080/shop'
+    flags = [f'--mesh={world.path("client.yaml")}', f'--repo={repo}', f'--docker-config={world.path("docker")}']
+    options = {'store': world.path('client-store'), 'env': {**clock, 'SSL_CERT_FILE': world.path('ca/authority.pem')}}
+    os.mkdir(world.path('docker'))
+    with open(world.path('docker/config.json'), 'w') as file:
+        json.dump({'auths': {'127.0.0.1:5080': {'username': 'ann', 'password': expected('token')}}}, file)
+    run = world.build(project, *flags, **options)
+    tag = run.report['Images']['app']['DockerTag']
+    assert [name for name, count in built_by(run).items() if count] == ['a'], run
+    rows = json.loads(released.answer(world, 'mesh', 'ledger', 'show', repo, '--json', '--mesh=client.yaml', **clock))
+    assert [(row['stage'], row['state'], row['publisher']) for row in rows] == [(tag, 'tagged', 'ci')], rows
+    for token, status in ((expected('token'), '200'), ('weft_' + '0' * (len(expected('token')) - 5), '401')):
+        answer = subprocess.run(
+            [*world.prefix, need('curl'), '-sS', '-m', '20', '-o', os.devnull, '-w', '%{http_code}', '-u', f'ann:{token}',
+             '--cacert', world.path('ca/authority.pem'), 'https://127.0.0.1:5080/v2/shop/tags/list'],
+            capture_output=True, text=True, env=world.environment(**clock))
+        assert answer.stdout == status, answer
+
+
+@quick
+def test_all_released_commands_and_flags_are_there(world):
+    found, changes = released.command_line(world), []
+    for command, lines in expected('commands').items():
+        if command not in found:
+            changes.append(f'{command} is gone')
+            continue
+        gone, new = set(lines) - set(found[command]), set(found[command]) - set(lines)
+        changes += [f'{command}: gone: {line}' for line in sorted(gone) if not line.endswith('is required')]
+        changes += [f'{command}: new: {line}' for line in sorted(new) if line.endswith('is required')]
+    assert not changes, changes
+    world.weft(world.project(released.Probe.FILES), 'build', *expected('ignored flags of werf'))
+
+
+def test_released_variables_have_the_effect_of_their_flags(world):
+    probe = released.Probe(world)
+    differences = [difference for row in expected('variables') if (difference := probe.difference(**row))]
+    assert not differences, '\n'.join(differences)
+
+
+class Upgrade:
+    """Three voters that begin with one binary and change to the other, one at a time."""
+
+    def __init__(self, world, first, second):
+        self.world, self.first, self.second, self.rounds = world, first, second, 0
+        with released.running(world, first):
+            self.mesh = Mesh(world, 'abc', voters='abc', start=False)
+        # Each binary has to accept what the other issued, of nodes, voters and clients.
+        with released.running(world, second):
+            self.mesh.ca('renew', 'c')
+            self.mesh.ca('issue', 'client', 'other')
+        with released.running(world, first):
+            self.mesh.start()
+            self.succeed('mesh', 'ledger', 'init')
+        self.wait_for_voters()
+        registry = self.mesh.registry()
+        self.repo = f'{registry.host}/shop'
+        self.dockerfile = f'FROM {push_shell(registry, busybox())}\n'
+        self.project = world.project({'werf.yaml': werf(image('staged', staged=True), image('plain'))})
+
+    def succeed(self, *words):
+        run = self.mesh.weft(*words, timeout=INIT_SECONDS + 10)
+        assert run.code == 0, run
+
+    def wait_for_voters(self):
+        wait_until(lambda: sorted(map(str, votes(self.mesh).values())) == ['leader', 'voter', 'voter'],
+                   'all voters', VOTES_SECONDS)
+
+    def change(self, name):
+        """Restarts a node with the second binary, on its store and its etcd's data."""
+        assert self.mesh[name].stop() == 0, self.mesh[name].log[-2000:]
+        with released.running(self.world, self.second):
+            self.mesh.start()
+        self.wait_for_voters()
+
+    def build(self, program, client, node):
+        """One more step, on `node`, for a client with an empty store. The earlier ones are cache hits, wherever they are."""
+        self.rounds += 1
+        self.dockerfile += f'COPY word-{self.rounds} /\nRUN cat /proc/sys/kernel/random/uuid > /random-{self.rounds}\n'
+        self.project.write({'Dockerfile': self.dockerfile, f'word-{self.rounds}': 'word\n'})
+        self.project.commit()
+        for name in self.mesh.nodes:
+            self.succeed('mesh', 'drain', name, *['--undo'] * (name == node))
+        flags = [f'--repo={self.repo}', '--insecure-registry']
+        with released.running(self.world, program):
+            run = self.mesh.build(self.project, *flags, mesh=self.mesh.flags(client=client, via=[node], work={'here': 'never'}),
+                                  store=self.world.path(f'store-{self.rounds}'))
+            states = {row['stage']: row['state'] for row in released.publications(self.mesh)[self.repo]}
+        # Two steps of each image.
+        assert {name: count for name, count in built_by(run).items() if count} == {node: 4}, run
+        tags = {name: row['DockerTag'] for name, row in run.report['Images'].items()}
+        assert all(states.get(tag) == 'tagged' for tag in tags.values()), (tags, states)
+        with released.running(self.world, self.first if program == self.second else self.second):
+            again = self.mesh.build(self.project, *flags, store=self.world.path(f'store-{self.rounds}-again'))
+        assert {name: row['DockerTag'] for name, row in again.report['Images'].items() if not row['Rebuilt']} == tags, again
+
+
+@long
+def test_a_mesh_mixes_an_older_binary_with_this_one(world):
+    if not os.environ.get('WEFT_OLDER_BINARY'):
+        raise Skipped('set WEFT_OLDER_BINARY to the weft of an earlier release')
+    older, present = os.path.abspath(os.environ['WEFT_OLDER_BINARY']), world.program
+    assert os.access(older, os.X_OK), f'WEFT_OLDER_BINARY={older} is not an executable file'
+    upgrade = Upgrade(world, older, present)
+    upgrade.build(present, CLIENT, 'a')
+    upgrade.change('b')
+    # Results and layers go from an older node to a present one, and back.
+    upgrade.build(older, 'other', 'b')
+    upgrade.build(present, 'other', 'c')
+    upgrade.change('a')
+    upgrade.change('c')
+    upgrade.build(older, CLIENT, 'a')
+    assert {os.readlink(f'/proc/{node.process.pid}/exe') for node in upgrade.mesh.nodes.values()} == {os.path.realpath(present)}

@@ -1,0 +1,183 @@
+"""What Tests/Released/record and the tests of released.py share: both look at a weft in the same way."""
+import contextlib
+import json
+import os
+import re
+import shutil
+import subprocess
+import tarfile
+import threading
+import time
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+
+from images import merge
+from world import Project, finish
+
+# When the fixture's certificates are issued, by a shifted clock. They have all expired, so no test depends on today's date.
+ISSUED = 1735689600  # 2025-01-01T00:00:00Z
+# Keeps owners, device files (whiteouts), overlay attributes and exact times.
+TAR = ['tar', '--format=posix', '--numeric-owner', '--xattrs', '--xattrs-include=*']
+
+
+@contextlib.contextmanager
+def running(world, program):
+    """Whatever is started meanwhile is this binary."""
+    before, world.program = world.program, program
+    try:
+        yield
+    finally:
+        world.program = before
+
+
+def attempt(world, *words, cwd=None, **variables):
+    """A run of weft with exactly these arguments."""
+    return finish(subprocess.Popen(
+        [*world.prefix, world.program, *words], cwd=cwd or world.folder, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
+        stderr=subprocess.PIPE, text=True, errors='replace', env=world.environment(**variables)))
+
+
+def answer(world, *words, **options):
+    run = attempt(world, *words, **options)
+    assert run.code == 0, f'weft {" ".join(words)}: {run}'
+    return run.output
+
+
+def clock_after_issue(mesh, seconds):
+    """The environment of programs for which it is so long after ISSUED."""
+    return mesh.clock(ISSUED + seconds - int(time.time()))
+
+
+class ExistingProject(Project):
+    def __init__(self, folder):
+        self.folder = folder
+
+
+def exported(world, project, name):
+    """An image as `weft export` writes it: its settings, layers and files."""
+    layout = world.path(f'export-{world.random.randrange(1 << 40):x}')
+    world.weft(project, 'export', name, f'--output=oci:{layout}')
+
+    def path(descriptor):
+        return f'{layout}/blobs/{descriptor["digest"].replace(":", "/")}'
+
+    def document(place):
+        with open(place) as file:
+            return json.load(file)
+
+    manifest, files = document(path(document(f'{layout}/index.json')['manifests'][0])), {}
+    for layer in manifest['layers']:
+        with tarfile.open(path(layer)) as archive:
+            for member in archive:
+                merge(files, archive, member)
+    config = document(path(manifest['config']))
+    return {'config': config['config'], 'layers': config['rootfs']['diff_ids'],
+            'files': {place: f'{kind.decode()} {mode:o} {user}:{group} {content}'.strip()
+                      for place, (kind, mode, user, group, content) in files.items()}}
+
+
+def publications(mesh):
+    """repo → its rows of `weft mesh ledger show`."""
+    def shown(*words):
+        run = mesh.weft('mesh', 'ledger', 'show', *words, '--json')
+        assert run.code == 0, run
+        return json.loads(run.output)
+    return {repo: shown(repo) for repo in shown()}
+
+
+def certificates(world, directory, clock):
+    """name → its row of `weft ca list`, without paths and sentences."""
+    rows = json.loads(answer(world, 'ca', 'list', '--json', f'--dir={directory}', **clock))
+    left_out = ('certificate', 'key', 'daysLeft', 'problem')
+    return {row['name']: {**{key: row[key] for key in row if key not in left_out}, 'isValid': 'problem' not in row}
+            for row in rows}
+
+
+def command_line(world):
+    """command → a line for each spelling of a flag, each operand, and each allowed value, from ArgumentParser's dump."""
+    found = {}
+
+    def read(command, words):
+        lines, place = [], 0
+        for argument in command.get('arguments', []):
+            names = [('--' if name['kind'] == 'long' else '-') + name['name'] for name in argument.get('names', [])]
+            if argument['kind'] == 'positional':
+                place += 1
+                names = [f'operand {place}']
+            for name in names:
+                lines.append(name + (' VALUE' if argument['kind'] == 'option' else ''))
+                lines += [f'{name} repeats'] * argument['isRepeating'] + [f'{name} is required'] * (not argument['isOptional'])
+                lines += [f'{name} takes {value}' for value in argument.get('allValues', [])]
+                # An alias has to stay with its flag.
+                lines += [f'{name} is {other}' for other in names if name < other]
+        lines += [f'defaults to {command["defaultSubcommand"]}'] if 'defaultSubcommand' in command else []
+        found[' '.join(words)] = sorted(lines)
+        for each in command.get('subcommands', []):
+            for name in (each['commandName'], *each.get('aliases', [])):
+                read(each, [*words, name])
+
+    read(json.loads(answer(world, '--experimental-dump-help'))['command'], ['weft'])
+    return found
+
+
+class Forbidding(BaseHTTPRequestHandler):
+    def do_GET(self):
+        self.send_error(403)
+
+    do_HEAD = do_GET
+
+    def log_message(self, *_):
+        pass
+
+
+class Probe:
+    """Shows whether a variable has the effect of its flag, by all that a run prints and leaves behind.
+
+    Runs are compared with other runs of the same binary, so messages may be reworded.
+    """
+
+    # Of a registry that refuses everything. Each test has a network namespace, so the port is free.
+    PORT = 5000
+    FILES = {
+        'Dockerfile': 'FROM scratch\nCOPY word /word\n', 'Dockerfile.tool': 'FROM scratch\nCOPY word /tool\n', 'word': 'one\n',
+        'werf.yaml': 'configVersion: 1\nproject: shop\n---\nimage: app\ndockerfile: Dockerfile\n'
+                     '---\nimage: tool\ndockerfile: Dockerfile.tool\nfinal: false\n# {{ .Env }}\n'}
+
+    def __init__(self, world):
+        self.world, self.seen = world, {}
+        self.template = world.project(self.FILES, folder='probe-template').folder
+        self.server = ThreadingHTTPServer(('127.0.0.1', self.PORT), Forbidding)
+        threading.Thread(target=self.server.serve_forever, daemon=True).start()
+        world.services.append(self)
+
+    def stop(self):
+        self.server.shutdown()
+        self.server.server_close()
+
+    def outcome(self, words, variables, is_dirty):
+        key = json.dumps([words, variables, is_dirty])
+        if key not in self.seen:
+            self.seen[key] = self.run(words, variables, is_dirty)
+        return self.seen[key]
+
+    def run(self, words, variables, is_dirty):
+        place = self.world.path('probe')
+        subprocess.run(['rm', '-rf', place], check=True)
+        shutil.copytree(self.template, f'{place}/project')
+        os.mkdir(f'{place}/user')
+        if is_dirty:
+            with open(f'{place}/project/werf.yaml', 'a') as file:
+                file.write('# uncommitted\n')
+        # The store is set by its variable, which both the flag and `variables` override.
+        run = attempt(self.world, *words, cwd=f'{place}/project',
+                      **{'HOME': f'{place}/user', 'WERF_BACKEND_STORAGE_PATH': f'{place}/store', **variables})
+        lines = sorted(re.sub(r'[0-9a-f]{12,}|\d+', '0', run.all).splitlines())
+        made = sorted(set(os.listdir(f'{place}/project')) - {'.git', *self.FILES})
+        return run.code, lines, made
+
+    def difference(self, variable, value, flag, words, is_dirty):
+        """Empty when the variable does what the flag does, and that is something."""
+        by_variable = self.outcome(words, {variable: value}, is_dirty)
+        if by_variable == self.outcome(words, {}, is_dirty):
+            return f'{variable}={value} has no effect on weft {" ".join(words)}'
+        by_flag = self.outcome([*words, flag], {}, is_dirty)
+        return '' if by_variable == by_flag else f'{variable}={value} gives {by_variable}, but {flag} gives {by_flag}'
