@@ -64,7 +64,7 @@ let modules: [Target] = [
         "Building",
         uses: [
             "BlobStore", "Digests", "Dockerfiles", "FileTrees", "Git", "Images", "Layers", "Mesh", "Projects",
-            "Registry", "Removal", "Reports", "Sandbox", "Stages", .system,
+            "Registry", "Removal", "Reports", "Sandbox", "Stages", "Threads", .system,
         ]),
     module(
         "Publishing",
@@ -104,7 +104,7 @@ let modules: [Target] = [
             "Peering",
             "Planning", "Projects", "Publishing", "Registry",
             "RegistryServer", "Reports", "Sandbox", "Scheduling", "Stages", "TLS", "Templates", "Transport", .arguments,
-            "Commit",
+            "Commit", "Threads",
             .httpTypes, .logging,
             .system,
         ],
@@ -331,7 +331,7 @@ let package = Package(
         .package(url: "https://github.com/apple/swift-asn1", exact: "1.7.4"),
         .package(url: "https://github.com/apple/swift-certificates", exact: "1.21.1"),
         .package(url: "https://github.com/apple/swift-crypto", exact: "4.5.2"),
-        .package(url: "https://github.com/apple/swift-http-types", exact: "1.8.0"),
+        .package(url: "https://github.com/apple/swift-http-types", exact: "1.8.0", traits: []),
         .package(url: "https://github.com/apple/swift-log", exact: "1.16.2"),
         .package(url: "https://github.com/swiftlang/swift-subprocess", exact: "1.0.2", traits: []),
         .package(url: "https://github.com/apple/swift-system", exact: "1.8.1"),

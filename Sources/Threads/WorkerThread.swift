@@ -28,6 +28,11 @@ import Glibc
         unsafe pthread_cond_broadcast(condition)
         unlock()
     }
+
+    package func unlockAndWakeOne() {
+        unsafe pthread_cond_signal(condition)
+        unlock()
+    }
 }
 
 package final class WorkerThread {
@@ -39,10 +44,15 @@ package final class WorkerThread {
     }
 
     /// Nil when the system gives no more threads.
-    package init?(_ run: @escaping @Sendable () -> Void) {
+    /// - Parameter stackBytes: nil for the system's default.
+    package init?(stackBytes: Int? = nil, _ run: @escaping @Sendable () -> Void) {
+        var attributes = pthread_attr_t()
+        unsafe pthread_attr_init(&attributes)
+        defer { unsafe pthread_attr_destroy(&attributes) }
+        if let stackBytes { unsafe pthread_attr_setstacksize(&attributes, stackBytes) }
         let body = unsafe Unmanaged.passRetained(Body(run))
         let code = unsafe pthread_create(
-            &thread, nil,
+            &thread, &attributes,
             { context in
                 if let context = unsafe context { unsafe Unmanaged<Body>.fromOpaque(context).takeRetainedValue().run() }
                 return nil
@@ -54,4 +64,12 @@ package final class WorkerThread {
     }
 
     package func join() { pthread_join(thread, nil) }
+
+    /// Starts a thread that is never joined; false when the system gives no more threads.
+    @discardableResult
+    package static func detach(stackBytes: Int? = nil, _ run: @escaping @Sendable () -> Void) -> Bool {
+        guard let worker = WorkerThread(stackBytes: stackBytes, run) else { return false }
+        pthread_detach(worker.thread)
+        return true
+    }
 }

@@ -3,7 +3,7 @@ import BlobStore
 import Building
 import Digests
 import FileTrees
-import Foundation
+import FoundationEssentials
 import Images
 import Ledgers
 import Logging

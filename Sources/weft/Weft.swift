@@ -1,7 +1,8 @@
 // The program's commands, and how each ends: errors on standard error, exit codes that scripts expect.
 import ArgumentParser
 import Commit
-import Foundation
+import FoundationEssentials
+import Glibc
 
 struct Weft: AsyncParsableCommand {
     /// Without the commit: peers, reports and registries see this.
@@ -52,11 +53,11 @@ struct Weft: AsyncParsableCommand {
         } catch let error as CleanExit {
             exit(withError: error)
         } catch let error as ExitCode {
-            Foundation.exit(error.rawValue)
+            Glibc.exit(error.rawValue)
         } catch {
             guard exitCode(for: error) == .validationFailure || exitCode(for: error) == .success else {
                 Failure.print("\(error)")
-                Foundation.exit(1)
+                Glibc.exit(1)
             }
             exit(withError: error)
         }

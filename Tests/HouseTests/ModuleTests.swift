@@ -29,7 +29,6 @@ import Testing
         "Registry/RegistryClient+Referrers.swift": "JSONDecoder",
         "Registry/RegistryClient+Tags.swift": "JSONDecoder",
         "Registry/TokenService.swift": "JSONDecoder",
-        "Building/BlockingThreads.swift": "Thread",
         "Authority/CertificateTime.swift": "Date",
         "RegistryServer/Answers/AnswerDocuments.swift": "JSONEncoder",
         "RegistryServer/Contents/ManifestLinks.swift": "JSONDecoder",
@@ -101,6 +100,22 @@ import Testing
         .map { $0.path.replacingOccurrences(of: "Sources/", with: "") }
         #expect(Set(users).subtracting(Self.foundation.keys).sorted() == [])
         #expect(Set(Self.foundation.keys).subtracting(users).sorted() == [], "listed and not used")
+    }
+
+    /// One such import links ICU into the program.
+    @Test func `import no part of Foundation but FoundationEssentials`() {
+        for file in SourceTree.sources where file.isSwift {
+            // `import struct Foundation.Data` loads the whole module.
+            let modules = file.imports.map { $0.prefix { $0 != "." } }
+            let forbidden = modules.filter { $0.contains("Foundation") && $0 != "FoundationEssentials" }
+            #expect(forbidden == [], "\(file)")
+        }
+    }
+
+    /// Without full Foundation they are `UInt` or `UInt64`. Tests link it and get `NSNumber`, which casts to anything.
+    @Test func `do not cast file attributes to Int`() {
+        let casts = ["size", "systemFileNumber", "posixPermissions", "referenceCount"].map { "[.\($0)] as? Int" }
+        #expect(`Code`.places(of: casts, in: SourceTree.sources) == [])
     }
 
     @Test func `have no type of their own name`() {

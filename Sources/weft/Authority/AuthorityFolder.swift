@@ -1,6 +1,6 @@
 // The folder that `weft ca` works in: the authority, and a folder per node and client that is copied as it is.
 import Authority
-import Foundation
+import FoundationEssentials
 import Mesh
 import SystemPackage
 

@@ -1,6 +1,5 @@
 // `weft build`: builds the images of a project and publishes their stages.
 import ArgumentParser
-import Foundation
 import Mesh
 import Reports
 

@@ -1,7 +1,7 @@
 // The inputs of every digest of the last build, a file per image: `weft explain` compares with them.
 import BlobStore
 import Digests
-import Foundation
+import FoundationEssentials
 import Naming
 import Planning
 import Stages
@@ -99,7 +99,8 @@ struct BuildMemory {
 
     func read(_ image: String) -> ImageMemory? {
         let url = URL(fileURLWithPath: path(image).string)
-        guard let size = try? url.resourceValues(forKeys: [.fileSizeKey]).fileSize, size <= Self.fileBytesMax,
+        guard let size = try? FileManager.default.attributesOfItem(atPath: url.path)[.size] as? UInt,
+            size <= Self.fileBytesMax,
             let data = try? Data(contentsOf: url), let memory = try? JSONDecoder().decode(ImageMemory.self, from: data),
             memory.version == ImageMemory.currentVersion, memory.image == image
         else { return nil }

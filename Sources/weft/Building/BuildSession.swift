@@ -2,7 +2,7 @@
 import BlobStore
 import Building
 import Digests
-import Foundation
+import FoundationEssentials
 import Git
 import Images
 import Mesh

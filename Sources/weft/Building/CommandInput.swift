@@ -1,7 +1,7 @@
 // What weft itself is given to read, for the command that `weft run` starts.
-import Foundation
 import Glibc
 import SystemPackage
+import Threads
 
 /// A copy, not the descriptor itself: runtimes give what they get to the container's user, a file or a terminal too.
 struct CommandInput {
@@ -17,7 +17,10 @@ struct CommandInput {
         for end in [read, write] { _ = fcntl(end.rawValue, F_SETFD, FD_CLOEXEC) }
         descriptor = read
         // It may wait for a person; the process ends without it.
-        Thread.detachNewThread { Self.copy(to: write) }
+        guard WorkerThread.detach({ Self.copy(to: write) }) else {
+            for end in [read, write] { try? end.close() }
+            throw UsageError("can't start a thread for standard input: check the limit on processes (ulimit -u)")
+        }
     }
 
     private static func copy(to output: FileDescriptor) {

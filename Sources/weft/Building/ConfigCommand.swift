@@ -1,6 +1,5 @@
 // `weft config`: the configuration as it is read.
 import ArgumentParser
-import Foundation
 import Projects
 
 struct ConfigCommand: AsyncParsableCommand {

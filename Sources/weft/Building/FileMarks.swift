@@ -1,10 +1,10 @@
 // Whether files are those that were read: by inode, size and time, so that an older file in the place of a newer one is seen.
-import Foundation
+import FoundationEssentials
 
 struct FileMarks: Equatable {
     private struct Mark: Equatable {
-        let inode: Int?
-        let size: Int?
+        let inode: UInt64?
+        let size: UInt?
         let modified: Date?
     }
 
@@ -14,7 +14,7 @@ struct FileMarks: Equatable {
         marks = paths.map { path in
             guard let attributes = try? FileManager.default.attributesOfItem(atPath: path) else { return nil }
             return Mark(
-                inode: attributes[.systemFileNumber] as? Int, size: attributes[.size] as? Int,
+                inode: attributes[.systemFileNumber] as? UInt64, size: attributes[.size] as? UInt,
                 modified: attributes[.modificationDate] as? Date)
         }
     }

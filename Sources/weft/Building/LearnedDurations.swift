@@ -1,5 +1,5 @@
 // How long a project's stages took, kept beside the blobs from build to build: the scheduler asks what is slow.
-import Foundation
+import FoundationEssentials
 import Planning
 import Reports
 import Scheduling
@@ -19,7 +19,7 @@ struct LearnedDurations {
 
     /// The encoded book; empty when there is none.
     func read() -> [UInt8] {
-        let size = (try? FileManager.default.attributesOfItem(atPath: file.string))?[.size] as? Int ?? 0
+        let size = (try? FileManager.default.attributesOfItem(atPath: file.string))?[.size] as? UInt ?? 0
         guard size > 0 else { return [] }
         guard size <= DurationBook.encodedBytesMax, let data = FileManager.default.contents(atPath: file.string) else {
             report(.detail("the learned durations \(file) have \(size) bytes or can't be read: they are not used"))

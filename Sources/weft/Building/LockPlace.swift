@@ -1,5 +1,5 @@
 // Where locks of publications are held: --synchronization or `locks` of a client's config, with werf's values.
-import Foundation
+import FoundationEssentials
 import Images
 import Ledgers
 import Locks
@@ -49,7 +49,7 @@ struct LockPlace {
 
     /// Without a kubeconfig that stands in it, which holds keys.
     private static func shown(_ address: String) -> String {
-        guard let data = address.range(of: "@base64:") else { return address }
+        guard let data = address.firstRange(of: "@base64:") else { return address }
         return String(address[..<data.upperBound]) + "…"
     }
 
@@ -101,10 +101,12 @@ struct LockPlace {
     @Sendable private static func isFile(_ path: String) -> Bool { FileManager.default.fileExists(atPath: path) }
 
     @Sendable private static func read(_ path: String) throws -> [UInt8] {
-        guard let file = FileHandle(forReadingAtPath: path) else { throw LockError("\(path) can't be read") }
+        guard let file = try? FileDescriptor.open(FilePath(path), .readOnly, options: .closeOnExec) else {
+            throw LockError("\(path) can't be read")
+        }
         defer { try? file.close() }
-        let bytes = try file.read(upToCount: fileBytesMax + 1) ?? Data()
+        let bytes = try file.read(upTo: fileBytesMax + 1)
         guard bytes.count <= fileBytesMax else { throw LockError("\(path) is longer than \(fileBytesMax) bytes") }
-        return Array(bytes)
+        return bytes
     }
 }

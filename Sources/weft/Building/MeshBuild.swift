@@ -2,7 +2,7 @@
 import BlobStore
 import Building
 import Digests
-import Foundation
+import FoundationEssentials
 import Images
 import Ledgers
 import Locks

@@ -2,7 +2,7 @@
 import Building
 import Digests
 import FileTrees
-import Foundation
+import FoundationEssentials
 import Git
 import Images
 import Projects

@@ -1,6 +1,6 @@
 // Paths of flags that stand for files of the project: typed from the current directory, meant from the project's root.
 import FileTrees
-import Foundation
+import FoundationEssentials
 
 struct ProjectPath {
     /// Absolute, without links.

@@ -1,5 +1,5 @@
 // A configuration that was rendered and can't be read: the error points into its text, so that people get the text, too.
-import Foundation
+import FoundationEssentials
 import Projects
 
 extension ProjectFlags {

@@ -1,5 +1,5 @@
 // Writes the build report where the user asked for it.
-import Foundation
+import FoundationEssentials
 import Projects
 import Reports
 
@@ -19,7 +19,7 @@ enum ReportFile {
             try Data(bytes).write(to: url, options: .atomic)
             try FileManager.default.setAttributes([.posixPermissions: 0o644], ofItemAtPath: url.path)
         } catch {
-            throw UsageError("can't write the build report \(path.path): \(error.localizedDescription)")
+            throw UsageError("can't write the build report \(path.path): \(FileErrorText.of(error))")
         }
         if path.format == .env {
             for collision in BuildReport.collisions(records) { Failure.note("Warning: \(collision)") }

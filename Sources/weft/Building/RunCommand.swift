@@ -2,7 +2,7 @@
 import ArgumentParser
 import BlobStore
 import Building
-import Foundation
+import FoundationEssentials
 import Images
 import Mesh
 import Projects

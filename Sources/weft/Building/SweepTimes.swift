@@ -1,6 +1,6 @@
 // When this host last looked for stages that were cleaned away from a repo, and how far it came: a file's time and text.
 import Digests
-import Foundation
+import FoundationEssentials
 import Ledgers
 import Registry
 import SystemPackage

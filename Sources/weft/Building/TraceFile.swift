@@ -1,5 +1,5 @@
 // The file of `weft build --trace`: events with the time when they were told, written at the end of the build.
-import Foundation
+import FoundationEssentials
 import Reports
 import Synchronization
 
@@ -14,9 +14,9 @@ final class TraceFile: Sendable {
         self.path = path
         let url = URL(fileURLWithPath: path)
         let (files, folder) = (FileManager.default, url.deletingLastPathComponent().path)
-        var isFolder: ObjCBool = false
-        let isThere = unsafe files.fileExists(atPath: folder, isDirectory: &isFolder)
-        guard !path.isEmpty, isThere, isFolder.boolValue else {
+        var isFolder = false
+        let isThere = files.fileExists(atPath: folder, isDirectory: &isFolder)
+        guard !path.isEmpty, isThere, isFolder else {
             throw UsageError("--trace=\(path): there is no folder \(folder): make it, or name another file")
         }
         guard files.isWritableFile(atPath: folder) else {
@@ -41,7 +41,7 @@ final class TraceFile: Sendable {
             try Data(bytes).write(to: URL(fileURLWithPath: path), options: .atomic)
             try FileManager.default.setAttributes([.posixPermissions: 0o644], ofItemAtPath: path)
         } catch {
-            throw UsageError("can't write the trace \(path): \(error.localizedDescription)")
+            throw UsageError("can't write the trace \(path): \(FileErrorText.of(error))")
         }
     }
 }

@@ -1,8 +1,9 @@
 // Shows a build's events: a live view on a terminal, plain lines elsewhere.
-import Foundation
+import FoundationEssentials
 import Glibc
 import Reports
 import Synchronization
+import Threads
 
 /// Takes events from any thread; writes in order on one.
 final class Console: Sendable {
@@ -43,13 +44,12 @@ final class Console: Sendable {
         let live = isLive ? LiveView(options, columns: size.columns, rows: size.rows) : nil
         view = Mutex(View(log: isLive ? nil : ConsoleLog(options), live: live, size: size))
         guard isLive else { return }
-        let ticker = Thread { [weak self] in
+        WorkerThread.detach { [weak self] in
             while let self, !isEnded.load(ordering: .relaxed) {
                 tick()
                 usleep(Self.tickMilliseconds * 1_000)
             }
         }
-        ticker.start()
     }
 
     private static func level(_ flags: LogFlags) -> LogOptions.Level {

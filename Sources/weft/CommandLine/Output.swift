@@ -1,5 +1,6 @@
 // Results on standard output: nothing else goes there in commands that scripts read.
-import Foundation
+import FoundationEssentials
+import Glibc
 import SystemPackage
 
 enum Output {

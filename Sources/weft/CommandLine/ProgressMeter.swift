@@ -1,8 +1,8 @@
 // One line on a terminal that says how far a hashing is, when it takes longer than a second.
 import FileTrees
-import Foundation
 import Glibc
 import Synchronization
+import Threads
 
 final class ProgressMeter: Sendable {
     private static let delay = Duration.seconds(1)
@@ -19,10 +19,9 @@ final class ProgressMeter: Sendable {
         let isTerminal = isatty(STDERR_FILENO) == 1
         isEnded = Mutex(!isTerminal)
         guard isTerminal else { return }
-        let ticker = Thread { [weak self] in
+        WorkerThread.detach { [weak self] in
             while let self, tick() { usleep(Self.tickMicroseconds) }
         }
-        ticker.start()
     }
 
     private func tick() -> Bool {

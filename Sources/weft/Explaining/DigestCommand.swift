@@ -1,7 +1,7 @@
 // `weft digest`: hashes of files and folders on disk.
 import ArgumentParser
 import FileTrees
-import Foundation
+import FoundationEssentials
 import SystemPackage
 
 struct DigestCommand: ParsableCommand {

@@ -2,7 +2,7 @@
 import ArgumentParser
 import Digests
 import FileTrees
-import Foundation
+import FoundationEssentials
 import SystemPackage
 
 struct DigestReport {

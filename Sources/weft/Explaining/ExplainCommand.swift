@@ -1,7 +1,6 @@
 // `weft explain`: the value at any arrow from configuration to plan, and why a stage is rebuilt.
 import ArgumentParser
 import BlobStore
-import Foundation
 import Naming
 import Projects
 import Reports

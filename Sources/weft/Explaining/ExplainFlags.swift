@@ -1,6 +1,6 @@
 // What the explaining commands share: flags, the look at the project, and the two forms of answers.
 import ArgumentParser
-import Foundation
+import Glibc
 import Projects
 import Reports
 

@@ -1,6 +1,5 @@
 // `weft export`: copies images to where others use them, without what only builds need.
 import ArgumentParser
-import Foundation
 import Mesh
 import Projects
 import Publishing

@@ -1,5 +1,5 @@
 // The epoch of the ledger that a host knows, as a file.
-import Foundation
+import FoundationEssentials
 import Ledgers
 import SystemPackage
 
@@ -14,7 +14,7 @@ struct EpochFile {
     func read() throws -> String? {
         guard FileManager.default.fileExists(atPath: path.string) else { return nil }
         let text = try String(contentsOfFile: path.string, encoding: .utf8)
-        let word = text.trimmingCharacters(in: .whitespacesAndNewlines)
+        let word = String(text.drop(while: \.isWhitespace).reversed().drop(while: \.isWhitespace).reversed())
         guard !word.isEmpty, word.utf8.count <= Self.bytesMax else {
             throw LedgerError.unreadable("the file \(path)", "it holds no epoch. Remove it to believe the ledger's")
         }

@@ -1,6 +1,6 @@
 // A ledger as a file: the questions that bring it back, and the SHA-256 of all before it.
 import Digests
-import Foundation
+import Glibc
 import Mesh
 import SystemPackage
 
@@ -80,25 +80,27 @@ struct LedgerCopyWriter: ~Copyable {
 }
 
 /// Of a copy that is whole: that is looked at first.
-struct LedgerCopyReader {
+final class LedgerCopyReader: Sendable {
     private let path: FilePath
-    private let file: FileHandle
+    private let file: FileDescriptor
 
     private static let pieceBytes = 1 << 20
 
     init(_ path: FilePath) throws {
         self.path = path
-        do { file = try FileHandle(forReadingFrom: URL(filePath: path.string)) } catch {
-            throw UsageError("\(path) can't be read: \(error.localizedDescription)")
+        do { file = try FileDescriptor.open(path, .readOnly, options: .closeOnExec) } catch {
+            throw UsageError("\(path) can't be read: \(FileErrorText.of(error))")
         }
         try check()
     }
 
+    deinit { try? file.close() }
+
     private func check() throws {
-        let size = try file.seekToEnd()
+        let size = try file.seek(offset: 0, from: .end)
         let least = LedgerCopy.heading.count + LedgerCopy.lengthBytes + LedgerCopy.digestBytes
         guard size >= least else { throw damaged("it has \(size) bytes") }
-        try file.seek(toOffset: 0)
+        try file.seek(offset: 0, from: .start)
         var hasher = Hasher(.sha256)
         var left = Int(size) - LedgerCopy.digestBytes
         var isFirst = true
@@ -112,17 +114,12 @@ struct LedgerCopyReader {
         guard try read(LedgerCopy.digestBytes) == BlobDigest(finishing: &hasher).rawBytes else {
             throw damaged("its SHA-256 is another one")
         }
-        try file.seek(toOffset: UInt64(LedgerCopy.heading.count))
+        try file.seek(offset: Int64(LedgerCopy.heading.count), from: .start)
     }
 
     private func read(_ count: Int) throws -> [UInt8] {
-        var bytes: [UInt8] = []
-        while bytes.count < count {
-            guard let piece = try file.read(upToCount: count - bytes.count), !piece.isEmpty else {
-                throw damaged("it ends too early")
-            }
-            bytes += piece
-        }
+        let bytes = try file.read(upTo: count)
+        guard bytes.count == count else { throw damaged("it ends too early") }
         return bytes
     }
 

@@ -1,6 +1,5 @@
 // The records that a voter opens to whoever may ask: their epoch is the one that this host knows, or its successor's.
 import Etcd
-import Foundation
 import Ledgers
 import Logging
 import Settings

@@ -1,6 +1,6 @@
 // The ledger on a voter: its member of etcd kept running, its epoch remembered, and the records open to whoever may ask.
 import Etcd
-import Foundation
+import FoundationEssentials
 import Ledgers
 import Logging
 import Mesh

@@ -1,6 +1,5 @@
 // How this node's member of etcd is set up: its addresses, its certificates, and who the others are.
 import Etcd
-import Foundation
 import Mesh
 import Settings
 import SystemPackage

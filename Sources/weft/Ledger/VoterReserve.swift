@@ -1,6 +1,6 @@
 // Room on a voter's disk that nobody uses until the disk is full: that ends etcd, and keeps it from starting again.
 import Authority
-import Foundation
+import FoundationEssentials
 import Glibc
 import SystemPackage
 

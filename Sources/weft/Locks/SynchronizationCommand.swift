@@ -1,6 +1,6 @@
 // `weft synchronization`: a lock server for werf on one host, with werf's flags (Locks.md#servers).
 import ArgumentParser
-import Foundation
+import FoundationEssentials
 import LockServer
 import Logging
 import Settings

@@ -1,6 +1,5 @@
 // Certificates that renew themselves: nodes and clients ask for their next one, and who has the authority's key gives it.
 import Authority
-import Foundation
 import Logging
 import Mesh
 import Peering

@@ -1,5 +1,5 @@
 // A node's log: lines for people, or JSON for collectors; one line a message on standard error.
-import Foundation
+import FoundationEssentials
 import Logging
 import Settings
 import Synchronization

@@ -3,7 +3,7 @@ import Availability
 import BlobStore
 import Building
 import Digests
-import Foundation
+import FoundationEssentials
 import Images
 import Logging
 import Membership

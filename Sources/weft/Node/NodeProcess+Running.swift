@@ -3,7 +3,7 @@ import Authority
 import Availability
 import BlobStore
 import Building
-import Foundation
+import FoundationEssentials
 import HTTPMessages
 import Logging
 import Membership

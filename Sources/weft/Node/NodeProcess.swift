@@ -4,7 +4,7 @@ import Availability
 import BlobStore
 import Building
 import Digests
-import Foundation
+import FoundationEssentials
 import Images
 import Ledgers
 import Logging

@@ -1,6 +1,5 @@
 // Who a node is, and whom it believes: its certificates, whom the mesh denied, and the keys of results.
 import Authority
-import Foundation
 import Logging
 import Peering
 import Settings

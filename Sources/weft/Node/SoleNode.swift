@@ -1,7 +1,7 @@
 // A node without a mesh: the registry of one host, and a cache of others. Nobody gives it stages to build.
 import BlobStore
 import Building
-import Foundation
+import FoundationEssentials
 import HTTPMessages
 import HTTPTypes
 import Logging

@@ -1,7 +1,7 @@
 // Cleaning of this host's store, with all that says what must stay: of the command, and of a node now and then.
 import BlobStore
 import Building
-import Foundation
+import FoundationEssentials
 import Publishing
 import RegistryServer
 import Reports
