@@ -6,6 +6,16 @@ struct SourceFile: CustomStringConvertible {
     /// Relative to the repository.
     let path: String
     let lines: [String]
+    /// The lines without comments and texts, numbered from 1.
+    let code: [(number: Int, text: String)]
+    /// Modules that the file imports.
+    let imports: [String]
+
+    init(path: String, lines: [String]) {
+        (self.path, self.lines) = (path, lines)
+        code = Self.code(of: lines)
+        imports = Self.imports(in: code)
+    }
 
     var description: String { path }
     var name: String { path.split(separator: "/").last.map(String.init) ?? path }
@@ -13,8 +23,7 @@ struct SourceFile: CustomStringConvertible {
     var module: String { path.split(separator: "/").dropFirst().first.map(String.init) ?? "" }
     var isSwift: Bool { path.hasSuffix(".swift") }
 
-    /// The lines without comments and texts, numbered from 1.
-    var code: [(number: Int, text: String)] {
+    private static func code(of lines: [String]) -> [(number: Int, text: String)] {
         var isInText = false
         return lines.enumerated().compactMap { number, line in
             let wasInText = isInText
@@ -37,8 +46,7 @@ struct SourceFile: CustomStringConvertible {
         return kept
     }
 
-    /// Modules that the file imports.
-    var imports: [String] {
+    private static func imports(in code: [(number: Int, text: String)]) -> [String] {
         code.compactMap { line in
             var words = line.text.split(separator: " ")
             while let first = words.first, first.hasPrefix("@") || ["package", "internal", "private"].contains(first) {
