@@ -3,7 +3,7 @@ import glob, json, os, subprocess, time
 from mesh_faults import small_disk
 from mesh_world import SLOTS, Mesh
 from services import wait_until
-from tiers import long
+from tiers import long, quick
 from world import SHELL, busybox, finish, image, werf
 
 STEPS = SHELL + 'RUN echo one > /one\nRUN echo two > /two\n'
@@ -40,6 +40,7 @@ def layers(world):
     return {name for name in os.listdir(world.path('store/layers')) if len(name) == 64}
 
 
+@quick
 def test_images_stay_and_steps_of_older_ones_go(world):
     ours = project(world)
     world.build(ours)

@@ -1,5 +1,6 @@
 """Odd build contexts: links that lead out, pipes, strange names."""
 import os, stat, subprocess
+from tiers import quick
 from world import SHELL, busybox, image, need, werf
 
 CANARY = 'only on this host'
@@ -20,6 +21,7 @@ def canary(world):
     return world.path('outside')
 
 
+@quick
 def test_links_out_of_the_tree_reach_nothing(world):
     outside = canary(world)
     ours = project(world, SHELL + 'COPY folder /folder\n', **{'folder/file': 'x'})
@@ -211,6 +213,7 @@ def test_pipes_and_sockets_in_the_work_tree(world):
         assert run.code == 0 or 'folder/pipe' in run.errors, run
 
 
+@quick
 def test_strange_names(world):
     names = ['two\nlines', 'tab\there', 'ü' * 127 + 'x', 'n' * 255, '-dash', '*', '?', '[a]', '{b}', '\\back', '"quote"', "'",
              ' space ', '$HOME', '#hash', '!not', 'a,b', '~', '%41', '\x01', '.wh.x'[1:]]
@@ -246,6 +249,7 @@ def test_many_files(world):
     assert shell(world, ours, 'cat /count').strip() == '5000'
 
 
+@quick
 def test_modes_and_links_of_git(world):
     ours = project(world, SHELL + 'COPY folder /folder\n', **{'folder/plain': 'x', 'folder/program': '#!/bin/sh\necho runs\n'})
     os.chmod(ours.folder + '/folder/program', 0o755)

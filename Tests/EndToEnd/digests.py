@@ -1,5 +1,6 @@
 """weft digest beside the programs that people use today, over trees with everything in them."""
 import base64, hashlib, json, os, subprocess, time
+from tiers import quick
 from world import SHELL, busybox, image, werf
 
 
@@ -40,6 +41,7 @@ def directory_hash(folder):
     return b'h1:' + base64.b64encode(hashlib.sha256(text).digest())
 
 
+@quick
 def test_lines_are_those_of_sha256sum(world):
     folder = tree(world)
     lines = reference(folder)
@@ -54,6 +56,7 @@ def test_lines_are_those_of_sha256sum(world):
     assert done.stdout == subprocess.run(['sha256sum', *names], check=True, capture_output=True).stdout, done.stderr
 
 
+@quick
 def test_a_folder_has_the_hash_of_go(world):
     folder = tree(world)
     os.remove(folder + b'/line\nbreak')

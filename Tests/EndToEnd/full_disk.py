@@ -2,6 +2,7 @@
 import os, subprocess
 from hostile_bases import Server
 from images import HandMade, entry, push_shell, shell_layer, tar
+from tiers import quick
 from traces import assert_clean
 from world import Skipped, busybox, image, werf
 
@@ -55,6 +56,7 @@ def test_a_step_fills_the_disk(world):
           [], (64, 1024, 3000, 6000))
 
 
+@quick
 def test_a_copy_fills_the_disk(world):
     registry = world.registry()
     base = push_shell(registry, busybox())

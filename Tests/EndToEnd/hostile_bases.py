@@ -1,7 +1,8 @@
 """Base images made to do harm: refused with a sentence, or held inside; nothing outside the store changes."""
-import gzip, io, json, os, subprocess, tarfile, threading, time
+import gzip, json, os, struct, subprocess, tarfile, threading, time, zlib
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from images import (CONFIG_TYPE, LAYER_TYPE, MANIFEST_TYPE, HandMade, entry, folder, hard_link, link, sha256, shell_layer, tar)
+from tiers import quick
 from traces import assert_clean
 from world import busybox, image, werf
 
@@ -128,6 +129,7 @@ def up(outside, name):
     return '../' * 30 + outside[1:] + '/' + name
 
 
+@quick
 def test_entries_that_climb_out(world):
     hostile(world, [lambda outside: tar([entry(up(outside, 'canary'), b'changed')])])
 
@@ -140,6 +142,7 @@ def test_absolute_entries(world):
     hostile(world, [lambda outside: tar([entry('/tmp/weft-was-here', b'x'), entry(outside + '/canary', b'changed')])])
 
 
+@quick
 def test_a_link_written_through(world):
     hostile(world, [lambda outside: tar([link('evil', outside), entry('evil/canary', b'changed'), entry('evil/new', b'x')])])
 
@@ -156,6 +159,7 @@ def test_a_link_over_a_folder_with_files_after_it(world):
     hostile(world, [lambda outside: tar([folder('d'), link('d/x', outside), folder('d/x/y'), entry('d/x/canary', b'changed')])])
 
 
+@quick
 def test_hard_links_to_files_outside(world):
     hostile(world, [lambda outside: tar([hard_link('evil', outside + '/secret'), hard_link('evil2', up(outside, 'secret'))])])
 
@@ -226,11 +230,12 @@ def refused(world, made, says=(), timeout=120, **options):
 
 def zeros(mib):
     """A gzip member of so many MiB of zeros, cheaply."""
-    memory = io.BytesIO()
-    with gzip.GzipFile(fileobj=memory, mode='wb', mtime=0) as file:
-        for _ in range(mib):
-            file.write(bytes(1 << 20))
-    return memory.getvalue()
+    piece, packer, crc = bytes(1 << 20), zlib.compressobj(9, wbits=-15), 0
+    # After a full flush a block refers to nothing before it, so it can be repeated.
+    block = packer.compress(piece) + packer.flush(zlib.Z_FULL_FLUSH)
+    for _ in range(mib):
+        crc = zlib.crc32(piece, crc)
+    return gzip.compress(b'', mtime=0)[:10] + block * mib + packer.flush() + struct.pack('<II', crc, (mib << 20) % (1 << 32))
 
 
 def test_a_bomb(world):
@@ -359,6 +364,7 @@ def test_odd_digests(world):
     assert not os.path.exists('/tmp/weft-was-here')
 
 
+@quick
 def test_foreign_addresses_are_not_visited(world):
     """CVE-2020-15157: credentials or requests to an address that the manifest names."""
     made, other = HandMade([shell_layer(busybox())]), server(world)

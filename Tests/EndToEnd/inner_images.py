@@ -1,6 +1,7 @@
 """What people, reports and werf's cleanup see of images that hold others: plans, records, service tags."""
 import json, os, subprocess, threading, urllib.error, urllib.request
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from tiers import quick
 from world import SHELL, busybox, image, werf
 
 STAGED = '''FROM scratch AS builder
@@ -52,6 +53,7 @@ def test_sets_of_a_plan(world):
         ['frontend', 'assets/stage/frontend'], ['assets']]
 
 
+@quick
 def test_report_of_a_staged_image(world):
     run = world.build(project(world))
     images = run.report['Images']
@@ -147,6 +149,7 @@ def test_what_a_container_starts(world):
     world.fails(work, 'run', 'app', '--shell', '--', 'ls', says='--entrypoint /bin/sh -- -c')
 
 
+@quick
 def test_flags_of_run(world):
     work = project(world, final=False)
     report, rendered = world.path('report.json'), world.path('rendered.yaml')

@@ -3,6 +3,7 @@ import hashlib, json, os, signal, subprocess, sys, time, urllib.error, urllib.re
 import lock_clients
 from mesh_ledger import leader, with_ledger
 from mesh_world import CLIENT
+from tiers import quick
 from services import free_port, wait_until
 
 FLEET = '7f2a9c1e-0b1d-4c55-9a51-6f1f7d0c9e11'
@@ -152,6 +153,7 @@ def test_the_server_of_one_host(world):
     assert 'has ended' in open(server.log).read()
 
 
+@quick
 def test_answers_as_werf_expects_them(world):
     server = Server(world)
     status, body = server.request('/new-client-id', '{}')

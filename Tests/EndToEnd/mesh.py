@@ -3,7 +3,7 @@ import base64, collections, glob, importlib, json, os, re, shutil, signal, subpr
 from images import HandMade, entry, push_shell, tar
 from mesh_world import Mesh, built_by, holders
 from services import wait_until
-from tiers import long
+from tiers import long, quick
 from world import SHELL, busybox, finish, image, werf
 
 SECRET = 'tell-no-node-4711'
@@ -93,6 +93,7 @@ def steps_run(run):
     return sum(built_by(run).values())
 
 
+@quick
 def test_a_build_is_spread_and_the_same(world):
     """And a second build runs nothing; without its store the client gets layers and steps from the nodes."""
     mesh = Mesh(world)
@@ -196,6 +197,7 @@ def test_nodes_hear_what_others_hold(world):
     assert wrong.code == 1 and 'is no digest' in wrong.all, wrong
 
 
+@quick
 def test_logs_stream_while_a_stage_runs(world):
     """The step ends well only if the client prints its first line while it runs."""
     mesh = Mesh(world, 'ab')

@@ -5,7 +5,7 @@ from mesh_faults import waits
 from mesh_nodes import REGISTRY
 from mesh_world import CLIENT, PORT, Mesh, built_by, within
 from services import wait_until
-from tiers import long
+from tiers import long, quick
 from world import SHELL, Skipped, busybox, image, werf
 
 # The deny list is read again every 15 s.
@@ -129,6 +129,7 @@ def test_one_deny_and_the_mesh_knows(world):
     mesh.wait_for_members({name: 'alive' for name in 'abc'}, seconds=45)
 
 
+@quick
 def test_a_refusal_is_explained(world):
     mesh = Mesh(world, 'ab', start=False)
     mesh.ca('issue', 'client', 'old', '--hours', '1', **mesh.clock(-7200))

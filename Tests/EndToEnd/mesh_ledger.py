@@ -4,7 +4,7 @@ from images import push_shell
 from mesh_world import CLIENT, Mesh, built_by
 from services import wait_until
 from two_builds import assert_equal, assert_once
-from tiers import long
+from tiers import long, quick
 from world import busybox, finish, image, need, werf
 
 OTHER = 'other'
@@ -88,6 +88,7 @@ def leader(mesh, among=None):
     return wait_until(found, f'a leader among {among or "the voters"}', VOTES_SECONDS)
 
 
+@quick
 def test_two_builds_publish_once(world):
     """Their classes share no results, so each has other bytes for every stage."""
     mesh = with_ledger(world)
@@ -115,6 +116,7 @@ def test_two_builds_publish_once(world):
     assert repo in mesh.weft('mesh', 'ledger', 'show').output
 
 
+@quick
 def test_the_leader_is_killed_meanwhile(world):
     mesh = with_ledger(world)
     registry = mesh.registry()

@@ -4,6 +4,7 @@ from images import HandMade, entry, push_shell, tar
 from mesh_world import NOWHERE, Mesh, ip
 from other_tools import Docker
 from services import wait_until
+from tiers import quick
 from world import busybox, need
 
 LISTEN = '127.0.0.1:5080'
@@ -38,6 +39,7 @@ def got(mesh, name, image, layout):
     return index['manifests'][0]['digest']
 
 
+@quick
 def test_what_one_node_fetched_all_have(world):
     mesh, registry = mirror(world)
     push_shell(registry, busybox(), 'team/base')

@@ -2,6 +2,7 @@
 import os, socket, subprocess
 from images import push_shell
 from services import Deadline, free_port
+from tiers import quick
 from traces import assert_clean
 from world import SHELL, Project, busybox, image, werf
 
@@ -59,11 +60,13 @@ def test_no_dockerfile(world):
     world.fails(project, 'build', says='deploy/Dockerfile')
 
 
+@quick
 def test_a_bad_instruction_is_placed(world):
     project = simple(world, Dockerfile='FROM scratch\nCOPY word /\nRUM true\n')
     world.fails(project, 'build', says=['Dockerfile:3', 'RUM'])
 
 
+@quick
 def test_a_bad_configuration_is_placed(world):
     project = simple(world, **{'werf.yaml': 'configVersion: 1\nproject: shop\n---\nimage: app\ndockerfil: Dockerfile\n'})
     world.fails(project, 'build', says=['werf.yaml', 'dockerfil'])
@@ -102,6 +105,7 @@ def test_a_registry_that_never_answers(world):
         assert process.returncode == 1 and f'localhost:{port}' in errors, errors
 
 
+@quick
 def test_a_command_that_fails(world):
     project = world.project({
         'busybox': busybox(), 'Dockerfile': SHELL + 'RUN echo last words; exit 3\nRUN touch /never\n', 'werf.yaml': werf(image('app'))})

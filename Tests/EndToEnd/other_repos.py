@@ -4,6 +4,7 @@ from images import push_shell
 from mesh_world import Mesh
 from registries import docker_config, said, small
 from services import free_port, wait_until
+from tiers import quick
 from world import busybox, image, need, werf
 
 # The deny list is read again every 15 s.
@@ -101,6 +102,7 @@ def test_a_node_of_the_client_s_mesh_is_a_cache_repo(world):
     wait_until(lambda: mesh.curl(node)[0] == 401, 'whom the mesh denies is nobody here either', DENIED_SECONDS_MAX)
 
 
+@quick
 def test_stages_of_a_secondary_repo_are_used(world):
     for staged in (False, True):
         registry, other = world.registry(), world.registry()

@@ -2,6 +2,7 @@
 import json, os, shutil, subprocess, time
 from images import HandMade, shell_layer
 from services import free_port, wait_until
+from tiers import quick
 from world import SHELL, Missing, busybox, image, need, werf
 
 GREETING = 'good morning from weft'
@@ -41,6 +42,7 @@ def test_exports_under_several_names(world):
     assert os.path.exists(place + '/index.json')
 
 
+@quick
 def test_skopeo_copies_to_oci(world):
     skopeo = need('skopeo')
     _, names = published(world)

@@ -1,6 +1,7 @@
 """What is built again and what is not, giterminism, reports and what is printed."""
 import json, os, pty, re, subprocess, time
 from images import diff_ids, push_shell
+from tiers import quick
 from world import SHELL, busybox, finish, image, werf
 
 DOCKERFILE = SHELL + '''COPY {file} /{file}
@@ -43,10 +44,12 @@ def check_only_dependents(world, **more):
                           ).output.startswith('made-from-'), 'the new content is not in the image'
 
 
+@quick
 def test_only_dependents_are_rebuilt(world):
     check_only_dependents(world)
 
 
+@quick
 def test_only_dependents_are_rebuilt_of_staged_images(world):
     check_only_dependents(world, staged=True)
 
@@ -118,6 +121,7 @@ def test_an_address_of_a_staged_image_is_in_the_name(world):
         assert address in said and f'{name}=x' in said, said
 
 
+@quick
 def test_another_store_reuses_what_a_registry_has(world):
     flags = [f'--repo={world.registry().host}/shop']
     project = two_images(world)
@@ -130,6 +134,7 @@ def test_another_store_reuses_what_a_registry_has(world):
     assert said == 'made-from-2\n', said
 
 
+@quick
 def test_uncommitted_files(world):
     project = two_images(world)
     world.build(project)

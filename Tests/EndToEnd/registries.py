@@ -4,6 +4,7 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from hostile_bases import Server
 from images import HandMade, entry, folder, push_shell, sha256, shell_layer, tar
 from services import Registry, Relay, wait_until
+from tiers import quick
 from two_builds import assert_once
 from world import Missing, RUN_SECONDS_MAX, SHELL, busybox, finish, image, need, werf
 
@@ -30,6 +31,7 @@ def said(world, project, *flags, **options):
     return world.weft(project, 'run', 'app', *flags, '--', 'cat', '/copy', **options).output
 
 
+@quick
 def test_passwords(world):
     registry = world.registry(locked=True)
     project = small(world, push_shell(registry, busybox()))
@@ -231,6 +233,7 @@ def marked(registry, tag):
     return labels['stage-id']
 
 
+@quick
 def test_custom_tags(world):
     registry, final = world.registry(), world.registry()
     project = with_finals(world, push_shell(registry, busybox()))
@@ -344,6 +347,7 @@ def test_a_stage_whose_config_is_lost(world):
                [world.path('store-a'), world.path('store-b')])
 
 
+@quick
 def test_a_stage_whose_layer_is_lost(world):
     check_lost(world, lambda registry, manifest, _: registry.lose_blob(manifest['layers'][-1]['digest']),
                [world.path('store-a'), world.path('store-b')])
@@ -613,6 +617,7 @@ class Proxy:
         self.server.server_close()
 
 
+@quick
 def test_proxies(world):
     """Names that nobody but the proxy knows: with TLS through a tunnel, without it by whole addresses."""
     registry = world.registry()

@@ -2,6 +2,7 @@
 import contextlib, re, signal, subprocess
 from images import push_shell
 from kills import project
+from tiers import quick
 from traces import areas, assert_clean
 from world import busybox, finish, image, werf
 
@@ -74,6 +75,7 @@ def test_a_build_outlives_its_terminal_when_asked_to(world):
     assert run.code == 0, run
 
 
+@quick
 def test_a_step_that_ignores_signals_is_ended(world):
     registry = world.registry()
     base = push_shell(registry, busybox())

@@ -3,6 +3,7 @@ import os, threading
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from full_disk import disk
 from mesh_world import CLIENT, Mesh, built_by, within
+from tiers import quick
 from world import SHELL, busybox, image, need, werf
 
 HANG_SECONDS_MAX = 30
@@ -47,6 +48,7 @@ def expect(run, *lines):
         assert any(line in said for said in run.all.splitlines()), f'{line!r} is not said: {run}'
 
 
+@quick
 def test_a_changed_address_is_added_again(world):
     web = Web(world)
     web.answers['/latest'] = b'version one\n'
@@ -200,6 +202,7 @@ def test_a_step_without_its_ssh_agent_is_warned_of(world):
     expect(world.build(made), warning)
 
 
+@quick
 def test_a_step_has_a_network_of_its_own(world):
     """What listens on the host's loopback is not there, unless one asks for the host's network or has a proxy there."""
     need('slirp4netns', 'nft')

@@ -4,6 +4,7 @@ from images import push_shell
 from mesh_ledger import project as random_project, reports_of, start_both, with_ledger
 from mesh_world import Mesh
 from services import free_port, wait_until
+from tiers import quick
 from two_builds import assert_equal, assert_once, project
 from world import RUN_SECONDS_MAX, busybox, finish
 
@@ -98,6 +99,7 @@ def test_a_lock_server_that_dies_and_comes_back(world):
         assert_equal(reports + after)
 
 
+@quick
 def test_a_lock_that_another_host_holds(world):
     registry, locks = world.registry(), LockServer(world).start()
     ours = project(world, push_shell(registry, busybox()))

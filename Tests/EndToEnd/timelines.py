@@ -1,5 +1,6 @@
 """The timeline of a build, what is learned from it, and builds that go on after a failure."""
 import json, os, signal
+from tiers import quick
 from world import SHELL, busybox, finish, image, werf
 
 RUNS = SHELL + 'RUN echo {name}-{word} && {command}\n'
@@ -75,6 +76,7 @@ def test_trace_that_can_not_be_written(world):
     assert not os.path.exists(world.path('store/blobs')), 'it was built first'
 
 
+@quick
 def test_keep_going(world):
     project = world.project(images(world, failing=['left']))
     run = world.fails(project, 'build', '--keep-going', says=['left/RUN3', 'image top was not built'])

@@ -2,6 +2,7 @@
 import fcntl, json, os, time
 from images import push_shell
 from services import by_stage, wait_until
+from tiers import quick
 from world import RUN_SECONDS_MAX, busybox, finish, image, werf
 
 # `app` and `twin` share stages; `late` needs `app`.
@@ -78,6 +79,7 @@ def test_stores_of_their_own(world):
     rounds(world, [world.path('store-a'), world.path('store-b')])
 
 
+@quick
 def test_four_at_once(world):
     rounds(world, [world.store, world.store, world.path('store-b'), world.path('store-c')], count=1)
 
