@@ -105,7 +105,7 @@ package struct BuildReportCollision: Equatable, Sendable, CustomStringConvertibl
     package let images: [String]
 
     package var description: String {
-        "the images \(images.joined(separator: " and ")) have the same keys \(prefix)… in an env report: only those of "
+        "images \(images.joined(separator: " and ")) have the same keys \(prefix)… in an env report, so only those of "
             + "\(images.last ?? "") can be read; rename one, or use a .json report"
     }
 }

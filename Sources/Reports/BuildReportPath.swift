@@ -35,7 +35,7 @@ package struct BuildReportPathError: Error, Equatable, CustomStringConvertible {
 
     package var description: String {
         guard let found else {
-            return "the path \"\(path)\" of the build report names no file: add one, like report.json"
+            return "the build report path \"\(path)\" has no file name: add one, like report.json"
         }
         return "the build report \"\(path)\" has the extension \"\(found)\": use .json or .env, or none for .json"
     }

@@ -60,7 +60,7 @@ extension ConsoleLog {
         let tag = ":" + facts.tag
         let repo = facts.name.hasSuffix(tag) ? String(facts.name.dropLast(tag.count)) : facts.name
         var rows = style.info(facts)
-        if isAdopted { rows.insert("Somebody else stored this stage first: theirs is used", at: 0) }
+        if isAdopted { rows.insert("Another build published this stage first: using its result", at: 0) }
         let heading = StageLog.heading(.store(repo: repo), title)
         say(.normal, style.block(heading, rows, ending: " " + LogStyle.seconds(duration)))
     }

@@ -85,7 +85,7 @@ package struct ConsoleLog: Sendable {
         case .planned(let sets, let limit): planned(sets, limit)
         case .imageStarted(let image): say(.verbose, [label(image)])
         case .stageReused(let title, let facts): reused(title, facts)
-        case .stepRemembered(let title): say(.normal, ["Use remembered step \(LogStyle.name(title))"])
+        case .stepRemembered(let title): say(.normal, ["Use cached step \(LogStyle.name(title))"])
         // What it is assigned for is said when that starts.
         case .assigned(let title, let assignment):
             nodes[StageKey(title)] = assignment.nodeName.isEmpty ? nil : HarmlessText.title(assignment.nodeName)
@@ -104,7 +104,7 @@ package struct ConsoleLog: Sendable {
         case .warning(let text): warn(text)
         case .detail(let text): say(.verbose, HarmlessText.lines(text))
         case .missing(let title, let digest):
-            complain(["Stage \(LogStyle.name(title)) is not in the repo: nothing has the digest \(digest)"])
+            complain(["Stage \(LogStyle.name(title)) is not in the repo: no stage with digest \(digest)"])
         }
         return takeLines()
     }
@@ -143,10 +143,10 @@ package struct ConsoleLog: Sendable {
     private mutating func verified(_ title: StageTitle, _ node: String, _ differences: [String]) {
         let place = node.isEmpty ? "" : " on " + HarmlessText.title(node)
         guard !differences.isEmpty else {
-            return say(.normal, ["Stage \(LogStyle.name(title)) gave the same files again\(place)"])
+            return say(.normal, ["Stage \(LogStyle.name(title)) is reproducible: same files when rebuilt\(place)"])
         }
         let rows = differences.map { "\n  " + HarmlessText.title($0) }.joined()
-        warn("the stage \(LogStyle.name(title)) came out otherwise when it was made again\(place):" + rows)
+        warn("stage \(LogStyle.name(title)) is not reproducible: files differ when rebuilt\(place):" + rows)
     }
 
     private mutating func transferred(_ transfer: Transfer, _ count: Int64, _ total: Int64?, at time: Duration) {

@@ -58,7 +58,7 @@ package struct ExplanationText: Sendable {
         // Whatever is not given is an empty word of the digest: nothing that people look for.
         let inputs = (stage.inputs ?? []).filter { $0.words.contains { !$0.isEmpty } }
         let width = min(28, inputs.map(\.label.count).max() ?? 0)
-        return ["\(stage.stage)  \(stage.digest ?? "has no name")"]
+        return ["\(stage.stage)  \(stage.digest ?? "has no digest")"]
             + inputs.flatMap { input in
                 let first = joined(["    " + padded(input.label, width), input.words.first.map(shown) ?? ""])
                 let more = input.words.dropFirst().map { "    " + padded("", width) + "  " + shown($0) }
@@ -87,7 +87,7 @@ package struct ExplanationText: Sendable {
     private func state(_ image: ExplainedImage) -> String {
         switch image.state {
         case .reused: "reused   \(image.published ?? "")"
-        case .build: "build    " + (image.digest.map { "publish as \($0)" } ?? "its last stage has no name yet")
+        case .build: "build    " + (image.digest.map { "publish as \($0)" } ?? "its digest is not known yet")
         case .same: "same     as \(image.sameAs ?? "another image")"
         case .waits: "waits    for " + (image.waitsFor ?? []).joined(separator: ", ")
         }
@@ -98,7 +98,7 @@ package struct ExplanationText: Sendable {
             switch stage.fate {
             case .base: "base"
             case .reused: "reused"
-            case .remembered: "remembered"
+            case .remembered: "cached"
             case .run: "run"
             case .config: "config only"
             case .same: "same as \(stage.found ?? "another")"
@@ -116,7 +116,7 @@ package struct ExplanationText: Sendable {
         let built = count(.build) + count(.same)
         guard built > 0 || count(.waits) > 0 else { return "nothing to build: \(count(.reused)) images reused" }
         let steps =
-            "\(stages.count { $0.fate == .run }) stages to run, \(stages.count { $0.fate == .remembered }) remembered"
+            "\(stages.count { $0.fate == .run }) stages to run, \(stages.count { $0.fate == .remembered }) cached"
         return "\(count(.reused)) images reused, \(built) to build (\(steps)), \(count(.waits)) waiting for those"
     }
 
@@ -128,7 +128,7 @@ package struct ExplanationText: Sendable {
         let since = stage.oldCommit.map { "since the build of commit \($0.prefix(12))" } ?? "since the last build"
         let formerly = stage.oldStage.map { ", where it was \($0)" } ?? ""
         switch stage.comparison {
-        case .unknown: lines.append("  no build that named this stage is remembered on this host")
+        case .unknown: lines.append("  this host has no record of an earlier build of this stage")
         case .new: lines.append("  it is new \(since)")
         case .unnamed: lines.append("  its inputs are not all known yet")
         case .same: lines.append("  its inputs have not changed \(since)")
@@ -145,12 +145,12 @@ package struct ExplanationText: Sendable {
     private func change(_ change: ExplainedChange) -> [String] {
         let head = "    " + change.label
         switch change.kind {
-        case .reordered: return ["    the same inputs in another order"]
+        case .reordered: return ["    the same inputs in a different order"]
         case .added: return [head + "  (new)"] + change.new.map { "      + " + short($0) }
-        case .removed: return [head + "  (gone)"] + change.old.map { "      - " + short($0) }
+        case .removed: return [head + "  (removed)"] + change.old.map { "      - " + short($0) }
         case .changed:
             guard !change.old.isEmpty || !change.new.isEmpty else {
-                return [head + "  the same words in another order"]
+                return [head + "  the same values in a different order"]
             }
             guard change.old.count == change.new.count else {
                 return [head] + change.old.map { "      - " + short($0) } + change.new.map { "      + " + short($0) }

@@ -117,13 +117,13 @@ struct NodeParts {
         for area in try store.reapDead() {
             do {
                 let ended = try Runtime.reap(stateRoot: stateRoot(of: area.path))
-                for container in ended { report(.detail("ended the container \(container) of a weft that was killed")) }
+                for container in ended { report(.detail("stopped container \(container), left by a killed weft process")) }
                 try area.remove()
-            } catch { report(.warning("what a killed weft left can't be removed: \(error)")) }
+            } catch { report(.warning("cannot clean up after a killed weft process: \(error)")) }
         }
         do {
             try CacheMounts.removeDrafts(in: store.root.appending("caches").string)
-        } catch { report(.warning("what a killed weft left of a cache can't be removed: \(error)")) }
+        } catch { report(.warning("cannot clean up cache mounts of a killed weft process: \(error)")) }
     }
 
     var isLocal: Bool { flags.repo == ":local" }
@@ -150,7 +150,7 @@ struct NodeParts {
         switch environment["WERF_STAGED_DOCKERFILE_VERSION"] ?? "" {
         case "", "v1": false
         case "v2": true
-        case let other: throw UsageError("WERF_STAGED_DOCKERFILE_VERSION=\(other): the versions are v1 and v2")
+        case let other: throw UsageError("WERF_STAGED_DOCKERFILE_VERSION=\(other): must be v1 or v2")
         }
     }
 

@@ -13,23 +13,23 @@ struct Weft: AsyncParsableCommand {
         abstract: "Build container images from werf.yaml and Dockerfiles.",
         discussion: """
             EXAMPLES
-              weft build                               every image, on this host
-              weft build --repo localhost:5000/shop    the same, into a registry
-              weft build backend 'report/*'            some images, and what they need
-              weft run backend -- --help               an image's program, with arguments
-              weft export backend --output oci:./b     an image for other tools
-              weft explain plan                        what would be built
-              weft explain backend/RUN3                why a stage is rebuilt
-              weft digest src                          the hash of a folder
-              weft ca init --node a=10.0.0.1 …         certificates for a mesh
-              weft node --config a.yaml                a node of it
-              weft mesh status                         what its nodes do
-              weft host cleanup --budget 20GiB         room on this host's disk
-              weft synchronization --host 0.0.0.0      locks for werf's builds
+              weft build                               build all images locally
+              weft build --repo localhost:5000/shop    build and publish to a registry
+              weft build backend 'report/*'            build some images and dependencies
+              weft run backend -- --help               run an image with arguments
+              weft export backend --output oci:./b     export an image as an OCI layout
+              weft explain plan                        show what would be built
+              weft explain backend/RUN3                show why a stage is rebuilt
+              weft digest src                          hash a directory
+              weft ca init --node a=10.0.0.1 …         create certificates for a mesh
+              weft node --config a.yaml                run a mesh node
+              weft mesh status                         show the status of the nodes
+              weft host cleanup --budget 20GiB         free disk space on this host
+              weft synchronization --host 0.0.0.0      run a lock server for werf
 
-            Flags of werf can be set in the environment: --repo is WERF_REPO.
+            werf's flags can also be set as environment variables: --repo is WERF_REPO.
 
-            Completions for a shell: weft --generate-completion-script bash (or zsh, fish).
+            Shell completions: weft --generate-completion-script bash (or zsh, fish).
             """,
         version: version + (SourceCommit.id().map { " (commit \($0))" } ?? ""),
         subcommands: [

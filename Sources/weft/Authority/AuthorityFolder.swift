@@ -40,7 +40,7 @@ struct AuthorityFolder {
     func authority() throws -> MeshAuthority {
         guard CertificateFiles.exists(path.appending(AuthorityCertificate.fileName)) else {
             throw UsageError(
-                "there is no authority in \(path). Make one with `weft ca init`, or say where it is with --dir.")
+                "no CA found in \(path). Create one with `weft ca init`, or pass its directory with --dir.")
         }
         return try MeshAuthority(folder: path)
     }
@@ -93,7 +93,7 @@ struct AuthorityFolder {
     private func refuseNamesake(of entry: Entry) throws {
         let other = self.entry(entry.role == .node ? .client : .node, entry.name)
         guard CertificateFiles.exists(other.files.certificate) else { return }
-        throw UsageError("`\(entry.name)` is a \(other.role) already. Choose another name for the \(entry.role).")
+        throw UsageError("`\(entry.name)` is already a \(other.role). Choose another name for the \(entry.role).")
     }
 
     private func writeDenied(to folder: FilePath) throws {

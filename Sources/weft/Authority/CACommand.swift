@@ -4,21 +4,22 @@ import SystemPackage
 
 struct CACommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "ca", abstract: "Make a mesh's authority and certificates.",
+        commandName: "ca", abstract: "Manage the mesh's CA and certificates.",
         discussion: """
             EXAMPLES
               weft ca init --node a=10.0.0.1 --node b=10.0.0.2 --node c=10.0.0.3 \\
                   --client me --client ci --renewer a
-                                              everything for a mesh of three nodes
-              weft ca issue node d=10.0.0.4   one node more
-              weft ca issue client ann        one client more, for a day
-              weft ca list                    who has certificates, and until when
-              weft ca renew --all             new certificates for all nodes and clients
-              weft ca show a.pem              what is in a certificate, and is it good?
-              weft ca deny ann --reason left  do not believe somebody any more
+                                              set up a mesh of three nodes
+              weft ca issue node d=10.0.0.4   add a node
+              weft ca issue client ann        add a client, valid for one day
+              weft ca list                    list certificates and their expiry
+              weft ca renew --all             renew all node and client certificates
+              weft ca show a.pem              show and verify a certificate
+              weft ca deny ann --reason left  revoke a client's certificates
 
-            Builds on a node's own host use the mesh with the node's certificate, which has the class `default` for them: who \
-            takes a node's key can have stages built and publish wherever that class may. `--only-clients-build` leaves it out.
+            Builds on a node's host authenticate with the node's certificate, which has the class `default` for this \
+            purpose. Anyone with a node's key can therefore run builds and publish wherever that class is allowed to. \
+            Pass `--only-clients-build` to issue node certificates without a class.
             """,
         subcommands: [
             CAInitCommand.self, CAIssueCommand.self, CARenewCommand.self, CAShowCommand.self, CAListCommand.self,
@@ -28,10 +29,10 @@ struct CACommand: AsyncParsableCommand {
 
 struct AuthorityFlags: ParsableArguments {
     @Option(
-        name: .customLong("dir"), help: "Folder of the authority, its key and what it issues.", completion: .directory)
+        name: .customLong("dir"), help: "CA directory: its key and the issued certificates.", completion: .directory)
     var folder = "mesh"
 
-    @Flag(help: "JSON, for scripts.")
+    @Flag(help: "Print JSON.")
     var json = false
 
     var files: AuthorityFolder { AuthorityFolder(FilePath(folder)) }
@@ -39,7 +40,7 @@ struct AuthorityFlags: ParsableArguments {
 
 /// What nodes' certificates are good for beside being a node.
 struct NodeClassFlags: ParsableArguments {
-    @Flag(help: "No class for nodes: builds on their hosts don't use the mesh, and their keys are good for no builds.")
+    @Flag(help: "Give nodes no class: builds on their hosts don't use the mesh, and node keys can't start builds.")
     var onlyClientsBuild = false
 
     var classes: [String] { onlyClientsBuild ? [] : [PeerOperand.usualClass] }
@@ -49,17 +50,17 @@ struct LifetimeFlags: ParsableArguments {
     /// A certificate that lasts longer than a year is one that nobody renews.
     static let daysMax = 366
 
-    @Option(help: "Days that a certificate lasts. (default: 30 for nodes, 1 for clients)")
+    @Option(help: "Certificate lifetime in days. (default: 30 for nodes, 1 for clients)")
     var days: Int?
 
-    @Option(help: "The same in hours.")
+    @Option(help: "Certificate lifetime in hours.")
     var hours: Int?
 
     func validate() throws {
-        guard days == nil || hours == nil else { throw ValidationError("--days and --hours say the same: give one.") }
+        guard days == nil || hours == nil else { throw ValidationError("--days and --hours are mutually exclusive.") }
         guard let hours = totalHours else { return }
         guard (1...Self.daysMax * 24).contains(hours) else {
-            throw ValidationError("A certificate lasts from 1 hour to \(Self.daysMax) days.")
+            throw ValidationError("The certificate lifetime must be between 1 hour and \(Self.daysMax) days.")
         }
     }
 

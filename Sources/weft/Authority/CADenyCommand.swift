@@ -5,33 +5,33 @@ import SystemPackage
 
 struct CADenyCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "deny", abstract: "Do not believe a certificate any more, though it is valid.",
+        commandName: "deny", abstract: "Revoke a certificate.",
         discussion: """
             EXAMPLES
               weft ca deny ann --reason 'left the team'
-              weft ca deny 4c1f… --reason 'lost laptop'   (weft ca list --json has it)
+              weft ca deny 4c1f… --reason 'lost laptop'   by serial (see weft ca list --json)
               weft ca deny ann --undo
-              weft ca deny                    tell the mesh again whom it denies
+              weft ca deny                    resend the revocation list to the mesh
 
-            A name denies all its certificates, those to come too. A serial number denies one certificate and all that it was \
-            renewed to, whoever did it; `weft ca issue --force` gives its owner one that is good. The list is signed with the \
-            authority's key and given to every node that answers from here; nodes tell each other and their clients, within \
-            seconds.
+            Revoking a name revokes all its certificates, including future ones. Revoking a serial number revokes \
+            that certificate and all its renewals, whoever renewed it; `weft ca issue --force` issues a valid \
+            replacement. The revocation list is signed with the CA key and sent to every reachable node. Nodes pass \
+            it on to each other and to their clients within seconds.
             """)
 
     @Argument(help: "Name of a node or client, or a certificate's serial number.")
     var subject: String?
 
-    @Option(help: "Why; it is shown to who is denied.")
+    @Option(help: "Reason for the revocation, shown to the revoked node or client.")
     var reason = ""
 
-    @Flag(help: "Believe it again.")
+    @Flag(help: "Undo the revocation.")
     var undo = false
 
     @OptionGroup var authority: AuthorityFlags
 
     func validate() throws {
-        guard subject != nil || (!undo && reason.isEmpty) else { throw ValidationError("Who? Name a node or client.") }
+        guard subject != nil || (!undo && reason.isEmpty) else { throw ValidationError("Missing the name of a node or client.") }
     }
 
     func run() async throws {
@@ -46,14 +46,14 @@ struct CADenyCommand: AsyncParsableCommand {
                 $0.name == subject || (try? $0.files.read().isOfLineage(subject)) == true
             })
         {
-            Failure.note("Warning: `\(subject)` is nobody in \(files.path).")
+            Failure.note("Warning: no node or client `\(subject)` found in \(files.path).")
         }
         let outcome = try await DenialRound(files: files, authority: signer).tell(list)
         if authority.json {
             return Output.line(
                 try JSONText.of(Row(denied: list.list.count, told: outcome.told, silent: outcome.silent)))
         }
-        Output.line("\(files.denied) denies \(list.list.count) now. \(Self.words(outcome))")
+        Output.line("Revoked entries in \(files.denied): \(list.list.count). \(Self.words(outcome))")
     }
 
     private struct Row: Encodable {
@@ -68,7 +68,7 @@ struct CADenyCommand: AsyncParsableCommand {
         guard let subject else { return text }
         guard undo else { return text + (try DenyList.line(for: subject, reason: reason)) }
         guard let rest = DenyList.text(text, without: subject) else {
-            throw UsageError("`\(subject)` is not denied: \(authority.files.denied) does not name it.")
+            throw UsageError("`\(subject)` is not revoked: it is not listed in \(authority.files.denied).")
         }
         return rest
     }
@@ -77,10 +77,11 @@ struct CADenyCommand: AsyncParsableCommand {
         let silent = outcome.silent.joined(separator: ", ")
         guard !outcome.told.isEmpty else {
             return silent.isEmpty
-                ? "There is no node to be told."
-                : "No node answers from here (\(silent)): say `weft ca deny` where one does, or copy the file to a node's folder."
+                ? "There are no nodes to notify."
+                : "No node is reachable (\(silent)): run `weft ca deny` on a host that can reach one, or copy the file "
+                    + "to a node's directory."
         }
-        let told = "The mesh knows: \(outcome.told.joined(separator: ", "))"
-        return silent.isEmpty ? told + "." : told + ". \(silent) did not answer, and will hear of it from the others."
+        let told = "Notified nodes: \(outcome.told.joined(separator: ", "))"
+        return silent.isEmpty ? told + "." : told + ". \(silent) did not respond; the other nodes will pass the list on."
     }
 }

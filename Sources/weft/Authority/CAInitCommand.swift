@@ -5,15 +5,16 @@ import SystemPackage
 
 struct CAInitCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "init", abstract: "Make a mesh: its authority, certificates, and a config file for each node.",
+        commandName: "init", abstract: "Set up a mesh: create its CA, certificates and a config file for each node.",
         discussion: """
             EXAMPLES
               weft ca init --node a=10.0.0.1 --node b=10.0.0.2 --node c=10.0.0.3 \\
                   --client me --client ci --renewer a
               weft ca init --dir mesh --name office --node a=10.0.0.1,a.example.com
 
-            Each node's and client's folder is ready to be copied to its host. The authority's key stays here, unless \
-            --renewer gives it to a node, too: without it somebody has to renew certificates with `weft ca renew`.
+            Creates a directory for each node and client, ready to be copied to its host. The CA key stays here \
+            unless --renewer also copies it to a node. Without --renewer, certificates must be renewed manually with \
+            `weft ca renew`.
             """)
 
     @Option(help: "Name of the mesh.")
@@ -21,42 +22,43 @@ struct CAInitCommand: AsyncParsableCommand {
 
     @Option(
         name: .customLong("node"),
-        help: "NAME=ADDRESS,…: a node, and the IP addresses and DNS names that it is reached at; may be repeated.")
+        help: "NAME=ADDRESS,…: a node with its IP addresses and DNS names; may be repeated.")
     var nodes: [String] = []
 
     @Option(
         name: .customLong("client"),
         help: ArgumentHelp(
-            "NAME=CLASS,…: a client, and the classes that its builds may have; may be repeated. The first one may administer "
-                + "the nodes, too."))
+            "NAME=CLASS,…: a client and the classes its builds may use; may be repeated. The first client is also an "
+                + "administrator of the nodes."))
     var clients: [String] = []
 
     @Option(
         help: ArgumentHelp(
-            "How many nodes keep the ledger, the first ones: 0, 1, 3, 5 or 7. (default: 3 in a mesh of three and more)",
+            "Number of ledger voters, taken from the first nodes: 0, 1, 3, 5 or 7. (default: 3 with three or more "
+                + "nodes)",
             valueName: "number"))
     var voters: Int?
 
     @Option(
         help: ArgumentHelp(
-            "The node that renews certificates: of nodes, and of clients but the first, which then last for 30 days. It gets "
-                + "the authority's key: who takes that from it can make nodes and clients and lift any denial, and only a "
-                + "new authority helps then.",
+            "Node that automatically renews the certificates of all nodes and of all clients except the first; those "
+                + "are then valid for 30 days. This node gets the CA key. If the key is stolen, it can be used to "
+                + "issue certificates and undo revocations, and the CA must be replaced.",
             valueName: "node"))
     var renewer: String?
 
     @OptionGroup var ofNodes: NodeClassFlags
 
-    @Option(help: "Port that nodes call each other at.")
+    @Option(help: "Port for node-to-node connections.")
     var port = MeshPorts.peers
 
-    @Flag(help: "Replace an authority that is there. Its certificates are worth nothing then.")
+    @Flag(help: "Replace an existing CA. All certificates it issued become invalid.")
     var force = false
 
     @OptionGroup var authority: AuthorityFlags
 
     func validate() throws {
-        guard (1...65_535).contains(port) else { throw ValidationError("--port=\(port): ports are 1 to 65535.") }
+        guard (1...65_535).contains(port) else { throw ValidationError("--port=\(port): must be between 1 and 65535.") }
     }
 
     func run() async throws {

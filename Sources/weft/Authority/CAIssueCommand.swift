@@ -7,40 +7,40 @@ struct CAIssueCommand: AsyncParsableCommand {
         commandName: "issue", abstract: "Issue a certificate to a node or client.",
         discussion: """
             EXAMPLES
-              weft ca issue node d=10.0.0.4,d.example.com   one node more, with its config
+              weft ca issue node d=10.0.0.4,d.example.com   add a node, with its config
               weft ca issue client ann
               weft ca issue client ci=ci,release --days 7
-              weft ca issue client ci --force               another, like the last one
+              weft ca issue client ci --force               reissue with the same settings
             """,
         subcommands: [Node.self, Client.self])
 
     struct Node: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "node", abstract: "Issue a certificate to a node, for 30 days.",
+            commandName: "node", abstract: "Issue a certificate to a node, valid for 30 days.",
             discussion: """
                 EXAMPLES
                   weft ca issue node d=10.0.0.4,d.example.com
 
-                In a mesh that `weft ca init` made the node gets its config, too: copy its folder to its host, and start it. The \
-                others hear of it by themselves.
+                In a mesh created by `weft ca init`, this also writes the node's config. Copy the node's directory to \
+                its host and start it; the other nodes discover it automatically.
                 """)
 
-        @Argument(help: "NAME=ADDRESS,…: the node's name, and the IP addresses and DNS names that it is reached at.")
+        @Argument(help: "NAME=ADDRESS,…: the node's name, with its IP addresses and DNS names.")
         var node: String
 
         @Option(
             name: .customLong("class"),
             help:
-                "A class that builds on the node's own host may have; may be repeated. (default: those of the other nodes)"
+                "Class that builds on the node's host may use; may be repeated. (default: same as the other nodes)"
         )
         var classes: [String] = []
 
         @OptionGroup var usual: NodeClassFlags
 
-        @Flag(help: "Also a certificate of the ledger: for a node that is or becomes one of `ledger.voters`.")
+        @Flag(help: "Also issue a ledger certificate, which a node needs to be a voter (`ledger.voters`).")
         var voter = false
 
-        @Flag(help: "Replace the certificate that it has. What is not said stays as it was.")
+        @Flag(help: "Replace the existing certificate. Omitted options keep their values.")
         var force = false
 
         @OptionGroup var lifetime: LifetimeFlags
@@ -48,7 +48,7 @@ struct CAIssueCommand: AsyncParsableCommand {
 
         func validate() throws {
             guard classes.isEmpty || !usual.onlyClientsBuild else {
-                throw ValidationError("--class and --only-clients-build exclude each other.")
+                throw ValidationError("--class and --only-clients-build are mutually exclusive.")
             }
         }
 
@@ -83,16 +83,16 @@ struct CAIssueCommand: AsyncParsableCommand {
 
     struct Client: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "client", abstract: "Issue a certificate to a client, for a day.",
+            commandName: "client", abstract: "Issue a certificate to a client, valid for one day.",
             discussion: """
                 EXAMPLES
                   weft ca issue client ci=ci,release --days 7
                 """)
 
-        @Argument(help: "NAME=CLASS,…: the client's name, and the classes that its builds may have; `default` if none.")
+        @Argument(help: "NAME=CLASS,…: the client's name and the classes its builds may use (`default` if omitted).")
         var client: String
 
-        @Flag(help: "Replace the certificate that it has. What is not said stays as it was.")
+        @Flag(help: "Replace the existing certificate. Omitted options keep their values.")
         var force = false
 
         @OptionGroup var lifetime: LifetimeFlags

@@ -5,7 +5,7 @@ import SystemPackage
 
 struct CAListCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "list", abstract: "Print who has a certificate, and until when.",
+        commandName: "list", abstract: "List issued certificates and their expiry dates.",
         discussion: """
             EXAMPLES
               weft ca list
@@ -31,6 +31,6 @@ struct CAListCommand: AsyncParsableCommand {
         }
         if authority.json { return Output.line(try JSONText.of(rows)) }
         for line in IssuedRow.lines(rows) { Output.line(line) }
-        if rows.isEmpty { Output.line("Nobody has a certificate yet. `weft ca issue` makes one.") }
+        if rows.isEmpty { Output.line("No certificates have been issued yet. Issue one with `weft ca issue`.") }
     }
 }

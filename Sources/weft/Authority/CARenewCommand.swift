@@ -4,24 +4,24 @@ import Authority
 
 struct CARenewCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "renew", abstract: "Issue new certificates to nodes and clients that have one.",
+        commandName: "renew", abstract: "Renew the certificates of nodes and clients.",
         discussion: """
             EXAMPLES
               weft ca renew a        one node or client, with a new key
-              weft ca renew --all    all that are in the folder
+              weft ca renew --all    all nodes and clients in the CA directory
             """)
 
     @Argument(help: "Name of a node or client.")
     var name: String?
 
-    @Flag(help: "All nodes and clients, except those that are denied.")
+    @Flag(help: "Renew all nodes and clients, except revoked ones.")
     var all = false
 
     @OptionGroup var lifetime: LifetimeFlags
     @OptionGroup var authority: AuthorityFlags
 
     func validate() throws {
-        guard all != (name != nil) else { throw ValidationError("Say a name, or --all.") }
+        guard all != (name != nil) else { throw ValidationError("Specify either a name or --all.") }
     }
 
     func run() async throws {
@@ -31,16 +31,16 @@ struct CARenewCommand: AsyncParsableCommand {
         let chosen = files.entries().filter { all || $0.name == name }
         guard !chosen.isEmpty else {
             throw UsageError(
-                name.map { "`\($0)` has no certificate in \(files.path). `weft ca list` shows who has." }
-                    ?? "nobody has a certificate in \(files.path) yet. `weft ca issue` makes one.")
+                name.map { "`\($0)` has no certificate in \(files.path). `weft ca list` shows the issued ones." }
+                    ?? "no certificates found in \(files.path). Issue one with `weft ca issue`.")
         }
         let ledger = try files.ledgerAuthority()
         var rows: [IssuedRow] = []
         for entry in chosen {
             let peer = try entry.files.read()
             if let reason = denied.isDenied(peer) {
-                guard all else { throw UsageError("`\(peer.name)` is denied: \(reason).") }
-                Failure.note("\(peer.role) \(peer.name) is denied and was passed over: \(reason).")
+                guard all else { throw UsageError("`\(peer.name)` is revoked: \(reason).") }
+                Failure.note("\(peer.role) \(peer.name) is revoked and was skipped: \(reason).")
                 continue
             }
             if let ledger, try LedgerFile(folder: entry.folder) != nil {
@@ -52,6 +52,6 @@ struct CARenewCommand: AsyncParsableCommand {
         }
         if authority.json { return Output.line(try JSONText.of(rows)) }
         for line in IssuedRow.lines(rows) { Output.line(line) }
-        Output.line("Copy each folder to its host again. Nodes see the new files by themselves.")
+        Output.line("Copy each directory to its host again. Nodes reload the new files automatically.")
     }
 }

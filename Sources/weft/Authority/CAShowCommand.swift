@@ -5,25 +5,25 @@ import SystemPackage
 
 struct CAShowCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "show", abstract: "Print what is in a certificate, and whether it is good.",
+        commandName: "show", abstract: "Show a certificate and verify it.",
         discussion: """
             EXAMPLES
               weft ca show mesh/nodes/a/a.pem
               weft ca show ci.pem --authority authority.pem --denied denied
 
-            The exit code is 1 when the certificate is not good.
+            Exits with code 1 if the certificate is not valid.
             """)
 
-    @Argument(help: "The certificate, PEM.", completion: .file())
+    @Argument(help: "Certificate file in PEM format.", completion: .file())
     var file: String
 
-    @Option(help: "The authority's certificate. (default: authority.pem beside FILE)", completion: .file())
+    @Option(help: "CA certificate. (default: authority.pem next to FILE)", completion: .file())
     var authority: String?
 
-    @Option(help: "The deny list. (default: denied beside FILE, if it is there)", completion: .file())
+    @Option(help: "Revocation list. (default: the file `denied` next to FILE, if it exists)", completion: .file())
     var denied: String?
 
-    @Flag(help: "JSON, for scripts.")
+    @Flag(help: "Print JSON.")
     var json = false
 
     func run() async throws {
@@ -47,9 +47,9 @@ struct CAShowCommand: AsyncParsableCommand {
         let beside = folder.appending(AuthorityCertificate.fileName)
         if CertificateFiles.exists(beside) { return try AuthorityCertificate(file: beside) }
         guard let pem = certificate.above.last else {
-            throw UsageError("\(file) holds no authority, and none lies beside it. Name it with --authority.")
+            throw UsageError("no CA certificate found in \(file) or next to it. Specify one with --authority.")
         }
-        Failure.note("Warning: the authority is taken from \(file) itself; --authority checks against another.")
+        Failure.note("Warning: using the CA in \(file) itself; pass --authority to verify against another CA.")
         return try AuthorityCertificate(pem: pem, what: file)
     }
 

@@ -11,7 +11,7 @@ struct MeshAdvice {
     var text: String {
         get throws {
             let made = IssuedRow.lines(rows).map { "  \($0)\n" }.joined()
-            return "`\(authority.name)` is in \(files.path), until \(Clock.text(authority.notAfter)).\n" + made
+            return "CA `\(authority.name)` is in \(files.path), valid until \(Clock.text(authority.notAfter)).\n" + made
                 + (try nodes) + ledger + clients + rest
         }
     }
@@ -21,13 +21,13 @@ struct MeshAdvice {
             guard !mesh.nodes.isEmpty else { return "\nNext: weft ca issue node NAME=ADDRESS\n" }
             if mesh.isOneHost {
                 let lines = mesh.nodes.map { "  weft node --config \(folder(.node, $0))/node.yaml\n" }
-                return "\nStart the nodes, each in a terminal of its own:\n" + lines.joined()
+                return "\nStart the nodes, each in its own terminal:\n" + lines.joined()
             }
             let lines = try mesh.nodes.map { node in
                 "  scp -r \(folder(.node, node))/. root@\(try node.home):/etc/weft/\n"
             }
             let builds = mesh.nodesBuild ? "`weft build` on these hosts uses the mesh, too.\n" : ""
-            return "\nCopy each node's folder to its host (make /etc/weft first, mode 0700):\n" + lines.joined()
+            return "\nCopy each node's directory to its host (create /etc/weft first, mode 0700):\n" + lines.joined()
                 + "and start it there:\n  weft node --config /etc/weft/node.yaml\n"
                 + "or as a service, with cluster-config/weft-node.service:\n  systemctl enable --now weft-node\n"
                 + builds
@@ -37,21 +37,21 @@ struct MeshAdvice {
     private var ledger: String {
         guard !mesh.voters.isEmpty, let administrator = mesh.administrator else { return "" }
         return
-            "\nWhen they run, make the ledger, once (\(mesh.voters.map(\.name).joined(separator: ", ")) keep it, with etcd):\n"
+            "\nOnce they are running, initialize the ledger (etcd voters: \(mesh.voters.map(\.name).joined(separator: ", "))):\n"
             + "  weft mesh ledger init --mesh \(folder(.client, administrator))/mesh.yaml\n"
     }
 
     private var clients: String {
-        guard let builder = mesh.builder else { return "\nA client: weft ca issue client NAME\n" }
+        guard let builder = mesh.builder else { return "\nTo add a client: weft ca issue client NAME\n" }
         return "\nBuild with it:\n  weft build --mesh \(folder(.client, builder))/mesh.yaml\n"
-            + "or copy the folder to ~/.weft on the host that builds: `weft build` looks there.\n"
+            + "or copy the directory to ~/.weft on the build host, where `weft build` finds it.\n"
     }
 
     private var rest: String {
         """
 
-        Keep \(files.path)/\(MeshAuthority.keyFileName) here, and keep it safe: who has it can make nodes and clients,
-        and lift every denial. Against a thief only a new authority helps (`weft ca init --force`).
+        Keep \(files.path)/\(MeshAuthority.keyFileName) here, and keep it safe: it can issue node and client
+        certificates and undo revocations. If it is stolen, replace the CA (`weft ca init --force`).
         \(renewal)
 
         """
@@ -60,16 +60,16 @@ struct MeshAdvice {
     private var renewal: String {
         guard let renewer = mesh.renewer else {
             return """
-                Certificates of nodes last 30 days, of clients one. `weft ca renew --all` makes new ones; or give the key to
-                one node (tls.authorityKey in its config; `weft ca init --renewer` does it), which renews them.
+                Node certificates are valid for 30 days, client certificates for one. Renew them with `weft ca renew --all`,
+                or give one node the CA key to renew them (tls.authorityKey in its config, or `weft ca init --renewer`).
                 """
         }
-        let voters = "\nThose that voters have of the ledger end after a year: `weft ca renew --all` makes new ones."
-        let clients = mesh.renewedClients.isEmpty ? "" : "; a client's when it is used in its last ten days"
+        let voters = "\nThe voters' ledger certificates expire after a year: renew them with `weft ca renew --all`."
+        let clients = mesh.renewedClients.isEmpty ? "" : "; a client's is renewed when used within ten days of expiry"
         let administrator = mesh.administrator.map {
-            "\nThat of \($0.name), who may administer the nodes, ends after a day: `weft ca renew \($0.name)` makes a new one."
+            "\nThe certificate of administrator \($0.name) expires after a day: run `weft ca renew \($0.name)`."
         }
-        return "Node \(renewer) has it, too, and renews these certificates\(clients)." + (administrator ?? "")
+        return "Node \(renewer) also has the CA key and renews the certificates\(clients)." + (administrator ?? "")
             + (mesh.voters.isEmpty ? "" : voters)
     }
 

@@ -33,7 +33,7 @@ struct MeshPlan {
         let count = voters ?? (nodes.count >= Self.usualVoters ? Self.usualVoters : 0)
         guard Self.voterCounts.contains(count), count <= nodes.count else {
             throw UsageError(
-                "--voters=\(count): 0, 1, 3, 5 or 7 of the nodes keep the ledger, and there are \(nodes.count) nodes.")
+                "--voters=\(count): must be 0, 1, 3, 5 or 7, and at most the number of nodes (\(nodes.count)).")
         }
         self.voters = Array(self.nodes.prefix(count))
         // Every mistake is found here, before anything is written.
@@ -42,13 +42,13 @@ struct MeshPlan {
         var names: Set<String> = []
         for name in (self.nodes + self.clients).map(\.name) {
             guard names.insert(name).inserted else {
-                throw UsageError("`\(name)` is there twice; each node and each client has a name of its own.")
+                throw UsageError("duplicate name `\(name)`: every node and client needs a unique name.")
             }
         }
         var homes: Set<HostAddress> = []
         for node in self.nodes {
             let home = try node.home
-            guard homes.insert(home).inserted else { throw UsageError("two nodes are reached at \(home).") }
+            guard homes.insert(home).inserted else { throw UsageError("two nodes have the same address \(home).") }
         }
         if let renewer, !self.nodes.contains(where: { $0.name == renewer }) {
             throw UsageError("--renewer=\(renewer): no --node has that name.")
@@ -104,22 +104,22 @@ struct MeshPlan {
         if let administrator { values["administrators"] = "['client:\(administrator.name)']" }
         if !home.isIP { values["peers.advertise"] = home.endpoint(port: port) }
         return ConfigText(.node, values: values).text(
-            heading: "Config of the weft node \(node.name), for `weft node --config FILE`. Relative paths begin here.")
+            heading: "Config of weft node \(node.name), for `weft node --config FILE`. Paths are relative to this file.")
     }
 
     func config(ofClient client: PeerOperand) throws -> String {
         try config(
             of: client.client(), joining: nodes,
-            heading: "How `weft build` finds its mesh: as ~/.weft/mesh.yaml, by --mesh FILE, or by $WEFT_MESH. "
-                + "Relative paths begin here.")
+            heading: "Mesh client config for `weft build`: use it as ~/.weft/mesh.yaml, with --mesh FILE, or with "
+                + "$WEFT_MESH. Paths are relative to this file.")
     }
 
     /// They ask their own node first.
     func config(ofBuildsOn node: PeerOperand) throws -> String {
         try config(
             of: node.node(classes: nodeClasses), joining: [node] + nodes.filter { $0.name != node.name },
-            heading: "How `weft build` on the host of the node \(node.name) finds the mesh: as "
-                + "\(SettingsFile.clientOfHost), or by --mesh FILE. Relative paths begin here.")
+            heading: "Mesh client config for `weft build` on the host of node \(node.name): use it as "
+                + "\(SettingsFile.clientOfHost), or with --mesh FILE. Paths are relative to this file.")
     }
 
     private func config(

@@ -5,7 +5,8 @@ import Projects
 struct NetworkFlags: ParsableArguments {
     @Option(
         help: ArgumentHelp(
-            "Network of steps: default (each has its own, behind a NAT), host (on this host; nodes go by their config) or none.",
+            "Network for RUN steps: default (isolated, behind NAT), host (local steps only; nodes follow their own "
+                + "config) or none.",
             valueName: "mode"))
     var backendNetwork: String?
 }

@@ -8,34 +8,35 @@ struct BuildCommand: AsyncParsableCommand {
         commandName: "build",
         abstract: "Build images and publish their stages.",
         discussion: """
-            Reads werf.yaml and Dockerfiles from the commit, reuses every stage that the repo has under the same \
-            digest, builds the others in parallel, and publishes them.
+            Reads werf.yaml and Dockerfiles from the current commit, reuses every stage whose digest is already in \
+            the repo, builds the rest in parallel, and publishes them.
 
             EXAMPLES
               weft build
               weft build --repo registry.example.com/shop --save-build-report
               weft build backend 'report/*' --parallel-tasks-limit=8
-              weft build --dev                  with uncommitted changes
-              weft build --check-built-images   only say what is missing
+              weft build --dev                  include uncommitted changes
+              weft build --check-built-images   only report missing images
               weft build --keep-going --trace build.json
-              weft build --verify               make everything twice, and compare
+              weft build --verify               check that the build is reproducible
             """)
 
     @Argument(
-        help: ArgumentHelp("Images to build, with patterns; all when none is given.", valueName: "image"),
+        help: ArgumentHelp("Names or patterns of images to build (default: all).", valueName: "image"),
         completion: Completions.images)
     var images: [String] = []
 
     @Option(
         help: ArgumentHelp(
-            "Save the build's timeline, for chrome://tracing or ui.perfetto.dev, however it ends.", valueName: "file"),
+            "Save a trace for chrome://tracing or ui.perfetto.dev, even if the build fails.", valueName: "file"),
         completion: .file())
     var trace: String?
 
     @Flag(
         help: """
-            Make each stage that is made a second time, on another node where there is one, and say which files differ. The \
-            images are published all the same; the exit code is 1 when stages differ. Times don't count.
+            Check reproducibility: build each uncached stage twice, on a different node if possible, and list the \
+            files that differ, ignoring timestamps. Images are still published; the exit code is 1 if any stage \
+            differs.
             """)
     var verify = false
 
@@ -89,7 +90,7 @@ struct BuildCommand: AsyncParsableCommand {
     private static func doubt(of outcome: BuildOutcome) -> String? {
         guard let verification = outcome.verification, verification.different > 0 else { return nil }
         return
-            "the images are built, but \(verification.different) of \(verification.stages) stages came out otherwise when "
-            + "they were made again, see above"
+            "the images were built, but \(verification.different) of \(verification.stages) stages are not "
+                + "reproducible, see above"
     }
 }

@@ -134,7 +134,7 @@ struct BuildMemory {
         encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
         let data = try encoder.encode(memory)
         guard data.count <= Self.fileBytesMax else {
-            throw UsageError("the inputs of \(memory.image) have \(data.count) bytes: more than \(Self.fileBytesMax)")
+            throw UsageError("inputs of \(memory.image) are too large: \(data.count) bytes, limit \(Self.fileBytesMax)")
         }
         try data.write(to: URL(fileURLWithPath: path(memory.image).string), options: .atomic)
     }

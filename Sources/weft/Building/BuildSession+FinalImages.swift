@@ -34,8 +34,8 @@ extension BuildSession {
                 guard !supply.broken.isEmpty, !parts.signals.isStopped else { throw error }
                 guard retries < Self.retriesMax else {
                     throw UsageError(
-                        "parts of the images were lost after each of \(retries + 1) builds: see what deletes blobs of "
-                            + "\(parts.repoName(opened.project)), and build again. The last loss: \(error)")
+                        "image blobs went missing after each of \(retries + 1) build attempts: find out what deletes "
+                            + "blobs from \(parts.repoName(opened.project)), and build again. Last error: \(error)")
                 }
                 retries += 1
                 parts.report(Self.again)
@@ -75,7 +75,7 @@ extension BuildSession {
 
     private func customTagger(_ templates: [String], _ patterns: [String], _ repo: FinalRepo?) throws -> CustomTagger {
         guard !parts.isLocal else {
-            throw UsageError("--add-custom-tag: custom tags are a registry's: name one with --repo")
+            throw UsageError("--add-custom-tag requires a registry: specify one with --repo")
         }
         let names = try opened.project.select(patterns, finalOnly: true).chosen
         let tags: CustomTags

@@ -30,7 +30,7 @@ extension BuildSession {
             }
             if digests != before { try memory.write(digests) }
         } catch {
-            parts.report(.detail("what the digests were made of was not kept for weft explain: \(error)"))
+            parts.report(.detail("cannot save the digest inputs for weft explain: \(error)"))
         }
     }
 

@@ -27,7 +27,7 @@ struct BuildSession {
     private static let transfersMax = 8
     /// Builds after one that met a broken stage, as in werf (Publishing.md#broken-stages).
     static let retriesMax = 3
-    static let again = BuildEvent.warning("building again without what was rejected or lost")
+    static let again = BuildEvent.warning("retrying the build without the rejected or missing stages")
 
     /// What a build was asked for, read and not yet acted on.
     struct Reading: Sendable {
@@ -185,7 +185,7 @@ struct BuildSession {
             for item in image.dependencies.flatMap(\.imports) where item.type == .imageDigest {
                 throw UsageError(
                     "\(image.location): \(item.targetBuildArg) of image \(image.displayName) is an ImageDigest, which "
-                        + "only a registry gives: use --repo, or another type")
+                        + "requires a registry: use --repo, or another type")
             }
         }
     }

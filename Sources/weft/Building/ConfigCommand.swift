@@ -7,15 +7,15 @@ struct ConfigCommand: AsyncParsableCommand {
         commandName: "config", abstract: "Show the configuration.",
         discussion: """
             EXAMPLES
-              weft config render     werf.yaml after its templates
-              weft config list       the images' names
-              weft config graph      which depends on which
+              weft config render     werf.yaml with templates rendered
+              weft config list       image names
+              weft config graph      dependencies between images
             """,
         subcommands: [Render.self, List.self, Graph.self])
 
     struct Render: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "render", abstract: "Print werf.yaml after its templates were executed, and check it.",
+            commandName: "render", abstract: "Render werf.yaml, validate it and print it.",
             discussion: """
                 EXAMPLES
                   weft config render
@@ -38,13 +38,13 @@ struct ConfigCommand: AsyncParsableCommand {
 
     struct List: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "list", abstract: "Print the names of the images, a line each.",
+            commandName: "list", abstract: "Print the image names, one per line.",
             discussion: """
                 EXAMPLES
                   weft config list --final-images-only
                 """)
 
-        @Flag(help: "Only images that are final.")
+        @Flag(help: "List only final images.")
         var finalImagesOnly = false
 
         @OptionGroup(title: "Project") var project: ProjectFlags
@@ -58,14 +58,14 @@ struct ConfigCommand: AsyncParsableCommand {
 
     struct Graph: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "graph", abstract: "Print which image depends on which, as YAML or JSON.",
+            commandName: "graph", abstract: "Print the image dependency graph as YAML or JSON.",
             discussion: """
                 EXAMPLES
                   weft config graph
                   weft config graph --json
                 """)
 
-        @Flag(help: "JSON, for scripts.")
+        @Flag(help: "Print JSON.")
         var json = false
 
         @OptionGroup(title: "Project") var project: ProjectFlags

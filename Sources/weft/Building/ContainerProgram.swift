@@ -12,15 +12,15 @@ struct ContainerProgram {
     init(entrypoint: String? = nil, shell: Bool = false, bash: Bool = false, arguments: [String] = []) throws {
         let named = [entrypoint, shell ? "/bin/sh" : nil, bash ? "/bin/bash" : nil].compactMap { $0 }
         guard named.count <= 1 else {
-            throw UsageError("--entrypoint, --shell and --bash each say what starts: give one of them")
+            throw UsageError("--entrypoint, --shell and --bash are mutually exclusive")
         }
         guard arguments.isEmpty || !(shell || bash) else {
             throw UsageError(
-                "--shell and --bash read commands from standard input and take none after --: for a single one use "
-                    + "--entrypoint /bin/sh -- -c COMMAND")
+                "--shell and --bash read commands from standard input and take no arguments after --: to run a single "
+                    + "command, use --entrypoint /bin/sh -- -c COMMAND")
         }
         guard entrypoint != "" || !arguments.isEmpty else {
-            throw UsageError("an empty --entrypoint leaves nothing to start: give a command after --")
+            throw UsageError("an empty --entrypoint requires a command after --")
         }
         self.entrypoint = named.first
         self.arguments = arguments
@@ -32,7 +32,7 @@ struct ContainerProgram {
         if let entrypoint { return (entrypoint.isEmpty ? [] : [entrypoint]) + arguments }
         let words = (config.entrypoint ?? []) + (arguments.isEmpty ? config.command ?? [] : arguments)
         guard !words.isEmpty else {
-            throw UsageError("the image \(image) has neither ENTRYPOINT nor CMD: give a command after --")
+            throw UsageError("the image \(image) has neither ENTRYPOINT nor CMD: pass a command after --")
         }
         return words
     }

@@ -22,7 +22,7 @@ struct LearnedDurations {
         let size = (try? FileManager.default.attributesOfItem(atPath: file.string))?[.size] as? UInt ?? 0
         guard size > 0 else { return [] }
         guard size <= DurationBook.encodedBytesMax, let data = FileManager.default.contents(atPath: file.string) else {
-            report(.detail("the learned durations \(file) have \(size) bytes or can't be read: they are not used"))
+            report(.detail("ignoring the stage durations in \(file) (\(size) bytes): too large or unreadable"))
             return []
         }
         return [UInt8](data)
@@ -36,12 +36,12 @@ struct LearnedDurations {
         do {
             let known = read()
             if !known.isEmpty { book = try DurationBook(decoding: known) }
-        } catch { report(.detail("\(file): \(error); they are learned anew")) }
+        } catch { report(.detail("\(file): \(error); discarding the recorded stage durations")) }
         for (key, duration) in measured.sorted(by: { $0.key < $1.key }) { book.record(key, duration: duration) }
         do {
             try FileManager.default.createDirectory(
                 atPath: folder.string, withIntermediateDirectories: true, attributes: [.posixPermissions: 0o700])
             try Data(book.encode()).write(to: URL(fileURLWithPath: file.string), options: .atomic)
-        } catch { report(.detail("what this build's stages took was not kept: \(error)")) }
+        } catch { report(.detail("cannot save the stage durations: \(error)")) }
     }
 }

@@ -24,7 +24,7 @@ struct LockPlace {
         let written = flags.synchronization ?? configured
         isNamed = written != nil
         origin =
-            (configured == nil ? "--synchronization=" : "`locks` of the mesh's config: ") + Self.shown(written ?? "")
+            (configured == nil ? "--synchronization=" : "`locks` in the mesh config: ") + Self.shown(written ?? "")
         let environment = ProcessInfo.processInfo.environment
         home = FilePath(NodeParts.homeDirectory(flags.homeDir, environment))
         configs = Self.configs(flags, environment)
@@ -33,10 +33,10 @@ struct LockPlace {
         } catch { throw UsageError("\(origin): \(error)") }
         guard address == .local || !isLocal else {
             throw UsageError(
-                "\(origin): images of this host's own store are locked on this host. "
-                    + "Name a registry with --repo, or leave --synchronization and WERF_SYNCHRONIZATION away")
+                "\(origin): a local repo always uses local locks. Specify a registry with --repo, or omit "
+                    + "--synchronization and WERF_SYNCHRONIZATION")
         }
-        var reason = "there is no mesh. Name its config with --mesh"
+        var reason = "no mesh is configured. Specify its config with --mesh"
         guard try address != .mesh || SettingsFile.client(option: flags.mesh, unfit: { reason = $0 }) != nil else {
             throw UsageError("\(origin): \(reason)")
         }
@@ -102,11 +102,11 @@ struct LockPlace {
 
     @Sendable private static func read(_ path: String) throws -> [UInt8] {
         guard let file = try? FileDescriptor.open(FilePath(path), .readOnly, options: .closeOnExec) else {
-            throw LockError("\(path) can't be read")
+            throw LockError("cannot read \(path)")
         }
         defer { try? file.close() }
         let bytes = try file.read(upTo: fileBytesMax + 1)
-        guard bytes.count <= fileBytesMax else { throw LockError("\(path) is longer than \(fileBytesMax) bytes") }
+        guard bytes.count <= fileBytesMax else { throw LockError("\(path) is larger than \(fileBytesMax) bytes") }
         return bytes
     }
 }

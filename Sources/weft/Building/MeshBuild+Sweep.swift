@@ -18,7 +18,7 @@ extension MeshBuild {
             try await sweeping.value
         } catch {
             parts.report(
-                .detail("the ledger was not told all that was cleaned away from \(parts.flags.repo): \(error)"))
+                .detail("cannot record all stages deleted from \(parts.flags.repo) in the ledger: \(error)"))
         }
     }
 

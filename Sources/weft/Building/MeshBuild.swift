@@ -57,11 +57,11 @@ struct MeshBuild {
             NotingWorker(worker: RemoteWorker(build, at: $0), note: note)
         }
         let isAlone = !arrivals.contains { $0.capacity.run > 0 }
-        let nobody = "no node of the mesh " + (arrivals.isEmpty ? "answers" : "takes work")
+        let nobody = "no mesh node " + (arrivals.isEmpty ? "is reachable" : "accepts work")
         guard !isAlone || work != .never else {
-            throw UsageError("\(nobody), and the config says that this host does not build" + troubles)
+            throw UsageError("\(nobody), and the config disables local builds" + troubles)
         }
-        if isAlone { parts.report(.warning("\(nobody): this host builds alone" + troubles)) }
+        if isAlone { parts.report(.warning("\(nobody): building locally" + troubles)) }
         let run = work == .always || (work == .auto && isAlone) ? ownSlots : 0
         return Coordinator.Nodes([here(run)] + arrivals, changes: nodes.changes) { try await Task.sleep(for: $0) }
     }
@@ -94,11 +94,11 @@ struct MeshBuild {
         } catch LedgerError.refused(let reason) {
             parts.report(
                 .warning(
-                    "nothing can be published: \(reason). What the repo has is used. Without --repo, and with "
-                        + "--secondary-repo=\(parts.flags.repo), what it lacks is kept on this host"))
+                    "cannot publish: \(reason). Stages already in the repo are reused. To keep missing stages on this "
+                        + "host instead, replace --repo with --secondary-repo=\(parts.flags.repo)"))
         } catch {
             guard !Task.isCancelled else { return }
-            parts.report(.warning("nothing can be published as it is now; building goes on: \(error)"))
+            parts.report(.warning("publishing is currently unavailable; the build continues: \(error)"))
         }
     }
 
@@ -109,10 +109,10 @@ struct MeshBuild {
             case .waits(let reason, let limit):
                 report(
                     .warning(
-                        "publishing waits for the ledger, \(limit.components.seconds) s at most (--publish-timeout); building "
-                            + "goes on: \(reason)"))
+                        "publishing waits up to \(limit.components.seconds) s for the ledger (--publish-timeout); the "
+                            + "build continues: \(reason)"))
             case .goesOn(let time):
-                report(.warning("publishing goes on: the ledger answers again, after \(time.components.seconds) s"))
+                report(.warning("publishing resumed: the ledger is available again after \(time.components.seconds) s"))
             }
         }
     }
@@ -142,8 +142,8 @@ struct MeshBuild {
         let addresses = cards.compactMap { $0?.locksAddress }.filter { !$0.isEmpty }
         guard !addresses.isEmpty || cards.contains(nil) else {
             throw LockError(
-                "the mesh serves no locks: name an address under `locks.listen` in the configs of all voters, or another "
-                    + "place with --synchronization")
+                "the mesh has no lock server: set `locks.listen` in the configs of all voters, or pass another address "
+                    + "to --synchronization")
         }
         return addresses.map { "http://" + $0 }
     }

@@ -38,7 +38,7 @@ struct OtherRepos {
                 name = try RepositoryName(text)
             } catch { throw UsageError("\(flag)=\(text): \(error)") }
             if name == own {
-                report(.warning("\(flag)=\(text) is --repo itself, and has no effect"))
+                report(.warning("\(flag)=\(text) is the same as --repo and has no effect"))
             } else if !names.contains(name) {
                 names.append(name)
             }

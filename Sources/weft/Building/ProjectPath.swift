@@ -14,7 +14,7 @@ struct ProjectPath {
     func fromProject(_ written: String, flag: String) throws -> String {
         let absolute = written.hasPrefix("/") ? written : currentDirectory + "/" + written
         guard let place = inWorkTree(absolute) ?? inWorkTree(withoutLinks(absolute)) else {
-            throw UsageError("\(flag)=\(written): must lie in the work tree of the project, \(workTree)")
+            throw UsageError("\(flag)=\(written): must be inside the project's work tree, \(workTree)")
         }
         return GoPath.text(GoPath.relative(place, to: GoPath.formatted(project.utf8)))
     }

@@ -16,9 +16,9 @@ struct RunCommand: AsyncParsableCommand {
         commandName: "run",
         abstract: "Build an image if needed, and run it.",
         discussion: """
-            As with docker run, arguments after -- take the place of the image's CMD: they go to its ENTRYPOINT where it \
-            has one. The program reads what weft is given to read; there is no terminal. Changes to files are thrown \
-            away. The exit code is the program's.
+            As with docker run, arguments after -- replace the image's CMD and are passed to its ENTRYPOINT, if it \
+            has one. Standard input is forwarded to the program; no TTY is allocated. File changes are discarded. \
+            weft exits with the program's exit code.
 
             EXAMPLES
               weft run backend
@@ -28,12 +28,12 @@ struct RunCommand: AsyncParsableCommand {
               weft run tools -- psql shop < dump.sql
             """)
 
-    @Argument(help: ArgumentHelp("The image.", valueName: "image"), completion: Completions.images)
+    @Argument(help: ArgumentHelp("Image to run.", valueName: "image"), completion: Completions.images)
     var image: String
 
     @Argument(
         parsing: .postTerminator,
-        help: ArgumentHelp("What takes the place of the image's CMD, after --.", valueName: "argument"))
+        help: ArgumentHelp("Arguments after --, which replace the image's CMD.", valueName: "argument"))
     var arguments: [String] = []
 
     @OptionGroup(title: "Running") var start: StartFlags
@@ -138,13 +138,13 @@ struct RunCommand: AsyncParsableCommand {
 struct StartFlags: ParsableArguments {
     @Option(
         help: ArgumentHelp(
-            "What takes the place of the image's ENTRYPOINT, without its CMD; empty: nothing.", valueName: "program"))
+            "Override the image's ENTRYPOINT and ignore its CMD; an empty value clears it.", valueName: "program"))
     var entrypoint: String?
 
-    @Flag(help: "Start /bin/sh in the place of the image's program: it reads commands, without a prompt.")
+    @Flag(help: "Run /bin/sh instead of the image's command; it reads commands from standard input, without a prompt.")
     var shell = false
 
-    @Flag(help: "Start /bin/bash in the place of the image's program: it reads commands, without a prompt.")
+    @Flag(help: "Run /bin/bash instead of the image's command; it reads commands from standard input, without a prompt.")
     var bash = false
 
     func program(_ arguments: [String]) throws -> ContainerProgram {

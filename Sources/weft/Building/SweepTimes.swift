@@ -56,7 +56,7 @@ struct SweepTimes {
         at repo: RepoID, timeMax: Duration = Self.lookTimeMax,
         _ begin: @escaping @Sendable () async throws -> PageLook?
     ) async throws {
-        let tooLong = LedgerError.unavailable("it took more than \(timeMax)")
+        let tooLong = LedgerError.unavailable("timed out after \(timeMax)")
         try await Deadline.within(timeMax, otherwise: tooLong) {
             guard let look = try await begin() else { return }
             var place = last(of: repo)

@@ -17,14 +17,14 @@ final class TraceFile: Sendable {
         var isFolder = false
         let isThere = files.fileExists(atPath: folder, isDirectory: &isFolder)
         guard !path.isEmpty, isThere, isFolder else {
-            throw UsageError("--trace=\(path): there is no folder \(folder): make it, or name another file")
+            throw UsageError("--trace=\(path): directory \(folder) not found: create it, or choose another path")
         }
         guard files.isWritableFile(atPath: folder) else {
-            throw UsageError("--trace=\(path): files can't be made in \(folder): name another file")
+            throw UsageError("--trace=\(path): directory \(folder) is not writable: choose another path")
         }
         let type = try? files.attributesOfItem(atPath: url.path)[.type] as? FileAttributeType
         guard type == nil || type == .typeRegular else {
-            throw UsageError("--trace=\(path): that is no regular file, which could be replaced: name another one")
+            throw UsageError("--trace=\(path): exists and is not a regular file: choose another path")
         }
     }
 

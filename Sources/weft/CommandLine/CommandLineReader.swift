@@ -79,7 +79,7 @@ struct CommandLineReader {
         }
         let near = nearestName(to: word, among: names(below: command)).map { "; did you mean \($0)?" } ?? ""
         let known = names(below: command).joined(separator: ", ")
-        return "\(place) has no command \"\(word)\"\(near.isEmpty ? ": there are \(known)" : near)"
+        return "\(place) has no command \"\(word)\"\(near.isEmpty ? "; available commands: \(known)" : near)"
     }
 
     private static func names(below command: any ParsableCommand.Type) -> [String] {

@@ -107,7 +107,7 @@ final class Console: Sendable {
         case "on": return true
         case "off": return false
         case "auto": return isTerminal && (ProcessInfo.processInfo.environment["NO_COLOR"] ?? "").isEmpty
-        default: throw UsageError("--log-color-mode=\(mode): auto, on and off are known")
+        default: throw UsageError("--log-color-mode=\(mode): must be auto, on or off")
         }
     }
 

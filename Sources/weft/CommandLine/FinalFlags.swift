@@ -5,7 +5,7 @@ import ArgumentParser
 struct FinalRepoFlags: ParsableArguments {
     @Option(
         help: ArgumentHelp(
-            "Repo that final images are copied to; the build report then names them there.", valueName: "repo"))
+            "Repo to copy final images to; the build report refers to these copies.", valueName: "repo"))
     var finalRepo: String?
 
     static let environment: [EnvironmentFlag] = [EnvironmentFlag("--final-repo", .text)]
@@ -14,8 +14,8 @@ struct FinalRepoFlags: ParsableArguments {
 struct CustomTagFlags: ParsableArguments {
     @Option(
         help: ArgumentHelp(
-            "A further tag of each final image that is built, with %image%, %image_slug%, %image_safe_slug% or "
-                + "%image_content_based_tag% where there are several; may be repeated.", valueName: "tag"))
+            "Additional tag for each final image; with several images, include %image%, %image_slug%, "
+                + "%image_safe_slug% or %image_content_based_tag%; may be repeated."))
     var addCustomTag: [String] = []
 
     static let environment: [EnvironmentFlag] = [EnvironmentFlag("--add-custom-tag", .list)]

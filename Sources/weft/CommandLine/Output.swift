@@ -10,7 +10,7 @@ enum Output {
     static func print(_ text: String) {
         do { _ = try FileDescriptor.standardOutput.writeAll(text.utf8) } catch {
             // Who closed the pipe has what was wanted.
-            if error as? Errno != .brokenPipe { Failure.print("standard output can't be written to: \(error)") }
+            if error as? Errno != .brokenPipe { Failure.print("cannot write to standard output: \(error)") }
             exit(1)
         }
     }

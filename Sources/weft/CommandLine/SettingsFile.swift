@@ -36,7 +36,7 @@ enum SettingsFile {
             _ = try MeshFiles(settings.tls).read(for: settings)
             return settings
         } catch {
-            unfit("the mesh of \(path) is not used: \(error)")
+            unfit("ignoring the mesh config \(path): \(error)")
             return nil
         }
     }

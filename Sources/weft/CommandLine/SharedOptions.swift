@@ -8,7 +8,7 @@ struct ProjectFlags: ParsableArguments {
     var dir: String?
 
     @Option(
-        help: ArgumentHelp("Work tree that holds the project (default: found upwards).", valueName: "path"),
+        help: ArgumentHelp("Git work tree of the project (default: search upwards).", valueName: "path"),
         completion: .directory)
     var gitWorkTree: String?
 
@@ -22,7 +22,7 @@ struct ProjectFlags: ParsableArguments {
         completion: .directory)
     var configTemplatesDir: String?
 
-    @Option(help: ArgumentHelp("Where to keep the rendered configuration.", valueName: "path"), completion: .file())
+    @Option(help: ArgumentHelp("File to save the rendered config to.", valueName: "path"), completion: .file())
     var configRenderPath: String?
 
     @Option(
@@ -30,32 +30,32 @@ struct ProjectFlags: ParsableArguments {
         completion: .file())
     var giterminismConfig = "werf-giterminism.yaml"
 
-    @Flag(help: "Read configuration and Dockerfiles from disk, and drop giterminism's restrictions.")
+    @Flag(help: "Read the configuration and Dockerfiles from disk, and disable giterminism restrictions.")
     var looseGiterminism = false
 
-    @Flag(help: "Build from the work tree as it is, without a commit of your own.")
+    @Flag(help: "Development mode: include uncommitted changes.")
     var dev = false
 
-    @Option(help: ArgumentHelp("Branch that keeps the commits of --dev.", valueName: "name"))
+    @Option(help: ArgumentHelp("Branch for the commits that --dev creates.", valueName: "name"))
     var devBranch = "_werf-dev"
 
-    @Option(help: ArgumentHelp("Pattern of files that --dev leaves out; may be repeated.", valueName: "pattern"))
+    @Option(help: ArgumentHelp("Pattern of files that --dev ignores; may be repeated.", valueName: "pattern"))
     var devIgnore: [String] = []
 
     @Option(help: ArgumentHelp("Name of the environment, `.Env` in templates.", valueName: "name"))
     var env = ""
 
-    @Flag(help: "Show what templates print with printf_debug and its kin.")
+    @Flag(help: "Show the output of printf_debug and the other template debug functions.")
     var debugTemplates = false
 
     @Option(
-        help: ArgumentHelp("Platforms to build for; only the host's own works in this version.", valueName: "os/arch"))
+        help: ArgumentHelp("Platforms to build for; only the host platform is supported.", valueName: "os/arch"))
     var platform: [String] = []
 
     /// As in werf, not in the help.
     @Option(
         name: [.long, .customShort("N")],
-        help: ArgumentHelp("Name of the project in the place of the configuration's.", visibility: .hidden))
+        help: ArgumentHelp("Override the project name in the configuration.", visibility: .hidden))
     var projectName: String?
 
     static let environment: [EnvironmentFlag] = [
@@ -70,24 +70,24 @@ struct ProjectFlags: ParsableArguments {
 }
 
 struct RepoFlags: ParsableArguments {
-    @Option(help: ArgumentHelp("Where stages are published: a registry's repository, or :local.", valueName: "repo"))
+    @Option(help: ArgumentHelp("Repo to publish stages to: a registry repository, or :local.", valueName: "repo"))
     var repo = ":local"
 
     @Option(
         help: ArgumentHelp(
-            "Repo whose stages are used, too: copied into --repo, never written; may be repeated.", valueName: "repo"))
+            "Read-only repo whose stages are reused and copied into --repo; may be repeated.", valueName: "repo"))
     var secondaryRepo: [String] = []
 
     @Option(
         help: ArgumentHelp(
-            "Repo near this host that layers are fetched from first, and copied to; may be repeated.",
+            "Nearby repo used as a cache: layers are pulled from it first, and copied to it; may be repeated.",
             valueName: "repo"))
     var cacheRepo: [String] = []
 
     @Flag(help: "Use plain HTTP for the registry.")
     var insecureRegistry = false
 
-    @Flag(help: "Do not check the registry's certificate.")
+    @Flag(help: "Skip verification of the registry's TLS certificate.")
     var skipTlsVerifyRegistry = false
 
     @Option(help: ArgumentHelp("Mirror of docker.io (https only); may be repeated.", valueName: "address"))
@@ -100,7 +100,7 @@ struct RepoFlags: ParsableArguments {
 
     @Option(
         help: ArgumentHelp(
-            "Directory of locks shared with werf (default: ~/.werf); WERF_HOME goes first.", valueName: "path"),
+            "Directory of locks shared with werf (default: ~/.werf); WERF_HOME overrides it.", valueName: "path"),
         completion: .directory)
     var homeDir: String?
 
@@ -110,26 +110,26 @@ struct RepoFlags: ParsableArguments {
     @Option(
         name: [.customLong("synchronization"), .customShort("S")],
         help: ArgumentHelp(
-            "Where all who publish to --repo hold their locks, as in werf: :local, http[s]://HOST:PORT, or "
-                + "kubernetes://NAMESPACE[:CONTEXT][@CONFIG]; or mesh: at its voters.", valueName: "address"))
+            "Lock server shared by all builds that publish to --repo, as in werf: :local, http[s]://HOST:PORT or "
+                + "kubernetes://NAMESPACE[:CONTEXT][@CONFIG]; or mesh, to use the mesh's voters."))
     var synchronization: String?
 
     @Option(
         help: ArgumentHelp(
-            "Kubeconfig of --synchronization=kubernetes://… (default: ~/.kube/config).", valueName: "path"),
+            "Kubeconfig for --synchronization=kubernetes://… (default: ~/.kube/config).", valueName: "path"),
         completion: .file())
     var kubeConfig: String?
 
-    @Option(help: ArgumentHelp("The same as base64.", valueName: "text"))
+    @Option(help: ArgumentHelp("Kubeconfig contents, base64-encoded.", valueName: "text"))
     var kubeConfigBase64: String?
 
-    @Option(help: ArgumentHelp("Context of the kubeconfig (default: its current one).", valueName: "name"))
+    @Option(help: ArgumentHelp("Kubeconfig context (default: the current context).", valueName: "name"))
     var kubeContext: String?
 
     @Option(
         help: ArgumentHelp(
-            "Config of a client of a mesh, whose nodes then build (default: $WEFT_MESH, ~/.weft/mesh.yaml; on a node's host "
-                + "/etc/weft/mesh.yaml); `none`: this host builds alone.",
+            "Client config of the mesh to build on (default: $WEFT_MESH, ~/.weft/mesh.yaml, or /etc/weft/mesh.yaml on "
+                + "a node's host); `none` builds locally.",
             valueName: "file"), completion: .file())
     var mesh: String?
 
@@ -148,25 +148,25 @@ struct RepoFlags: ParsableArguments {
 }
 
 struct LogFlags: ParsableArguments {
-    @Flag(help: "Only errors.")
+    @Flag(help: "Print only errors.")
     var logQuiet = false
 
-    @Flag(help: "More about what is decided.")
+    @Flag(help: "Print verbose output.")
     var logVerbose = false
 
-    @Flag(help: "Everything, for reports of faults.")
+    @Flag(help: "Print debug output, for bug reports.")
     var logDebug = false
 
-    @Option(help: ArgumentHelp("Colours: auto, on or off.", valueName: "mode"), completion: Completions.colourModes)
+    @Option(help: ArgumentHelp("Color output: auto, on or off.", valueName: "mode"), completion: Completions.colourModes)
     var logColorMode = "auto"
 
-    @Flag(inversion: .prefixedNo, help: "Blocks and borders; without, plain lines.")
+    @Flag(inversion: .prefixedNo, help: "Draw blocks and borders instead of plain lines.")
     var logPretty = true
 
-    @Option(help: ArgumentHelp("Width of lines (default: the terminal's, or 140).", valueName: "columns"))
+    @Option(help: ArgumentHelp("Line width (default: the terminal width, or 140).", valueName: "columns"))
     var logTerminalWidth: Int?
 
-    @Flag(help: "The time in front of every line.")
+    @Flag(help: "Prefix every line with the time.")
     var logTime = false
 
     static let environment: [EnvironmentFlag] = [
@@ -179,41 +179,41 @@ struct LogFlags: ParsableArguments {
 }
 
 struct BuildFlags: ParsableArguments {
-    @Flag(name: [.long, .customShort("p")], inversion: .prefixedNo, help: "Build independent stages at the same time.")
+    @Flag(name: [.long, .customShort("p")], inversion: .prefixedNo, help: "Build independent stages in parallel.")
     var parallel = true
 
     @Option(
         parsing: .unconditional,
-        help: ArgumentHelp("Stages at once on one node; -1: no limit.", valueName: "number"))
+        help: ArgumentHelp("Maximum concurrent stages per node; -1 for no limit.", valueName: "number"))
     var parallelTasksLimit = 5
 
-    @Flag(help: "After a failure go on with everything that does not depend on what failed.")
+    @Flag(help: "After a failure, keep building everything that does not depend on the failed stage.")
     var keepGoing = false
 
     @Flag(help: "Write a report of what was built.")
     var saveBuildReport = false
 
     @Option(
-        help: ArgumentHelp("The report's file: .json, .env, or no extension for .json.", valueName: "path"),
+        help: ArgumentHelp("Build report file: .json or .env; .json if it has no extension.", valueName: "path"),
         completion: .file())
     var buildReportPath = ".werf-build-report.json"
 
     @Flag(
         name: [.long, .customLong("require-built-images"), .customShort("Z")],
-        help: "Build nothing: fail when something is missing.")
+        help: "Do not build; fail if any image is missing from the repo.")
     var checkBuiltImages = false
 
-    @Flag(help: "Only images that are final.")
+    @Flag(help: "Select only final images.")
     var finalImagesOnly = false
 
     @Option(
         help: ArgumentHelp(
-            "How long publishing waits while the mesh's ledger can't be asked: 30s, 5m, 1h.", valueName: "time"))
+            "How long publishing waits while the ledger is unavailable, such as 30s, 5m or 1h.", valueName: "time"))
     var publishTimeout = "5m"
 
     func publishPatience() throws -> Duration {
         guard let span = TimeSpan(publishTimeout) else {
-            throw UsageError("--publish-timeout=\(publishTimeout): a time has a unit, as in 30s, 5m or 1h")
+            throw UsageError("--publish-timeout=\(publishTimeout): expected a duration such as 30s, 5m or 1h")
         }
         return span.duration
     }

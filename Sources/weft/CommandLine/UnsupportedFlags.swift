@@ -60,10 +60,10 @@ enum UnsupportedFlags {
     static let all: [UnsupportedFlag] =
         [
             UnsupportedFlag("--final-repo", .ofBuild), UnsupportedFlag("--add-custom-tag", .ofBuild, .list),
-            UnsupportedFlag("--use-custom-tag", .result, advice: "give images their tags with --add-custom-tag"),
+            UnsupportedFlag("--use-custom-tag", .result, advice: "tag images with --add-custom-tag"),
             UnsupportedFlag("--follow", .result, .isSet), UnsupportedFlag("--virtual-merge", .result, .isSet),
             UnsupportedFlag(
-                "--backend-network", .result, advice: "there are the networks default, host and none",
+                "--backend-network", .result, advice: "the supported networks are default, host and none",
                 known: BackendNetwork.allCases.map(\.rawValue)),
             UnsupportedFlag("--ssh-key", .speed, .list),
             UnsupportedFlag("--introspect-error", .result, .isSet),

@@ -7,43 +7,44 @@ import SystemPackage
 struct DigestCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "digest",
-        abstract: "Hash files and folders on disk.",
+        abstract: "Hash files and directories.",
         discussion: """
-            Of a file its SHA-256, as sha256sum prints it; of a folder Go's directory hash (h1:…), by which a staged \
-            COPY of that folder goes when its files are those of the commit. Below a folder links are not followed: a \
-            link to a file inside counts with that file's content, any other with its target.
+            Prints the SHA-256 of a file, like sha256sum, and Go's directory hash (h1:…) of a directory. A staged \
+            COPY uses the same hash in its cache key if the directory matches the commit. Symlinks within a directory \
+            are not traversed: a link to a file inside it is hashed as that file's content, any other link as its \
+            target path.
 
-            What was hashed is remembered in ~/.cache/weft by device, inode, size, times and mode, so that what did \
-            not change is not read again.
+            Hashes are cached in ~/.cache/weft by device, inode, size, timestamps and mode, so unchanged files are \
+            not read again.
 
             EXAMPLES
               weft digest app.tar                   like sha256sum
-              weft digest src                       one hash of a folder
-              weft digest --files src > SUMS        a line for each file below
-              sha256sum --check SUMS                the same, compared
-              weft digest --json src app.tar        for scripts
+              weft digest src                       one hash for a directory
+              weft digest --files src > SUMS        one line per file
+              sha256sum --check SUMS                verify those hashes
+              weft digest --json src app.tar        JSON output
             """)
 
-    @Argument(help: ArgumentHelp("Files and folders.", valueName: "path"), completion: .file())
+    @Argument(help: ArgumentHelp("Files and directories.", valueName: "path"), completion: .file())
     var paths: [String]
 
-    @Flag(help: "A line for each file below a folder, for sha256sum --check.")
+    @Flag(help: "Print one line per file in a directory, for sha256sum --check.")
     var files = false
 
-    @Flag(help: "JSON, for scripts.")
+    @Flag(help: "Print JSON.")
     var json = false
 
-    @Option(help: ArgumentHelp("Threads (default: one for each usable core).", valueName: "number"))
+    @Option(help: ArgumentHelp("Number of threads (default: one per available core).", valueName: "number"))
     var threads: Int?
 
-    @Flag(help: "Read everything, and remember nothing.")
+    @Flag(help: "Do not read or update the hash cache.")
     var noIndex = false
 
     static let threadsMax = 256
 
     func validate() throws {
         guard let threads, !(1...Self.threadsMax).contains(threads) else { return }
-        throw ValidationError("--threads=\(threads): from 1 to \(Self.threadsMax)")
+        throw ValidationError("--threads=\(threads): must be between 1 and \(Self.threadsMax)")
     }
 
     func run() throws {

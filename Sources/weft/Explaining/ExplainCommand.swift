@@ -8,14 +8,14 @@ import Reports
 struct ExplainCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "explain",
-        abstract: "Show what a build would see and do, and why. Builds nothing.",
+        abstract: "Show what a build would do and why, without building.",
         discussion: """
             weft explain IMAGE/STAGE is short for weft explain stage IMAGE/STAGE.
 
             EXAMPLES
-              weft explain config                the images of werf.yaml, checked
-              weft explain graph backend         its stages, and what they are built on
-              weft explain digests --json        every digest with all that it is made of
+              weft explain config                the validated images of werf.yaml
+              weft explain graph backend         its stages and their dependencies
+              weft explain digests --json        every digest with its inputs
               weft explain plan                  what a build would reuse, run and publish
               weft explain backend/RUN3          what changed since the last build
             """,
@@ -23,14 +23,14 @@ struct ExplainCommand: AsyncParsableCommand {
 
     struct Config: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "config", abstract: "The project as werf.yaml describes it, checked; no value of a secret.",
+            commandName: "config", abstract: "Show the validated werf.yaml project, without secret values.",
             discussion: """
                 EXAMPLES
                   weft explain config
                   weft explain config --json | jq '.images[].dockerfile'
                 """)
 
-        @Flag(help: "JSON, for scripts.")
+        @Flag(help: "Print JSON.")
         var json = false
 
         @OptionGroup(title: "Project") var project: ProjectFlags
@@ -45,9 +45,10 @@ struct ExplainCommand: AsyncParsableCommand {
 
     struct Graph: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "graph", abstract: "The stages of each image: what they do, and what they are built on.",
+            commandName: "graph", abstract: "Show each image's stages and their dependencies.",
             discussion: """
-                An image that uses one which is not built yet waits: its Dockerfile can't be read to the end.
+                An image that depends on an unbuilt image is shown as waiting: its Dockerfile cannot be fully \
+                evaluated yet.
 
                 EXAMPLES
                   weft explain graph
@@ -64,9 +65,9 @@ struct ExplainCommand: AsyncParsableCommand {
 
     struct Digests: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "digests", abstract: "Every stage's digest with its inputs by name, or what it waits for.",
+            commandName: "digests", abstract: "Show each stage's digest and inputs, or the stage it is waiting for.",
             discussion: """
-                Long inputs are cut; with --json they are whole.
+                Long inputs are truncated; --json prints them in full.
 
                 EXAMPLES
                   weft explain digests backend
@@ -83,7 +84,7 @@ struct ExplainCommand: AsyncParsableCommand {
 
     struct Plan: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "plan", abstract: "What a build that starts now would reuse, run and publish.",
+            commandName: "plan", abstract: "Show what a build would reuse, run and publish.",
             discussion: """
                 EXAMPLES
                   weft explain plan
@@ -105,21 +106,21 @@ struct ExplainCommand: AsyncParsableCommand {
     struct Stage: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "stage",
-            abstract: "Why one stage is rebuilt: which of its inputs changed since the last build.",
+            abstract: "Show why a stage is rebuilt: which of its inputs changed since the last build.",
             discussion: """
-                Stages are called as in the log of a build; an image's name alone means the whole image.
+                Use stage names as they appear in the build log. An image name alone selects the whole image.
 
                 EXAMPLES
                   weft explain backend/RUN3
                   weft explain backend/dockerfile
-                  weft explain backend --dev         with uncommitted changes
+                  weft explain backend --dev         include uncommitted changes
                 """)
 
         @Argument(
             help: ArgumentHelp("IMAGE/STAGE, or IMAGE.", valueName: "stage"), completion: Completions.images)
         var stage: String
 
-        @Flag(help: "JSON, for scripts.")
+        @Flag(help: "Print JSON.")
         var json = false
 
         @OptionGroup(title: "Repo") var repo: RepoFlags

@@ -6,11 +6,11 @@ import Reports
 
 struct ExplainFlags: ParsableArguments {
     @Argument(
-        help: ArgumentHelp("Images, with patterns; all when none is given.", valueName: "image"),
+        help: ArgumentHelp("Image names or patterns (default: all).", valueName: "image"),
         completion: Completions.images)
     var images: [String] = []
 
-    @Flag(help: "JSON, for scripts.")
+    @Flag(help: "Print JSON.")
     var json = false
 
     @OptionGroup(title: "Repo") var repo: RepoFlags

@@ -6,7 +6,7 @@ import Reports
 
 struct StageCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "stage", abstract: "Ask for stages.",
+        commandName: "stage", abstract: "Look up published stages.",
         discussion: """
             EXAMPLES
               weft stage image backend
@@ -22,7 +22,7 @@ struct StageCommand: AsyncParsableCommand {
                   weft stage image backend --repo registry.example.com/shop
                 """)
 
-        @Argument(help: "Name of the image; may be left away when there is only one.", completion: Completions.images)
+        @Argument(help: "Image name; optional if the project has only one image.", completion: Completions.images)
         var image: String?
 
         @OptionGroup(title: "Repo") var repo: RepoFlags
@@ -33,7 +33,7 @@ struct StageCommand: AsyncParsableCommand {
             let opened = try OpenedProject.open(project)
             let names = opened.project.images.map(\.name)
             guard let name = image ?? (names.count == 1 ? names.first : nil) else {
-                throw UsageError("say which image: \(names.joined(separator: ", "))")
+                throw UsageError("specify an image: \(names.joined(separator: ", "))")
             }
             let record = try await BuiltImage.find(name, opened, repo)
             Output.line(record.facts.name)

@@ -41,6 +41,6 @@ struct StageName {
         let titles = zip(stages, image.named.titles).filter { $0.0.publicity != .base }.map(\.1)
         let known = image.image.staged ? titles : [image.wholeTitle] + titles
         let near = nearestName(to: title, among: known).map { "; did you mean \($0)?" } ?? "."
-        throw UsageError("there is no stage \(title)\(near) There are: \(known.joined(separator: ", "))")
+        throw UsageError("there is no stage \(title)\(near) Available stages: \(known.joined(separator: ", "))")
     }
 }

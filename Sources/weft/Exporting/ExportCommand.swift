@@ -10,8 +10,8 @@ struct ExportCommand: AsyncParsableCommand {
         commandName: "export",
         abstract: "Build images if needed, and copy them to a registry or into files.",
         discussion: """
-            Labels that begin with "werf" are left out. With several images the name must tell them apart: \
-            %image%, %image_slug%, %image_safe_slug% and %image_content_based_tag% stand for words of the image.
+            Labels that begin with "werf" are removed. When exporting several images, make each name unique with one \
+            of the placeholders %image%, %image_slug%, %image_safe_slug% and %image_content_based_tag%.
 
             EXAMPLES
               weft export backend --tag registry.example.com/shop/backend:1.2
@@ -23,7 +23,7 @@ struct ExportCommand: AsyncParsableCommand {
             """)
 
     @Argument(
-        help: ArgumentHelp("Images to export, with patterns; all final ones when none is given.", valueName: "image"),
+        help: ArgumentHelp("Names or patterns of images to export (default: all final images).", valueName: "image"),
         completion: Completions.images)
     var images: [String] = []
 
@@ -47,7 +47,7 @@ struct ExportCommand: AsyncParsableCommand {
         let console = try Console(log)
         let opened = try OpenedProject.open(project, store: repo)
         let names = try opened.project.select(images, finalOnly: images.isEmpty || build.finalImagesOnly).chosen
-        guard !names.isEmpty else { throw UsageError("no image of \(opened.project.configPath) is final") }
+        guard !names.isEmpty else { throw UsageError("no final images in \(opened.project.configPath)") }
         for target in targets { try target.check(names, project: opened.project.name) }
         let parts = try NodeParts(repo, network: network.backendNetwork) { console.show($0) }
         do {
@@ -77,7 +77,7 @@ struct ExportCommand: AsyncParsableCommand {
         for text in texts.flatMap({ $0.split(separator: "\n").map(String.init) }) {
             let parts = text.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false)
             guard parts.count == 2, !parts[0].isEmpty else {
-                throw UsageError("--add-label=\(text): a label is NAME=VALUE")
+                throw UsageError("--add-label=\(text): expected NAME=VALUE")
             }
             labels[String(parts[0])] = String(parts[1])
         }
@@ -102,7 +102,7 @@ struct ExportCommand: AsyncParsableCommand {
 /// Where images go, and what is added to them.
 struct TargetFlags: ParsableArguments {
     @Option(
-        help: ArgumentHelp("Name in a registry, with %image% and its kin; may be repeated.", valueName: "repo:tag"))
+        help: ArgumentHelp("Name to push to, with placeholders like %image%; may be repeated.", valueName: "repo:tag"))
     var tag: [String] = []
 
     @Option(
@@ -111,6 +111,6 @@ struct TargetFlags: ParsableArguments {
             valueName: "place"))
     var output: [String] = []
 
-    @Option(help: ArgumentHelp("A label that is added; may be repeated.", valueName: "name=value"))
+    @Option(help: ArgumentHelp("Label to add; may be repeated.", valueName: "name=value"))
     var addLabel: [String] = []
 }

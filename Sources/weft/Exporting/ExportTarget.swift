@@ -16,7 +16,7 @@ enum ExportTarget {
 
     static func all(tags: [String], outputs: [String]) throws -> [ExportTarget] {
         guard !tags.isEmpty || !outputs.isEmpty else {
-            throw UsageError("say where to: --tag REPO:TAG, --output oci:DIR or docker-archive:FILE")
+            throw UsageError("specify a destination: --tag REPO:TAG, --output oci:DIR or docker-archive:FILE")
         }
         return try tags.map { .registry(try template($0, of: "--tag")) } + outputs.map(output)
     }
@@ -30,7 +30,7 @@ enum ExportTarget {
             return prefix == layoutPrefix
                 ? .layout(FilePath(String(path)), name: name) : .archive(FilePath(String(path)), name: name)
         }
-        throw UsageError("--output=\(text): oci:DIR and docker-archive:FILE are known, each with a :NAME behind it")
+        throw UsageError("--output=\(text): expected oci:DIR[:NAME] or docker-archive:FILE[:NAME]")
     }
 
     private static func template(_ text: String, of flag: String) throws -> TagTemplate {
@@ -68,10 +68,10 @@ enum ExportTarget {
         do {
             reference = try ImageReference(text)
         } catch {
-            throw UsageError("the image can't be called \"\(text)\": \(error)")
+            throw UsageError("invalid image name \"\(text)\": \(error)")
         }
         guard reference.digest == nil else {
-            throw UsageError("the image can't be called \"\(text)\": a digest comes from its content")
+            throw UsageError("invalid image name \"\(text)\": it must not contain a digest")
         }
         return reference
     }
@@ -83,7 +83,7 @@ enum ExportTarget {
             let name = try name(of: image, project: project, contentTag: TagTemplate.contentTagStub)
             if let other = taken[name] {
                 throw UsageError(
-                    "the images \(other) and \(image) would both be called \(name): put %image% into the name")
+                    "the images \(other) and \(image) would both be named \(name): add %image% to the name")
             }
             taken[name] = image
         }

@@ -16,7 +16,7 @@ struct EpochFile {
         let text = try String(contentsOfFile: path.string, encoding: .utf8)
         let word = String(text.drop(while: \.isWhitespace).reversed().drop(while: \.isWhitespace).reversed())
         guard !word.isEmpty, word.utf8.count <= Self.bytesMax else {
-            throw LedgerError.unreadable("the file \(path)", "it holds no epoch. Remove it to believe the ledger's")
+            throw LedgerError.unreadable("the file \(path)", "invalid epoch. Delete it to trust the ledger's epoch")
         }
         return word
     }

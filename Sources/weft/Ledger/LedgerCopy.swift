@@ -22,7 +22,7 @@ enum LedgerCopy {
         let path: FilePath
         let reason: String
 
-        var description: String { "\(path) is no whole copy of a ledger: \(reason)" }
+        var description: String { "\(path) is not a valid ledger backup: \(reason)" }
     }
 }
 
@@ -99,27 +99,27 @@ final class LedgerCopyReader: Sendable {
     private func check() throws {
         let size = try file.seek(offset: 0, from: .end)
         let least = LedgerCopy.heading.count + LedgerCopy.lengthBytes + LedgerCopy.digestBytes
-        guard size >= least else { throw damaged("it has \(size) bytes") }
+        guard size >= least else { throw damaged("too short (\(size) bytes)") }
         try file.seek(offset: 0, from: .start)
         var hasher = Hasher(.sha256)
         var left = Int(size) - LedgerCopy.digestBytes
         var isFirst = true
         while left > 0 {
             let piece = try read(min(left, Self.pieceBytes))
-            if isFirst, !piece.starts(with: LedgerCopy.heading) { throw damaged("it begins otherwise") }
+            if isFirst, !piece.starts(with: LedgerCopy.heading) { throw damaged("unrecognized header") }
             isFirst = false
             hasher.update(piece)
             left -= piece.count
         }
         guard try read(LedgerCopy.digestBytes) == BlobDigest(finishing: &hasher).rawBytes else {
-            throw damaged("its SHA-256 is another one")
+            throw damaged("SHA-256 checksum mismatch")
         }
         try file.seek(offset: Int64(LedgerCopy.heading.count), from: .start)
     }
 
     private func read(_ count: Int) throws -> [UInt8] {
         let bytes = try file.read(upTo: count)
-        guard bytes.count == count else { throw damaged("it ends too early") }
+        guard bytes.count == count else { throw damaged("unexpected end of file") }
         return bytes
     }
 
@@ -127,7 +127,7 @@ final class LedgerCopyReader: Sendable {
     func next() throws -> LedgerQuery? {
         let count = try read(LedgerCopy.lengthBytes).reduce(0) { $0 << 8 | Int($1) }
         guard count > 0 else { return nil }
-        guard count <= LedgerCopy.questionBytesMax else { throw damaged("a part has \(count) bytes") }
+        guard count <= LedgerCopy.questionBytesMax else { throw damaged("a chunk is too large (\(count) bytes)") }
         return try LedgerQuery(encoded: try read(count))
     }
 

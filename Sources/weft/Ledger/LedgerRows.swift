@@ -34,7 +34,7 @@ struct LedgerRow: Encodable {
         var lines = [
             "stage      \(stage)", "state      \(state)",
             "publisher  \(publisher)\(`class`.isEmpty ? "" : " (\(`class`))")",
-            "origin     \(origin == "tag" ? "the repo had it before the ledger did" : "built and proposed")",
+            "origin     \(origin == "tag" ? "imported from an existing tag in the repo" : "built and proposed")",
             "manifest   \(manifest)", "config     \(config)",
         ]
         lines += layers.map { "layer      \($0)" } + parents.map { "parent     \($0)" }
@@ -56,7 +56,7 @@ enum LedgerRows {
 
     static func stage(_ text: String) throws -> StageDigest {
         guard let digest = StageDigest(String(text.prefix { $0 != "-" })) else {
-            throw UsageError("\(text) is no digest of a stage: 56 hexadecimal digits")
+            throw UsageError("\(text) is not a stage digest: expected 56 hexadecimal digits")
         }
         return digest
     }
@@ -65,7 +65,7 @@ enum LedgerRows {
         for _ in 0..<listingsMax {
             do { return try await listed(ledger) } catch is ListingTooOld { continue }
         }
-        throw UsageError("the ledger changes faster than it can be listed: name a digest")
+        throw UsageError("the ledger changes faster than it can be listed: specify a digest")
     }
 
     private static func listed(_ ledger: LinkLedger) async throws -> [LedgerRow] {

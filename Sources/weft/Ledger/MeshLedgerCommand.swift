@@ -5,19 +5,20 @@ import Peering
 
 struct MeshLedgerCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "ledger", abstract: "What was published: agreed on by the mesh's voters.",
+        commandName: "ledger", abstract: "Manage the ledger, the replicated record of published stages.",
         discussion: """
-            Nodes that `ledger.voters` of their configs names keep one record of all publications, with etcd. A build \
-            that publishes to a registry records each stage there first: of two that build the same stage one wins, and \
-            the other goes on with the winner's. Without a majority of the voters building goes on and publishing waits.
+            The nodes listed in `ledger.voters` store a record of all published stages in etcd. A build that \
+            publishes to a registry records each stage in the ledger first. If two builds produce the same stage, one \
+            wins and the other continues with the winner's result. Without a quorum, builds keep running but \
+            publishing waits.
 
             EXAMPLES
-              weft mesh ledger init                     once, when the voters run
-              weft mesh ledger show                     repos that have records
+              weft mesh ledger init                     run once, after starting the voters
+              weft mesh ledger show                     list repos that have records
               weft mesh ledger show registry.example.com/shop
               weft mesh ledger show registry.example.com/shop DIGEST
-              weft mesh ledger save ledger.copy         a copy, for every night
-              weft mesh ledger restore ledger.copy      when all voters lost their data
+              weft mesh ledger save ledger.copy         back up the ledger, e.g. nightly
+              weft mesh ledger restore ledger.copy      if all voters lost their data
             """,
         subcommands: [
             MeshLedgerInitCommand.self, MeshLedgerShowCommand.self, MeshLedgerSaveCommand.self,
@@ -39,10 +40,10 @@ extension MeshFlags {
             case .voters: return try await voters.patiently(until: .now + patience, pause: Self.votersPause, question)
             case .none:
                 throw UsageError(
-                    "this mesh has no ledger: name one, three or five nodes under `ledger.voters` in all nodes' configs "
-                        + "(`weft ca init` does it for meshes of three nodes and more)")
+                    "this mesh has no ledger: list one, three or five nodes under `ledger.voters` in every node's "
+                        + "config (`weft ca init` does this for meshes of three or more nodes)")
             case .silence(let reasons):
-                throw UsageError("no node of the mesh answers:\n  " + reasons.joined(separator: "\n  "))
+                throw UsageError("no mesh node is reachable:\n  " + reasons.joined(separator: "\n  "))
             }
         }
     }
@@ -50,11 +51,11 @@ extension MeshFlags {
 
 struct MeshLedgerInitCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "init", abstract: "Make the ledger, once for a mesh.",
+        commandName: "init", abstract: "Initialize the ledger, once per mesh.",
         discussion: """
-            Gives the ledger its epoch, a random word that every voter and every repo remembers. A ledger that is there \
-            stays as it is. Waits for the voters to agree. Where their configs name `administrators`, one of those has to \
-            ask. After all voters lost their data it is `weft mesh ledger restore` that brings the ledger back.
+            Waits for a quorum and assigns the ledger its epoch, a random ID that every voter and repo stores. An \
+            existing ledger is left unchanged. If the voters' configs list `administrators`, only those may run this \
+            command. If all voters lost their data, use `weft mesh ledger restore` instead.
             """)
 
     @Option(help: "How long to wait for the voters, in seconds.")
@@ -63,7 +64,7 @@ struct MeshLedgerInitCommand: AsyncParsableCommand {
     @OptionGroup var flags: MeshFlags
 
     func validate() throws {
-        guard (0...86_400).contains(timeout) else { throw ValidationError("--timeout=\(timeout): 0 to 86400 seconds.") }
+        guard (0...86_400).contains(timeout) else { throw ValidationError("--timeout=\(timeout): must be 0 to 86400 seconds.") }
     }
 
     func run() async throws {
@@ -72,18 +73,18 @@ struct MeshLedgerInitCommand: AsyncParsableCommand {
         if flags.json { return try flags.show(["epoch": found]) }
         Output.line(
             found == EpochKey.epoch(of: proposed)
-                ? "the ledger is made: its epoch is \(found)" : "the ledger was made before: its epoch is \(found)")
+                ? "ledger initialized: its epoch is \(found)" : "ledger already initialized: its epoch is \(found)")
     }
 }
 
 struct MeshLedgerShowCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "show", abstract: "Repos of the ledger, a repo's publications, or all of one stage.")
+        commandName: "show", abstract: "List the ledger's repos, a repo's publications, or the records of one stage.")
 
-    @Argument(help: ArgumentHelp("As for `weft build --repo`.", valueName: "repo"))
+    @Argument(help: ArgumentHelp("Repo, as for `weft build --repo`.", valueName: "repo"))
     var repo: String?
 
-    @Argument(help: ArgumentHelp("Digest of a stage, or its tag.", valueName: "digest"))
+    @Argument(help: ArgumentHelp("Stage digest or tag.", valueName: "digest"))
     var digest: String?
 
     @OptionGroup var flags: MeshFlags

@@ -8,14 +8,15 @@ import SystemPackage
 
 struct MeshLedgerSaveCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "save", abstract: "Save the ledger to a file.",
+        commandName: "save", abstract: "Back up the ledger to a file.",
         discussion: """
-            All records, and what proves that a ledger made of them is this one's successor: keep the file as you keep keys. \
-            It replaces an older one when it is whole. Builds go on meanwhile. Administrators may do it, and clients whose \
-            classes may publish to all repos.
+            The backup contains all records and the secret that proves a restored ledger is this one's successor, so \
+            protect it like a private key. An existing file is replaced only once the backup is complete. Builds keep \
+            running during the backup. Allowed for administrators and for clients whose classes may publish to all \
+            repos.
             """)
 
-    @Argument(help: ArgumentHelp("Where to.", valueName: "file"), completion: .file())
+    @Argument(help: ArgumentHelp("Backup file to write.", valueName: "file"), completion: .file())
     var file: String
 
     @OptionGroup var flags: MeshFlags
@@ -54,29 +55,30 @@ struct MeshLedgerSaveCommand: AsyncParsableCommand {
         }
         if flags.json { return try flags.show(row) }
         Output.line(
-            "\(row.publications) publications of \(row.repos) repos are in \(row.file) (\(ReadableNumber.bytes(row.bytes)))"
+            "saved \(row.publications) publications of \(row.repos) repos to \(row.file) (\(ReadableNumber.bytes(row.bytes)))"
         )
     }
 }
 
 struct MeshLedgerRestoreCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "restore", abstract: "Bring the ledger back when all voters lost their data.",
+        commandName: "restore", abstract: "Restore the ledger from a backup after all voters lost their data.",
         discussion: """
-            One command, from wherever an administrator of the nodes is:
-              1. Start the nodes that were voters, with whatever disks they have now.
+            As an administrator of the nodes, from any host:
+              1. Start the former voters, with their current disks.
               2. weft mesh ledger restore FILE
-            They begin anew together, and get the records of FILE. Builds go on with the next one: what was published after \
-            the file was saved is found in the repos, by its tags. Repos and hosts know the ledger as the old one's successor.
+            The voters form a new etcd cluster and load the records from FILE. Builds can then publish again; stages \
+            published after the backup are recovered from their tags in the repos. Repos and hosts accept the \
+            restored ledger as the old one's successor.
 
-            While one voter has its data, nothing is lost: `weft mesh voter replace` brings back the others. Where those that \
-            have it are too few to agree, and will stay so, --discard lets them begin anew, too.
+            If a voter still has its data, nothing is lost: use `weft mesh voter replace` for the others. If the \
+            voters that have data can never form a quorum again, --discard resets them as well.
             """)
 
-    @Argument(help: ArgumentHelp("As `weft mesh ledger save` wrote it.", valueName: "file"), completion: .file())
+    @Argument(help: ArgumentHelp("Backup written by `weft mesh ledger save`.", valueName: "file"), completion: .file())
     var file: String
 
-    @Flag(help: "Voters that still have data begin anew, too.")
+    @Flag(help: "Also reset voters that still have data.")
     var discard = false
 
     @OptionGroup var voters: VoterFlags
@@ -91,21 +93,21 @@ struct MeshLedgerRestoreCommand: AsyncParsableCommand {
             return try await Self.restore(try LedgerCopyReader(FilePath(file)), changes)
         }
         if voters.flags.json { return try voters.flags.show(["epoch": epoch]) }
-        Output.line("the ledger is back with \(count) publications: its epoch is \(epoch)")
+        Output.line("ledger restored with \(count) publications: its epoch is \(epoch)")
     }
 
     private static func restore(_ copy: LedgerCopyReader, _ changes: VoterChanges) async throws -> (String, Int) {
         guard case .succeed(let before)? = try copy.next()?.question else { throw copy.damaged("it has no epoch") }
         var count = 0
         while let query = try copy.next() {
-            guard case .restore(let records) = query.question else { throw copy.damaged("a part is none of records") }
+            guard case .restore(let records) = query.question else { throw copy.damaged("a chunk does not contain records") }
             try await changes.patiently { try await $0.restore(query) }
             count += records.count
         }
         let key = EpochKey.draw()
         let epoch = try await changes.patiently { try await $0.succeed([key] + before) }
         guard epoch == EpochKey.epoch(of: key) else {
-            throw UsageError("somebody made a ledger meanwhile: its epoch is \(epoch)")
+            throw UsageError("the ledger was initialized by another client during the restore: its epoch is \(epoch)")
         }
         return (epoch, count)
     }

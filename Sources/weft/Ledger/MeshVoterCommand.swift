@@ -7,21 +7,21 @@ import SystemPackage
 
 struct MeshVoterCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "voter", abstract: "Who keeps the ledger; add, remove and replace voters.",
+        commandName: "voter", abstract: "List, add, remove and replace ledger voters (etcd members).",
         discussion: """
-            Voters are nodes that keep the record of what was published, with etcd. `ledger.voters` of the nodes' configs \
-            names those that begin it; from then on these commands say who they are, and configs need no change. Others go \
-            on publishing meanwhile. Any of the commands may be repeated when it was cut short.
+            Voters are the nodes that store the ledger in etcd. `ledger.voters` in the node configs lists the initial \
+            voters. After that, change the membership with these commands; the configs need no update. Publishing \
+            continues during a change. An interrupted command is safe to retry.
 
             EXAMPLES
-              weft mesh voter                    voters, and how they are
-              weft mesh voter add d              node d keeps the ledger, too
-              weft mesh voter remove a           node a keeps it no more
-              weft mesh voter replace a          a lost its disk: it gets the others' data
-              weft mesh voter replace a d        a is gone for good: d takes its place
+              weft mesh voter                    list voters and their status
+              weft mesh voter add d              add node d as a voter
+              weft mesh voter remove a           remove node a from the voters
+              weft mesh voter replace a          a lost its disk: resync from the others
+              weft mesh voter replace a d        a is permanently down: d replaces it
 
-            A node that never was a voter needs a certificate of the ledger: run the command where `weft ca init` ran, or \
-            name that folder with --dir. It issues one and sends it to the node.
+            A new voter needs a ledger certificate, which the command issues and sends to the node. Run it where you \
+            ran `weft ca init`, or pass the CA directory with --dir.
             """,
         subcommands: [
             MeshVoterListCommand.self, MeshVoterAddCommand.self, MeshVoterRemoveCommand.self,
@@ -36,7 +36,7 @@ struct VoterFlags: ParsableArguments {
     @OptionGroup var flags: MeshFlags
 
     func validate() throws {
-        guard (1...86_400).contains(timeout) else { throw ValidationError("--timeout=\(timeout): 1 to 86400 seconds.") }
+        guard (1...86_400).contains(timeout) else { throw ValidationError("--timeout=\(timeout): must be 1 to 86400 seconds.") }
     }
 
     /// Shows the voters as they are afterwards, where a script asks.
@@ -83,7 +83,7 @@ struct VoterRow: Encodable {
 }
 
 struct MeshVoterListCommand: AsyncParsableCommand {
-    static let configuration = CommandConfiguration(commandName: "list", abstract: "Voters, and how they are.")
+    static let configuration = CommandConfiguration(commandName: "list", abstract: "List voters and their status.")
 
     @OptionGroup var flags: MeshFlags
 
@@ -101,7 +101,7 @@ struct MeshVoterListCommand: AsyncParsableCommand {
 /// Where `weft ca init` ran.
 struct LedgerAuthorityFlags: ParsableArguments {
     @Option(
-        name: .customLong("dir"), help: "Folder of the authority, for a node without a certificate of the ledger.",
+        name: .customLong("dir"), help: "CA directory, needed if the node has no ledger certificate.",
         completion: .directory)
     var folder = "mesh"
 
@@ -110,8 +110,8 @@ struct LedgerAuthorityFlags: ParsableArguments {
 
 struct MeshVoterAddCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "add", abstract: "A node keeps the ledger, too.",
-        discussion: "It gets the data first, and then a vote. etcd has to be installed there (Debian: etcd-server).")
+        commandName: "add", abstract: "Add a node as a voter (etcd member).",
+        discussion: "The node joins as a learner and is promoted once in sync. It needs etcd (Debian: etcd-server).")
 
     @Argument(help: "Name of the node.")
     var node: String
@@ -121,14 +121,14 @@ struct MeshVoterAddCommand: AsyncParsableCommand {
 
     func run() async throws {
         let (node, files) = (node, authority.files)
-        try await voters.change("\(node) is a voter now") { try await $0.add(node, files) }
+        try await voters.change("\(node) is now a voter") { try await $0.add(node, files) }
     }
 }
 
 struct MeshVoterRemoveCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "remove", abstract: "A node keeps the ledger no more.",
-        discussion: "Refused when the others would have no majority. The node may be down.")
+        commandName: "remove", abstract: "Remove a node from the voters.",
+        discussion: "Fails if the remaining voters would have no quorum. The node may be down.")
 
     @Argument(help: "Name of the node.")
     var node: String
@@ -137,18 +137,18 @@ struct MeshVoterRemoveCommand: AsyncParsableCommand {
 
     func run() async throws {
         let node = self.node
-        try await voters.change("\(node) is no voter any more") { try await $0.remove(node) }
+        try await voters.change("\(node) is no longer a voter") { try await $0.remove(node) }
     }
 }
 
 struct MeshVoterReplaceCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "replace", abstract: "A voter whose data is gone begins anew, or another node takes its place.")
+        commandName: "replace", abstract: "Resync a voter that lost its data, or replace it with another node.")
 
     @Argument(help: "Name of the voter.")
     var node: String
 
-    @Argument(help: ArgumentHelp("The node that takes its place. (default: the same one)", valueName: "other"))
+    @Argument(help: ArgumentHelp("Replacement node. (default: the same node)", valueName: "other"))
     var other: String?
 
     @OptionGroup var authority: LedgerAuthorityFlags

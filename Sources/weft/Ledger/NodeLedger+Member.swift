@@ -50,11 +50,12 @@ extension VoterPart {
     func words(_ voter: NodeVoter) -> String? {
         switch self {
         case .lost:
-            "the data of the voter \(voter.name) is gone from \(voter.folder.data), and it was one of the ledger: it must not "
-                + "begin anew. `weft mesh voter replace \(voter.name)` takes it in as a new one; the others go on meanwhile"
+            "the data of voter \(voter.name) is missing from \(voter.folder.data); an existing member must not restart "
+                + "empty. Run `weft mesh voter replace \(voter.name)` to rejoin it as a new member; the other voters "
+                + "keep running"
         case .removed where voter.named.contains(voter.name):
-            "\(voter.name) is no voter of the ledger any more: take it from `ledger.voters` of its config, or take it in again "
-                + "with `weft mesh voter add \(voter.name)`"
+            "\(voter.name) is no longer a voter: remove it from `ledger.voters` in its config, or add it back with "
+                + "`weft mesh voter add \(voter.name)`"
         case .none, .removed, .begins, .joins, .goesOn: nil
         }
     }
@@ -82,7 +83,7 @@ extension NodeLedger {
             try await member.run()
             return .success(())
         } catch is MemberRemoved {
-            logger.notice("this node is no voter of the ledger any more: the others took it out")
+            logger.notice("this node is no longer a voter: it was removed from the etcd cluster")
             return Result { try voter.folder.leave() }
         } catch { return .failure(error) }
     }
@@ -91,15 +92,15 @@ extension NodeLedger {
         switch news {
         case .started(let process):
             state.withLock { $0.health.starts += 1 }
-            logger.notice("the ledger's member runs", metadata: ["process": "\(process)"])
+            logger.notice("etcd member started", metadata: ["process": "\(process)"])
         case .ready:
-            logger.notice("the ledger's voters agree")
+            logger.notice("the ledger has quorum")
             do { try voter.folder.write(.joined) } catch {
-                logger.error("that this voter has joined was not noted", metadata: ["reason": "\(error)"])
+                logger.error("cannot record that this voter joined", metadata: ["reason": "\(error)"])
             }
         case .ended(let code, let pause):
             settleReserve(voter)
-            logger.warning("the ledger's member ended", metadata: ["code": "\(code)", "next": "\(pause)"])
+            logger.warning("etcd member exited", metadata: ["code": "\(code)", "next": "\(pause)"])
         }
     }
 
@@ -114,7 +115,7 @@ extension NodeLedger {
                 return state.health
             }
             for alarm in alarms where !before.alarms.contains(alarm) {
-                logger.error("the ledger's member has the alarm \(alarm)")
+                logger.error("etcd member raised alarm \(alarm)")
             }
             if let voter, let member {
                 settleReserve(voter)
@@ -130,7 +131,7 @@ extension NodeLedger {
 
     private func makesRoom(_ member: MemberStatus, _ voter: NodeVoter, _ client: EtcdClient) async -> Bool {
         do { return try await makeRoom(member, voter, client) } catch {
-            logger.warning("the ledger's database gave back no room", metadata: ["reason": "\(error)"])
+            logger.warning("etcd defragmentation freed no space", metadata: ["reason": "\(error)"])
             return true
         }
     }
@@ -146,15 +147,15 @@ extension NodeLedger {
         let names = members.map(\.name).sorted()
         if before != members, !voter.named.isEmpty, names != voter.named.sorted() {
             logger.notice(
-                "the ledger's voters are others than those that the config begins it with",
+                "the current voters differ from the initial voters in the config",
                 metadata: ["voters": "\(names.joined(separator: " "))"])
         }
         guard member.leader == member.member else { return }
         for learner in members where learner.isLearner {
             do {
                 try await client.promoteMember(learner.id)
-                logger.notice("a voter more", metadata: ["voter": "\(learner.name)"])
-            } catch { logger.info("a voter has yet to get the data", metadata: ["reason": "\(error)"]) }
+                logger.notice("learner promoted to voter", metadata: ["voter": "\(learner.name)"])
+            } catch { logger.info("learner is not in sync yet", metadata: ["reason": "\(error)"]) }
         }
     }
 }

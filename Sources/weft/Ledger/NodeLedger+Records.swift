@@ -32,7 +32,7 @@ extension NodeLedger {
         guard let ledger else { throw trouble }
         if health.makesRoom { throw LedgerError.unavailable("this voter's database is being defragmented") }
         // It would find out itself, after etcd's 7 s.
-        if health.member?.leader == 0 { throw LedgerError.unavailable("no majority of the voters agrees on a leader") }
+        if health.member?.leader == 0 { throw LedgerError.unavailable("no quorum: the voters have no leader") }
         return ledger
     }
 
@@ -89,8 +89,8 @@ extension NodeLedger {
                 !EtcdRelease.isRight(version)
             else { continue }
             throw LedgerError.refused(
-                "the ledger can't be in the etcd at \(endpoint), which is \(version) and may lose what was published: install "
-                    + "3.4, or 3.5.3 and newer")
+                "cannot store the ledger in the etcd at \(endpoint): version \(version) can lose committed data. "
+                    + "Install 3.4, or 3.5.3 or newer")
         }
     }
 
@@ -117,14 +117,14 @@ extension NodeLedger {
         let agreed = try await MeshLedger.agree(on: repoNames, as: name, among: voters, client, prefix: prefix)
         if let replaced = agreed.replaced {
             logger.notice(
-                "repos have other names for the whole mesh from now on: those of this config's `ledger.repos`",
+                "the mesh-wide repo names changed to those in this config's `ledger.repos`",
                 metadata: ["names": "\(agreed.names.text)", "before": "\(replaced.text)"])
         }
         let ledger = MeshLedger(client, epoch: epoch, names: agreed, prefix: prefix, now: NodeParts.now)
         try await ledger.gather()
         if agreed.names.text != repoNames.text {
             logger.warning(
-                "other `ledger.repos` count than this config's: write the same into all, and restart the nodes",
+                "the mesh's `ledger.repos` differs from this config: use the same in all configs and restart the nodes",
                 metadata: ["names": "\(agreed.names.text)", "config": "\(repoNames.text)"])
         }
         return ledger
@@ -139,7 +139,7 @@ extension NodeLedger {
     /// Makes the ledger where there is none; gives its epoch.
     /// - Parameter keys: its own, and those of its predecessors.
     func initialise(_ keys: [String]) async throws -> String {
-        guard let key = keys.first else { throw LedgerError.refused("an epoch has a key") }
+        guard let key = keys.first else { throw LedgerError.refused("the request has no epoch key") }
         let client = try requireClient()
         try await requireRelease(client)
         return try await MeshLedger.initialise(

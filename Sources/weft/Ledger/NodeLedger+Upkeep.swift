@@ -28,9 +28,9 @@ extension NodeLedger {
         guard let alarm else { return true }
         if MemberUpkeep.mayWrite(size: size, quota: quota) {
             try await client.disarm(alarm)
-            logger.notice("the ledger takes publications again")
+            logger.notice("the ledger accepts publications again")
         } else {
-            logger.error("the ledger's records fill its quota: raise `ledger.quota` of all voters' configs")
+            logger.error("the ledger quota is exceeded: raise `ledger.quota` in all voters' configs")
         }
         return true
     }
@@ -54,7 +54,7 @@ extension NodeLedger {
             }
         }
         let size = try await client.status(of: endpoint).databaseBytes
-        logger.notice("the ledger's database gave back room", metadata: ["bytes": "\(member.databaseBytes - size)"])
+        logger.notice("etcd defragmentation freed space", metadata: ["bytes": "\(member.databaseBytes - size)"])
         return size
     }
 
@@ -72,7 +72,7 @@ extension NodeLedger {
         if isShort, !wasShort {
             logger.warning("\(ShortRoom.warning)", metadata: ["bytes": "\(used)", "quota": "\(quota)"])
         } else if wasShort, !isShort {
-            logger.notice("the ledger's records leave room again", metadata: ["bytes": "\(used)"])
+            logger.notice("ledger quota usage is back to normal", metadata: ["bytes": "\(used)"])
         }
         return isShort
     }
@@ -82,9 +82,9 @@ extension NodeLedger {
         do {
             switch try voter.folder.reserve.settle() {
             case .givenUp:
-                logger.error("the disk of the ledger is full: its reserve was given up. Make room there soon")
+                logger.error("the ledger's disk is full and its reserved space was released: free disk space soon")
             case .made, nil: break
             }
-        } catch { logger.warning("the ledger's disk has no reserve", metadata: ["reason": "\(error)"]) }
+        } catch { logger.warning("cannot reserve disk space for the ledger", metadata: ["reason": "\(error)"]) }
     }
 }

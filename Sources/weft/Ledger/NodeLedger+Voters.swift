@@ -26,7 +26,7 @@ extension NodeLedger {
 
     private func refuseForeign() throws(LedgerError) {
         guard voter == nil else { return }
-        throw .refused("the ledger is in an etcd of your own: its members are yours to change")
+        throw .refused("the ledger uses an external etcd: change its members with etcdctl")
     }
 
     /// Takes in a node's member, that gets the data first. Done twice it is done once.
@@ -36,7 +36,7 @@ extension NodeLedger {
             let members = try await client.members()
             guard !members.contains(where: { $0.peerURLs.contains(url) }) else { return }
             guard members.count < LedgerLimits.votersMax else {
-                throw LedgerError.refused("the ledger has \(members.count) voters: more would only make it slower")
+                throw LedgerError.refused("the ledger has \(members.count) voters and is at its limit")
             }
             _ = try await client.addMember(peerURLs: [url], asLearner: true)
         }
@@ -57,7 +57,7 @@ extension NodeLedger {
             // While one of them is not well, or a change is under way, etcd changes nothing: that passes.
             let passes = error.reason.contains("unhealthy") || error.reason.contains("too many learner")
             guard case .refused = error.kind, !passes else { throw LedgerError.unavailable(error.reason) }
-            throw LedgerError.refused("the voters' etcd says: \(error.reason)")
+            throw LedgerError.refused("etcd rejected the membership change: \(error.reason)")
         }
     }
 
@@ -65,16 +65,16 @@ extension NodeLedger {
     func join(_ order: VoterOrder) async throws -> VoterStatus {
         try refuseForeign()
         guard let voter else { return await status() }
-        guard !health.agrees else { throw LedgerError.refused("\(voter.name) is a voter, and well") }
+        guard !health.agrees else { throw LedgerError.refused("\(voter.name) is a healthy voter") }
         guard order.files != nil || voter.folder.hasFiles else {
-            throw LedgerError.refused("\(voter.name) has no certificate of the ledger")
+            throw LedgerError.refused("\(voter.name) has no ledger certificate")
         }
         try voter.folder.join(order)
         state.withLock { state in
             state.orders += 1
             state.health.part = .joins(VoterCircle(token: order.token, members: order.members))
         }
-        logger.notice("this node becomes a voter of the ledger")
+        logger.notice("this node is joining the ledger as a voter")
         return await status()
     }
 }

@@ -12,7 +12,7 @@ import SystemPackage
 final class NodeLedger: Sendable {
     struct State {
         var ledger: MeshLedger?
-        var trouble = LedgerError.unavailable("this voter starts")
+        var trouble = LedgerError.unavailable("this voter is starting")
         var health = VoterHealth()
         /// While there is an etcd to ask.
         var client: EtcdClient?
@@ -128,7 +128,7 @@ final class NodeLedger: Sendable {
             return .zero
         } catch {
             fail(.unavailable("\(error)"))
-            logger.error("this voter of the ledger does not run", metadata: ["reason": "\(error)"])
+            logger.error("this ledger voter is not running", metadata: ["reason": "\(error)"])
             return Self.memberPause
         }
     }
@@ -136,7 +136,7 @@ final class NodeLedger: Sendable {
     private func note(_ part: VoterPart) {
         state.withLock { $0.health.part = part }
         guard [.none, .removed, .lost].contains(part) else { return }
-        fail(.unavailable("this node is no voter of the ledger"))
+        fail(.unavailable("this node is not a voter"))
         voter?.world.votes(false)
     }
 

@@ -99,8 +99,8 @@ struct NodeVoter: Sendable {
         let voters: [String]
 
         var description: String {
-            "`ledger.voters` of the config has \(name), and the ledger is kept by \(voters.joined(separator: ", ")) already: "
-                + "`weft mesh voter add \(name)` takes it in"
+            "`ledger.voters` in the config lists \(name), but the ledger already has the voters "
+                + "\(voters.joined(separator: ", ")): add it with `weft mesh voter add \(name)`"
         }
     }
 }

@@ -4,8 +4,8 @@ import Mesh
 
 enum ShortRoom {
     static let warning =
-        "the ledger's records fill more than \(MemberUpkeep.usedPercentMax) % of its quota: raise `ledger.quota` of all voters' "
-        + "configs, or soon nothing can be published"
+        "the ledger uses more than \(MemberUpkeep.usedPercentMax) % of its quota: raise `ledger.quota` in all voters' "
+            + "configs, or publishing will soon fail"
 }
 
 extension VoterStatus {

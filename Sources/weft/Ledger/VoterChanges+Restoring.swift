@@ -12,8 +12,8 @@ extension VoterChanges {
         if let well = found.first(where: { $0.status?.agrees == true }) {
             guard well.status?.word == "not made" else {
                 throw UsageError(
-                    "the ledger is there: \(well.name) is a voter, and well. `weft mesh voter replace` brings back one that lost "
-                        + "its data")
+                    "the ledger still exists: \(well.name) is a healthy voter. Use `weft mesh voter replace` for a "
+                        + "voter that lost its data")
             }
             return
         }
@@ -25,15 +25,15 @@ extension VoterChanges {
         guard doubtful.isEmpty || discards else {
             throw UsageError(
                 "\(doubtful.joined(separator: ", ")) may still have the ledger's data: start the other voters, and use "
-                    + "`weft mesh voter replace` for those that lost it. If they will never agree again, --discard lets all "
-                    + "begin anew")
+                    + "`weft mesh voter replace` for those that lost it. If they can never form a quorum again, pass "
+                    + "--discard to reset all voters")
         }
         let members = found.map { row in
             LedgerMember(name: row.name, id: 0, url: row.status?.url ?? "", isLearner: false, isStarted: false)
         }
         let token = "weft-ledger-" + EpochKey.draw()
         for row in found { try await order(VoterOrder(members: members, files: nil, token: token), to: row.name) }
-        Failure.note("\(found.map(\.name).joined(separator: ", ")) begin the ledger anew")
+        Failure.note("starting a new ledger on \(found.map(\.name).joined(separator: ", "))")
     }
 }
 

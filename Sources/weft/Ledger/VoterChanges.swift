@@ -26,7 +26,7 @@ struct VoterChanges {
         voters = LedgerVoters(client.links, join: client.join)
         guard try await voters.find() == .voters else {
             throw UsageError(
-                "this mesh has no ledger: name its first voters under `ledger.voters` in all nodes' configs")
+                "this mesh has no ledger: list its initial voters under `ledger.voters` in every node's config")
         }
     }
 
@@ -86,13 +86,13 @@ struct VoterChanges {
             let others = members.filter { $0.url != status.url }
             try await order(VoterOrder(members: others, files: files), to: name)
         }
-        try await wait("\(name) gets the ledger's data") { await self.status(of: name)?.agrees == true }
+        try await wait("\(name) is syncing the ledger") { await self.status(of: name)?.agrees == true }
     }
 
     /// A node that can become a voter.
     private func candidate(_ name: String, _ authority: AuthorityFolder) async throws -> VoterStatus {
         guard let status = await status(of: name) else { throw silent(name) }
-        guard !status.agrees else { throw UsageError("\(name) is a voter already") }
+        guard !status.agrees else { throw UsageError("\(name) is already a voter") }
         if !status.hasFiles { _ = try Self.ledgerAuthority(authority, for: name) }
         return status
     }
@@ -108,7 +108,7 @@ struct VoterChanges {
     func replace(_ name: String, by other: String, _ authority: AuthorityFolder) async throws {
         let roll = try await roll()
         if name == other, roll[name]?.status?.agrees == true {
-            throw UsageError("\(name) is a voter, and well: there is nothing to replace")
+            throw UsageError("\(name) is a healthy voter: there is nothing to replace")
         }
         // Before anything is changed.
         _ = try await candidate(other, authority)
@@ -121,7 +121,7 @@ struct VoterChanges {
         guard known.contains(name) else {
             return UsageError("the mesh has no node \(name); it has \(known.joined(separator: ", "))")
         }
-        return UsageError("the node \(name) does not answer: start it first, or choose another one")
+        return UsageError("the node \(name) is unreachable: start it first, or choose another one")
     }
 
     func order(_ order: VoterOrder, to name: String) async throws {
@@ -145,8 +145,8 @@ struct VoterChanges {
         while await !isDone() {
             guard start.duration(to: .now) < limit else {
                 throw UsageError(
-                    "\(what), and is not ready after \(limit.components.seconds) s. It goes on by itself: `weft mesh voter` "
-                        + "shows how far it is")
+                    "\(what), and is not ready after \(limit.components.seconds) s. This continues in the background: "
+                        + "check its status with `weft mesh voter`")
             }
             try await Task.sleep(for: Self.pause)
         }
@@ -156,7 +156,7 @@ struct VoterChanges {
     private static func issue(_ name: String, _ url: String, _ folder: AuthorityFolder) throws -> VoterFiles {
         let authority = try ledgerAuthority(folder, for: name)
         guard let host = Endpoint(String(url.drop { $0 != "/" }.dropFirst(2)))?.host else {
-            throw UsageError("\(name) says to be reached at \(url), which is no address")
+            throw UsageError("\(name) advertises an invalid address: \(url)")
         }
         let subject = try CertificateSubject(name: name, role: .node, addresses: [try HostAddress(host)])
         _ = try folder.issueLedger(to: subject, by: authority)
@@ -166,8 +166,8 @@ struct VoterChanges {
     private static func ledgerAuthority(_ folder: AuthorityFolder, for name: String) throws -> LedgerAuthority {
         guard let authority = try folder.ledgerAuthority() else {
             throw UsageError(
-                "\(name) has no certificate of the ledger, and its authority is not in \(folder.path): run this where "
-                    + "`weft ca init` ran, or say where that folder is with --dir")
+                "\(name) has no ledger certificate, and no CA was found in \(folder.path): run this where you ran "
+                    + "`weft ca init`, or pass the CA directory with --dir")
         }
         return authority
     }

@@ -29,7 +29,7 @@ struct VoterFolder: Sendable {
     func note() throws -> VoterNote? {
         guard let text = try CertificateFiles.readIfPresent(notePath) else { return nil }
         guard let note = VoterNote(text) else {
-            throw UsageError("\(notePath) is no note of a voter. `weft mesh voter replace` makes the node a new one")
+            throw UsageError("malformed voter state file \(notePath): run `weft mesh voter replace` to rejoin the node")
         }
         return note
     }

@@ -20,7 +20,7 @@ enum LockListener {
                 address: host, port: endpoint.port, tls: nil, service: service, limits: limits, logger: logger)
         } catch TransportFailure.unreachable(let reason) {
             throw UsageError(
-                "no locks can be served at \(endpoint): another program has the port, or the address is none of this host's "
+                "cannot serve locks at \(endpoint): the port is in use, or the address does not belong to this host "
                     + "(\(reason))")
         }
     }

@@ -24,7 +24,7 @@ struct NodeLocks: Sendable {
 
     func listen(_ logger: Logger) async throws -> Listener {
         let listener = try await LockListener.bind(address, leases, logger: logger)
-        logger.notice("builds by werf get their locks here", metadata: ["address": "http://\(address)"])
+        logger.notice("serving locks for werf builds", metadata: ["address": "http://\(address)"])
         return listener
     }
 

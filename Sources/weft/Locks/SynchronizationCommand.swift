@@ -10,46 +10,46 @@ import Transport
 struct SynchronizationCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "synchronization",
-        abstract: "Serve werf's locks: builds of several hosts publish one after the other.",
+        abstract: "Run a werf-compatible lock server, to serialize publishing across hosts.",
         discussion: """
-            Runs until SIGTERM or Ctrl-C. Who holds which lock is kept on the disk: builds that hold locks go on when the \
-            server is started again. For locks that outlive a host use nodes of a mesh: `locks` in their configs.
+            Runs until SIGTERM or Ctrl-C. Locks are stored on disk, so builds keep their locks across a server \
+            restart. For locks that survive a host failure, use mesh nodes with `locks` in their configs.
 
             EXAMPLES
               weft synchronization --host 0.0.0.0
               werf build --repo REPO --synchronization http://HOST:55581
-                                        the same address for all that publish to REPO
+                                        use one address for all builds of REPO
               curl http://HOST:55581/health
             """)
 
-    @Option(help: ArgumentHelp("Address to listen at.", valueName: "address"))
+    @Option(help: ArgumentHelp("Address to listen on.", valueName: "address"))
     var host = "localhost"
 
-    @Option(help: ArgumentHelp("Port to listen at.", valueName: "number"))
+    @Option(help: ArgumentHelp("Port to listen on.", valueName: "number"))
     var port = 55_581
 
     @Option(
         help: ArgumentHelp(
-            "Where leases are kept (default: synchronization_server/lock_manager in ~/.werf).", valueName: "path"),
+            "Directory of lock leases (default: synchronization_server/lock_manager in ~/.werf).", valueName: "path"),
         completion: .directory)
     var localLockManagerBaseDir: String?
 
-    @Option(help: ArgumentHelp("werf's home (default: ~/.werf); WERF_HOME goes first.", valueName: "path"))
+    @Option(help: ArgumentHelp("werf home directory (default: ~/.werf); WERF_HOME overrides it.", valueName: "path"))
     var homeDir: String?
 
-    @Flag(help: "Keep leases on this host: there is no other way, so it says nothing.")
+    @Flag(help: "Accepted for werf compatibility; no effect. Leases are always stored on this host.")
     var local = false
 
     @Flag(help: ArgumentHelp("Keep leases in Kubernetes: not supported.", visibility: .hidden))
     var kubernetes = false
 
-    @Option(help: ArgumentHelp("Of werf, without effect.", visibility: .hidden))
+    @Option(help: ArgumentHelp("Accepted for werf compatibility; no effect.", visibility: .hidden))
     var ttl: String?
 
-    @Option(help: ArgumentHelp("Of werf, without effect.", visibility: .hidden))
+    @Option(help: ArgumentHelp("Accepted for werf compatibility; no effect.", visibility: .hidden))
     var localStagesStorageCacheBaseDir: String?
 
-    @Option(help: ArgumentHelp("Of werf, without effect.", visibility: .hidden))
+    @Option(help: ArgumentHelp("Accepted for werf compatibility; no effect.", visibility: .hidden))
     var kubernetesNamespacePrefix: String?
 
     @OptionGroup var log: LogFlags
@@ -83,18 +83,18 @@ struct SynchronizationCommand: AsyncParsableCommand {
         signals.call { stop.finish() }
         for await _ in stopped {}
         await listener.drain(within: Self.answerTime)
-        logger.notice("the lock server has ended; builds go on when it is started again")
+        logger.notice("the lock server stopped; builds resume when it is restarted")
     }
 
     private func endpoint() throws -> Endpoint {
         guard !kubernetes else {
             throw UsageError(
-                "--kubernetes: leases are kept on this host only. For locks that outlive a host use nodes of a mesh: "
-                    + "`locks` in their configs")
+                "--kubernetes is not supported: leases are stored on this host only. For locks that survive a host "
+                    + "failure, use mesh nodes with `locks` in their configs")
         }
         let endpoint = Endpoint(host: host, port: port)
         guard Endpoint(endpoint.description) == endpoint else {
-            throw UsageError("\(endpoint) is no address to listen at: write --host=0.0.0.0 --port=55581, for example")
+            throw UsageError("invalid listen address \(endpoint): use --host=0.0.0.0 --port=55581, for example")
         }
         return endpoint
     }

@@ -58,7 +58,7 @@ struct CertificateRenewal {
             let owner = try PeerIdentity(certificate: query.certificate)
             // A link lasts for months: its owner may have other classes by now.
             guard authority.hasSigned(query.certificate), owner.name == peer.name, owner.role == peer.role else {
-                return .refused(reason: "that is not the certificate of `\(peer.name)`")
+                return .refused(reason: "the certificate does not belong to `\(peer.name)`")
             }
             let request = try CertificateRequest(der: query.request)
             let isListed = clients.contains { $0.names(owner) }
@@ -109,7 +109,7 @@ struct CertificateRenewal {
         }
         if let first { return try take(first, key) }
         let answers = [own] + failures.compactMap { ($0 as? NotGranted)?.answer }
-        return .failed(answers.compactMap(\.refusal).last ?? "no node has the authority's key (tls.authorityKey)")
+        return .failed(answers.compactMap(\.refusal).last ?? "no node has the CA key (tls.authorityKey)")
     }
 
     private func take(_ given: Given, _ key: NodeKey) throws -> Outcome {

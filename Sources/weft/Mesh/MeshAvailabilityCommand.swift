@@ -15,18 +15,18 @@ private struct AvailabilityRow: Encodable {
 
 struct MeshAvailabilityCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "availability", abstract: "Who holds what, as the node that answers heard it.",
+        commandName: "availability", abstract: "Show which nodes have each stage, layer or blob.",
         discussion: """
-            Nodes tell each other which steps, layers and blobs they hold; news take a second or two. What was heard is a \
-            hint where to ask first, never a promise.
+            Nodes advertise their steps, layers and blobs by gossip; updates take a second or two. The output is one \
+            node's view: a hint about where to fetch from first, not a guarantee.
 
             EXAMPLES
-              weft mesh availability                 how much each node holds
-              weft mesh availability DIGEST       who holds a stage, by digest or tag
-              weft mesh availability sha256:5f2…  who holds a layer (diff id) or a blob
+              weft mesh availability              number of items on each node
+              weft mesh availability DIGEST       nodes with a stage, by digest or tag
+              weft mesh availability sha256:5f2…  nodes with a layer (diff ID) or blob
             """)
 
-    @Argument(help: ArgumentHelp("Digest of a stage, its tag, or a layer's or blob's.", valueName: "digest"))
+    @Argument(help: ArgumentHelp("Stage digest or tag, or layer or blob digest.", valueName: "digest"))
     var digest: String?
 
     @OptionGroup var flags: MeshFlags
@@ -40,7 +40,7 @@ struct MeshAvailabilityCommand: AsyncParsableCommand {
         guard isAll else { return try show(answer.holders) }
         let rows = answer.rows.map { AvailabilityRow(name: $0.name, holds: $0.count, isLiar: $0.isLiar) }
         guard !flags.json else { return try flags.show(rows) }
-        let table = rows.map { [$0.name, "\($0.holds)", $0.isLiar ? "asked last: said what is not so" : ""] }
+        let table = rows.map { [$0.name, "\($0.holds)", $0.isLiar ? "deprioritized: advertised content it lacks" : ""] }
         Output.line(TextTable.lines([["NODE", "HOLDS", ""]] + table).joined(separator: "\n"))
     }
 
@@ -48,7 +48,7 @@ struct MeshAvailabilityCommand: AsyncParsableCommand {
         var nodes: [String] = []
         for node in holders.flatMap(\.nodes) where !nodes.contains(node) { nodes.append(node) }
         guard !flags.json else { return try flags.show(["holders": nodes]) }
-        Output.line(nodes.isEmpty ? "no node is known to hold it" : nodes.joined(separator: "\n"))
+        Output.line(nodes.isEmpty ? "no node advertises it" : nodes.joined(separator: "\n"))
     }
 
     /// A result is told of in the name of the class that it was made for.
@@ -58,7 +58,7 @@ struct MeshAvailabilityCommand: AsyncParsableCommand {
         }
         guard let step = StageDigest(String(text.prefix { $0 != "-" })) else {
             throw UsageError(
-                "\(text) is no digest: a stage's has 56 hexadecimal digits, a layer's or blob's sha256: and 64")
+                "invalid digest \(text): expected 56 hex digits for a stage, or sha256: and 64 for a layer or blob")
         }
         return ([""] + classes).map { HeldName(step: StepScope.key(of: step, $0)) }
     }

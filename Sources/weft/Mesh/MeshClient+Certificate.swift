@@ -15,22 +15,22 @@ extension MeshClient {
         let problem = own.role == .node ? "its node has not renewed it" : await renew()
         guard let problem else { return }
         warn(
-            "the certificate of \(own.name) ends at \(Clock.text(own.notAfter)); `weft ca renew \(own.name)` makes a new one "
-                + "where the authority's key is (\(problem))")
+            "the certificate of \(own.name) expires at \(Clock.text(own.notAfter)); run `weft ca renew \(own.name)` on "
+                + "the host with the CA key (\(problem))")
     }
 
     /// Why there is no new one; nil when there is.
     private func renew() async -> String? {
         await withTaskGroup(of: String?.self) { group in
             group.addTask {
-                guard let nodes = try? await members() else { return "no node answers" }
+                guard let nodes = try? await members() else { return "no node is reachable" }
                 do {
                     return try await renew(from: nodes, CertificateRenewal.asking(over: links))
                 } catch { return "\(error)" }
             }
             group.addTask {
                 try? await Task.sleep(for: Self.renewalTimeMax)
-                return "the nodes did not answer in time"
+                return "the renewal request timed out"
             }
             defer { group.cancelAll() }
             return await group.next() ?? nil
@@ -45,7 +45,7 @@ extension MeshClient {
             // Where the folder is a copy that is thrown away, nobody would know before the original ends.
             warn(
                 "the certificate of \(peer.name) was renewed until \(Clock.text(peer.notAfter)), in "
-                    + "\(settings.certificate). Hosts that are given copies of it need this one")
+                    + "\(settings.certificate). Update any copies of it on other hosts")
         case .notDue: break
         }
         // Where it is not due any more, another command of this host has renewed it.

@@ -127,6 +127,6 @@ struct MeshClient {
         let (desk, failures) = try await firstAnswer(of: join) { [links] in try await links.node(at: $0).desk }
         if let desk { return desk }
         let reasons = zip(join, failures).map { "\($0): \($1)" }
-        throw UsageError("no node of the mesh answers:\n  " + reasons.joined(separator: "\n  "))
+        throw UsageError("no mesh node is reachable:\n  " + reasons.joined(separator: "\n  "))
     }
 }

@@ -10,22 +10,22 @@ import Peering
 struct MeshCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "mesh",
-        abstract: "Look at a mesh, and drain its nodes.",
+        abstract: "Inspect and administer a mesh.",
         discussion: """
-            The mesh is the one of --mesh FILE, $WEFT_MESH or ~/.weft/mesh.yaml; on a node's host of \
-            \(SettingsFile.clientOfHost), too.
+            The client config is read from --mesh FILE, $WEFT_MESH or ~/.weft/mesh.yaml, or on a node's host from \
+            \(SettingsFile.clientOfHost).
 
             EXAMPLES
-              weft mesh status             nodes, what they do, and where they are
-              weft mesh members --json     as membership sees them, for scripts
-              weft mesh availability       how much each node holds, by gossip
-              weft mesh availability sha256:5f2…   who has this layer or blob
-              weft mesh home DIGEST        which node keeps the claim of a stage
-              weft mesh drain b            node b takes no more work
-              weft mesh drain b --undo     and takes work again
-              weft mesh ledger init        once, when the mesh's voters run
-              weft mesh ledger show        what was published, and by whom
-              weft mesh voter              who keeps that record; add, remove, replace
+              weft mesh status             nodes with their state, load and address
+              weft mesh members --json     the gossip membership list, as JSON
+              weft mesh availability       number of items each node advertises
+              weft mesh availability sha256:5f2…   nodes with this layer or blob
+              weft mesh home DIGEST        the node that coordinates a stage
+              weft mesh drain b            stop scheduling work on node b
+              weft mesh drain b --undo     resume scheduling work on node b
+              weft mesh ledger init        run once, after starting the voters
+              weft mesh ledger show        published stages and their publishers
+              weft mesh voter              list, add, remove or replace voters
             """,
         subcommands: [
             MeshStatusCommand.self, MeshMembersCommand.self, MeshAvailabilityCommand.self, MeshHomeCommand.self,
@@ -34,10 +34,10 @@ struct MeshCommand: AsyncParsableCommand {
 }
 
 struct MeshFlags: ParsableArguments {
-    @Option(help: ArgumentHelp("Config of a client of the mesh.", valueName: "file"), completion: .file())
+    @Option(help: ArgumentHelp("Mesh client config.", valueName: "file"), completion: .file())
     var mesh: String?
 
-    @Flag(help: "JSON, for scripts.")
+    @Flag(help: "Print JSON.")
     var json = false
 
     /// Asks the first node that answers.
@@ -48,8 +48,8 @@ struct MeshFlags: ParsableArguments {
         logger.logLevel = .error
         guard let client = try MeshClient.open(mesh, logger, warn: { Failure.note("Warning: " + $0) }) else {
             throw UsageError(
-                "no mesh is configured: name the config with --mesh FILE or $WEFT_MESH, or put it at ~/.weft/mesh.yaml "
-                    + "(`weft ca init` makes one)")
+                "no mesh is configured: specify the config with --mesh FILE or $WEFT_MESH, or put it at "
+                    + "~/.weft/mesh.yaml (`weft ca init` creates one)")
         }
         return try await client.run { try await question(client, try await client.desk()) }
     }
@@ -78,7 +78,7 @@ private struct StatusRow: Encodable {
 }
 
 struct MeshStatusCommand: AsyncParsableCommand {
-    static let configuration = CommandConfiguration(commandName: "status", abstract: "Nodes and what they do.")
+    static let configuration = CommandConfiguration(commandName: "status", abstract: "Show node status and load.")
 
     @OptionGroup var flags: MeshFlags
 
@@ -130,7 +130,7 @@ private struct MembershipRow: Encodable {
 
 struct MeshMembersCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "members", abstract: "Members as the node that answers sees them.")
+        commandName: "members", abstract: "List the mesh members, as seen by the responding node.")
 
     @OptionGroup var flags: MeshFlags
 
@@ -151,9 +151,9 @@ struct MeshMembersCommand: AsyncParsableCommand {
 
 struct MeshHomeCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "home", abstract: "The node that keeps the claim of a stage.")
+        commandName: "home", abstract: "Show a stage's home: the node that decides which node builds it.")
 
-    @Argument(help: ArgumentHelp("Digest of a stage, or its tag.", valueName: "digest"))
+    @Argument(help: ArgumentHelp("Stage digest or tag.", valueName: "digest"))
     var digest: String
 
     @OptionGroup var flags: MeshFlags
@@ -161,13 +161,13 @@ struct MeshHomeCommand: AsyncParsableCommand {
     func run() async throws {
         let text = String(digest.prefix { $0 != "-" })
         guard let digest = StageDigest(text) else {
-            throw UsageError("\(digest) is no digest of a stage: 56 hexadecimal digits")
+            throw UsageError("\(digest) is not a stage digest: expected 56 hexadecimal digits")
         }
         let rows = try await flags.ask { _, desk in try await desk.members().rows }
         let nodes = rows.filter { [.alive, .suspect].contains($0.state) && !$0.isDraining }.compactMap { row in
             NodeName(row.name).map { (name: $0, weight: row.slots) }
         }
-        guard let home = Homes(nodes).home(of: Array(digest.hex.utf8)) else { throw UsageError("no node builds") }
+        guard let home = Homes(nodes).home(of: Array(digest.hex.utf8)) else { throw UsageError("no node accepts builds") }
         if flags.json { return try flags.show(["home": home.text]) }
         Output.line(home.text)
     }

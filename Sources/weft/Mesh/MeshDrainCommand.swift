@@ -5,20 +5,20 @@ import Peering
 
 struct MeshDrainCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "drain", abstract: "Let a node take no more work, or take it again.",
+        commandName: "drain", abstract: "Stop or resume scheduling work on a node.",
         discussion: """
-            What runs there comes to its end. The node stays a member, and goes on serving what it has. Its config says who \
-            may drain it (`administrators`).
+            Running stages finish. The node stays in the mesh and keeps serving its layers and blobs. \
+            `administrators` in its config lists the clients that may drain it.
             """)
 
     @Argument(help: "Name of the node.")
     var node: String
 
-    @Flag(help: "The node takes work again.")
+    @Flag(help: "Resume scheduling work on the node.")
     var undo = false
 
-    @Option(help: "Why, for the node's log.")
-    var reason = "asked for on the command line"
+    @Option(help: "Reason to record in the node's log.")
+    var reason = "requested on the command line"
 
     @OptionGroup var flags: MeshFlags
 
@@ -39,6 +39,6 @@ struct MeshDrainCommand: AsyncParsableCommand {
             try await isUndone ? other.resume(reason) : other.drain(reason)
         }
         if flags.json { return try flags.show(Row(name: node, draining: !undo)) }
-        Output.line("\(node) takes \(undo ? "work again" : "no more work")")
+        Output.line("\(node) \(undo ? "accepts work again" : "is draining and accepts no new work")")
     }
 }

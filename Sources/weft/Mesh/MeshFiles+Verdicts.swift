@@ -7,7 +7,7 @@ import SystemPackage
 extension MeshFiles {
     func signer(_ read: Read) throws -> StepVerdicts.Signer {
         guard let signer = StepVerdicts.Signer(key: read.key, certificate: read.leaf) else {
-            throw UsageError("\(key) is not the key of \(certificate): `weft ca renew` makes a new pair")
+            throw UsageError("the key \(key) does not match \(certificate): run `weft ca renew` to issue a new pair")
         }
         return signer
     }

@@ -39,7 +39,7 @@ struct MeshFiles {
         let read = try read()
         guard read.peer.role == .node, read.peer.name == name else {
             throw UsageError(
-                "\(certificate) is for the \(read.peer.role.rawValue) `\(read.peer.name)`, and `name` of the config is "
+                "\(certificate) is for the \(read.peer.role.rawValue) `\(read.peer.name)`, but `name` in the config is "
                     + "`\(name)`")
         }
         return read
@@ -50,13 +50,12 @@ struct MeshFiles {
         let read = try read()
         guard read.peer.classes.contains(settings.buildClass) else {
             throw UsageError(
-                "`class` of the mesh's config is `\(settings.buildClass)`, and \(certificate) has "
+                "`class` in the mesh config is `\(settings.buildClass)`, but the classes of \(certificate) are: "
                     + (read.peer.classes.isEmpty ? "none" : read.peer.classes.joined(separator: ", ")))
         }
         guard read.peer.validity(at: Clock.seconds) != .expired else {
             throw UsageError(
-                "\(certificate) has expired: `weft ca renew \(read.peer.name)` makes a new one where the "
-                    + "authority's key is")
+                "\(certificate) has expired: run `weft ca renew \(read.peer.name)` on the host with the CA key")
         }
         return read
     }

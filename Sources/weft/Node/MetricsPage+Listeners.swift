@@ -19,18 +19,18 @@ extension MetricsPage {
                 ["kind": answer.kind.rawValue, "status": "\(answer.statusClass)xx"])
         }
         counter(
-            "weft_registry_refused_total", "Requests without the right, or over a limit.",
+            "weft_registry_refused_total", "Registry requests rejected as unauthorized or over a limit.",
             Double(registry.refusedByRights + registry.refusedByLimits))
     }
 
     mutating func add(_ listener: Listener, named name: String) {
         let traffic = listener.traffic
-        counter("weft_received_bytes_total", "Bytes from the wire.", Double(traffic.bytesIn), ["listener": name])
-        counter("weft_sent_bytes_total", "Bytes to the wire.", Double(traffic.bytesOut), ["listener": name])
-        gauge("weft_connections", "Connections that are open.", Double(traffic.openConnections), ["listener": name])
+        counter("weft_received_bytes_total", "Network bytes received.", Double(traffic.bytesIn), ["listener": name])
+        counter("weft_sent_bytes_total", "Network bytes sent.", Double(traffic.bytesOut), ["listener": name])
+        gauge("weft_connections", "Open connections.", Double(traffic.openConnections), ["listener": name])
         for (reason, count) in listener.refusals.counts.sorted(by: { $0.key.rawValue < $1.key.rawValue }) {
             counter(
-                "weft_refused_total", "Callers, requests and connections that were refused or broken off.",
+                "weft_refused_total", "Clients, requests and connections that were rejected or aborted.",
                 Double(count), ["listener": name, "reason": reason.rawValue])
         }
     }
@@ -39,17 +39,17 @@ extension MetricsPage {
     mutating func add(_ distrust: Distrust) {
         for (fault, count) in distrust.counts.sorted(by: { $0.key.rawValue < $1.key.rawValue }) {
             counter(
-                "weft_faults_of_peers_total", "Times that a peer or upstream gave wrong bytes, or was too slow.",
+                "weft_faults_of_peers_total", "Corrupt or too slow responses from peers and upstream registries.",
                 Double(count), ["fault": fault.rawValue])
         }
-        gauge("weft_distrusted_peers", "Peers that are asked last for a while.", Double(distrust.peers.count))
+        gauge("weft_distrusted_peers", "Peers that are temporarily deprioritized.", Double(distrust.peers.count))
     }
 
     mutating func add(disk freeBytes: Int64, store storeBytes: Int64?, isFull: Bool) {
         if let storeBytes {
-            gauge("weft_store_bytes", "Layers, blobs and all else in the store; once a minute.", Double(storeBytes))
+            gauge("weft_store_bytes", "Total size of the store, updated once a minute.", Double(storeBytes))
         }
-        gauge("weft_disk_free_bytes", "Space on the store's file system.", Double(freeBytes))
-        gauge("weft_disk_full", "1 while too little is free to take more.", isFull ? 1 : 0)
+        gauge("weft_disk_free_bytes", "Free space on the store's file system.", Double(freeBytes))
+        gauge("weft_disk_full", "1 if disk space is too low to accept more work.", isFull ? 1 : 0)
     }
 }

@@ -8,22 +8,22 @@ import SystemPackage
 struct NodeCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "node",
-        abstract: "Run a node of a mesh: it builds for others and serves what it has.",
+        abstract: "Run a mesh node, which builds stages and serves layers and images.",
         discussion: """
-            Runs until SIGTERM or Ctrl-C: then it takes nothing new, lets stages that run come to their end, and leaves \
-            the mesh. Certificates and the deny list are read again when their files change, and at once on SIGHUP.
+            Runs until SIGTERM or Ctrl-C, then stops accepting work, waits for running stages and leaves the mesh. \
+            Certificates and the revocation list are reloaded when their files change, and immediately on SIGHUP.
 
             EXAMPLES
               weft ca init --node a=10.0.0.1 --node b=10.0.0.2 --client ci
-                                        certificates, and a config for each node
+                                        create certificates and node configs
               weft node --config a.yaml
-              weft node --config a.yaml --check   only say what the config means here
+              weft node --config a.yaml --check   validate the config on this host
             """)
 
-    @Option(help: ArgumentHelp("The node's config.", valueName: "file"), completion: .file())
+    @Option(help: ArgumentHelp("Node config file.", valueName: "file"), completion: .file())
     var config: String
 
-    @Flag(help: "Read the config and the certificates, try what steps need of the host, and end.")
+    @Flag(help: "Validate the config, the certificates and the host's sandbox support, then exit.")
     var check = false
 
     func run() async throws {
@@ -36,9 +36,9 @@ struct NodeCommand: AsyncParsableCommand {
                 logger.warning("\($0)")
             }
             Output.line(
-                "\(config) is good: node \(settings.name), peers \(settings.peers.map { "\($0.listen)" } ?? "none"), "
+                "\(config) is valid: node \(settings.name), peers \(settings.peers.map { "\($0.listen)" } ?? "none"), "
                     + "\(settings.capacity.slots) slots, store \(settings.store), "
-                    + "stages have \(own ? "users of their own" : "the host's users")")
+                    + "stages run \(own ? "in user namespaces" : "without user namespaces")")
             return
         }
         guard settings.tls != nil || settings.peers != nil else { return try await SoleNode(settings, logger).run() }
@@ -53,7 +53,7 @@ struct NodeCommand: AsyncParsableCommand {
         _ = try files.signer(read)
         let authority = try AuthorityCertificate(file: FilePath(tls.authority))
         if let problem = try await authority.problem(read.leaf, now: Clock.seconds) {
-            throw UsageError("\(tls.certificate) is of no use: \(problem)")
+            throw UsageError("\(tls.certificate) is not valid: \(problem)")
         }
     }
 }

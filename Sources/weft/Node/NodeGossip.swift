@@ -22,7 +22,7 @@ struct NodeGossip {
         _ settings: NodeSettings, _ card: MemberCard, _ trust: NodeTrust, _ links: PeerLinks, _ view: MeshView,
         _ logger: Logger
     ) throws {
-        guard let name = NodeName(settings.name) else { throw UsageError("\(settings.name) is no name of a node") }
+        guard let name = NodeName(settings.name) else { throw UsageError("invalid node name \(settings.name)") }
         self.name = name
         signer = CertifiedRecords(
             key: trust.key, authority: try AuthorityCertificate(file: FilePath(trust.files.authority)))
@@ -67,7 +67,7 @@ extension Member.World {
                 switch effect {
                 case .changed(let row):
                     view.note(row)
-                    logger.notice("a member changed", metadata: ["peer": "\(row.name)", "state": "\(row.state)"])
+                    logger.notice("member state changed", metadata: ["peer": "\(row.name)", "state": "\(row.state)"])
                 case .warn(let warning):
                     logger.warning("\(warning.text)", metadata: ["peer": "\(warning.node)"])
                 case .send: break
@@ -87,7 +87,7 @@ extension AvailabilityKeeper.World {
                 switch effect {
                 case .liar(let node):
                     logger.warning(
-                        "a node says to hold what it does not: it is asked last", metadata: ["peer": "\(node)"])
+                        "peer advertised content it lacks; deprioritized", metadata: ["peer": "\(node)"])
                 case .warn(let node, let text): logger.warning("\(text)", metadata: ["peer": "\(node)"])
                 case .send: break
                 }

@@ -63,12 +63,12 @@ struct NodeMetrics: HTTPService {
 
     private func addWork(to page: inout MetricsPage) {
         let card = sources.host.card()
-        page.gauge("weft_slots", "Stages that may run at once.", Double(card.slots))
-        page.gauge("weft_stages_running", "Stages that run.", Double(card.running))
-        page.gauge("weft_stages_waiting", "Stages that wait for a slot.", Double(card.waiting))
-        page.gauge("weft_draining", "1 while the node takes no more work.", card.isDraining ? 1 : 0)
+        page.gauge("weft_slots", "Maximum number of concurrent stages.", Double(card.slots))
+        page.gauge("weft_stages_running", "Running stages.", Double(card.running))
+        page.gauge("weft_stages_waiting", "Stages waiting for a slot.", Double(card.waiting))
+        page.gauge("weft_draining", "1 if the node is draining.", card.isDraining ? 1 : 0)
         page.gauge(
-            "weft_certificate_end_seconds", "Unix time at which the node's certificate ends.",
+            "weft_certificate_end_seconds", "Unix time at which the node's certificate expires.",
             Double(sources.certificateEnd()))
     }
 
@@ -76,11 +76,11 @@ struct NodeMetrics: HTTPService {
         let values = sources.host.work.values
         for (end, count) in values.ends.sorted(by: { $0.key < $1.key }) {
             page.counter(
-                "weft_stages_total", "Orders by how they ended; made: here, or for another build elsewhere.",
+                "weft_stages_total", "Stage requests by outcome; made: built here, or elsewhere for another build.",
                 Double(count), ["end": end])
         }
         page.histogram(
-            "weft_stage_seconds", "How long stages took that were made here.",
+            "weft_stage_seconds", "Duration of stages built on this node.",
             counts: Array(zip(WorkCounts.Values.bounds, values.counts)), sum: values.seconds)
     }
 
@@ -91,36 +91,36 @@ struct NodeMetrics: HTTPService {
             page.gauge("weft_members", "Members by state, this node included.", Double(count), ["state": state])
         }
         let swim = await sources.member.counts
-        page.counter("weft_probes_failed_total", "Probes without an answer.", Double(swim.failedProbes))
-        page.counter("weft_refutations_total", "Times that this node said that it lives.", Double(swim.refutations))
-        page.counter("weft_wrong_signatures_total", "Records that nobody signed.", Double(swim.wrongSignatures))
-        page.gauge("weft_local_health", "0: well; more: slow.", Double(await sources.member.localHealth))
+        page.counter("weft_probes_failed_total", "SWIM probes that got no response.", Double(swim.failedProbes))
+        page.counter("weft_refutations_total", "SWIM suspicions refuted by this node.", Double(swim.refutations))
+        page.counter("weft_wrong_signatures_total", "Gossip records with an invalid signature.", Double(swim.wrongSignatures))
+        page.gauge("weft_local_health", "SWIM local health score: 0 is healthy, higher is slower.", Double(await sources.member.localHealth))
         if let offset = await sources.member.clockOffset {
             page.gauge(
-                "weft_clock_offset_seconds", "This clock minus the median of its peers'.", Double(offset) / 1_000)
+                "weft_clock_offset_seconds", "Offset of this node's clock from the peers' median.", Double(offset) / 1_000)
         }
     }
 
     private func addAvailability(to page: inout MetricsPage) async {
         for row in await sources.availability.answer(AvailabilityQuery(names: [])).rows {
             page.gauge(
-                "weft_held_names", "Steps, layers and blobs that a node says to hold.", Double(row.count),
+                "weft_held_names", "Steps, layers and blobs that a node advertises.", Double(row.count),
                 ["node": row.name])
         }
         let counts = await sources.availability.counts
         page.counter(
-            "weft_false_holders_total", "Times that a node did not have what it had said to hold.", Double(counts.lies))
+            "weft_false_holders_total", "Times a peer lacked content that it advertised.", Double(counts.lies))
     }
 
     private func addCalls(to page: inout MetricsPage) {
         let counts = sources.calls.values
-        page.counter("weft_calls_total", "Calls of peers, whatever came of them.", Double(counts.calls))
+        page.counter("weft_calls_total", "RPCs received from peers, with any outcome.", Double(counts.calls))
         let refused = [
             "unknown": counts.unknownTargets + counts.unknownActors, "role": counts.refusedCallers,
             "busy": counts.busy, "violation": counts.violations, "unfit": counts.unfitLinks,
         ]
         for (reason, count) in refused.sorted(by: { $0.key < $1.key }) {
-            page.counter("weft_calls_refused_total", "Calls and links refused.", Double(count), ["reason": reason])
+            page.counter("weft_calls_refused_total", "Rejected RPCs and connections.", Double(count), ["reason": reason])
         }
     }
 
@@ -131,11 +131,11 @@ struct NodeMetrics: HTTPService {
         ]
         for (end, count) in orders.sorted(by: { $0.key < $1.key }) {
             page.counter(
-                "weft_claims_total", "Stages of this node's orders, by what became of their claims.", Double(count),
+                "weft_claims_total", "Claims for stages requested from this node, by outcome.", Double(count),
                 ["end": end])
         }
         page.counter(
-            "weft_results_refused_total", "Results of other nodes whose maker nobody vouches for.",
+            "weft_results_refused_total", "Results from other nodes rejected for lack of a trusted signature.",
             Double(sources.verdicts.refusedCount))
         let home = [
             "granted": counts.home.granted, "copy": counts.home.copies, "waited": counts.home.waited,
@@ -144,19 +144,19 @@ struct NodeMetrics: HTTPService {
         ]
         for (word, count) in home.sorted(by: { $0.key < $1.key }) {
             page.counter(
-                "weft_home_claims_total", "What this node did as the home of stages.", Double(count), ["word": word])
+                "weft_home_claims_total", "Claims handled as a stage's home node, by outcome.", Double(count), ["word": word])
         }
     }
 
     private func addBytes(to page: inout MetricsPage) {
         page.counter(
-            "weft_layer_bytes_fetched_total", "Bytes of layers that came from peers.",
+            "weft_layer_bytes_fetched_total", "Layer bytes fetched from peers.",
             Double(sources.layers.fetchedBytes))
         page.counter(
-            "weft_layer_bytes_given_total", "Bytes of layers and files that peers and clients asked for.",
+            "weft_layer_bytes_given_total", "Bytes of layers and files requested by peers and clients.",
             Double(sources.given.byteCount))
         page.counter(
-            "weft_arriving_bytes_served_total", "Bytes given to peers from blobs that were still being fetched.",
+            "weft_arriving_bytes_served_total", "Bytes served to peers from blobs that were still being fetched.",
             Double(sources.layers.arriving.servedBytes))
     }
 }

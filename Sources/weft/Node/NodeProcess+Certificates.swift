@@ -23,10 +23,10 @@ extension NodeProcess {
                     logger.notice(
                         "the certificate was renewed", metadata: ["peer": "\(giver)", "until": "\(peer.notAfter)"])
                 case .failed(let reason):
-                    logger.warning("the certificate is to be renewed, and was not", metadata: ["reason": "\(reason)"])
+                    logger.warning("certificate renewal is due but failed", metadata: ["reason": "\(reason)"])
                 }
             } catch {
-                logger.error("the certificate was not renewed", metadata: ["reason": "\(error)"])
+                logger.error("certificate renewal failed", metadata: ["reason": "\(error)"])
             }
         }
     }
@@ -42,10 +42,10 @@ extension NodeProcess {
             let read = try trust.reload()
             gossip.rekey(read.leaf, read.key)
             try ownRegistry.reload()
-            logger.notice("certificates were read again", metadata: ["until": "\(read.peer.notAfter)"])
+            logger.notice("certificates reloaded", metadata: ["until": "\(read.peer.notAfter)"])
             return true
         } catch {
-            logger.error("certificates were not read again", metadata: ["reason": "\(error)"])
+            logger.error("cannot reload certificates", metadata: ["reason": "\(error)"])
             return false
         }
     }

@@ -28,12 +28,12 @@ extension NodeProcess {
 
     /// At most `drainTimeout`, and some seconds for goodbyes.
     func end(_ listeners: Listeners) async {
-        host.end("it was asked to end")
+        host.end("it is shutting down")
         let deadline = ContinuousClock.now.advanced(by: settings.drainTimeout)
         while isNeeded, ContinuousClock.now < deadline { try? await Task.sleep(for: Self.endInterval) }
         gossip.member.tell(.leave)
         try? await Task.sleep(for: Self.goodbyeTime)
-        links.system.leave("it was asked to end")
+        links.system.leave("it is shutting down")
         // Who pulls an image has the rest of the time.
         let rest = max(ContinuousClock.now.duration(to: deadline), Self.answerTime)
         async let pulls: Void = listeners.registry.drain(within: rest)

@@ -90,7 +90,7 @@ private struct NoStages: PublishedLayers {
     let isLocal = false
 
     func image(of stage: StageID) async throws -> BaseImage {
-        throw UsageError("the stage \(stage) came to a node without its base")
+        throw UsageError("stage \(stage) was sent to a node without its base image")
     }
 
     func stage(_ reference: ImageReference) -> StageID? { nil }
@@ -100,7 +100,7 @@ private struct NoStages: PublishedLayers {
 private struct NoInputs: StageInputs {
     func writeContext(of stage: StageIndex, _ patterns: [String], into directory: FilePath) throws {}
     func file(_ remote: RemoteFile, of stage: StageIndex, into directory: FilePath) throws -> FetchedFile {
-        throw UsageError("a node fetches nothing from the web")
+        throw UsageError("nodes do not download URLs")
     }
     func secret(_ id: String, of stage: StageIndex) throws -> [UInt8]? { nil }
 }

@@ -57,7 +57,7 @@ extension NodeProcess {
         try? FileManager.default.removeItem(atPath: NodeParts.stateRoot(of: store.work.path))
         bounds.memory?.remove()
         try? store.close()
-        logger.notice("weft node \(settings.name) has ended")
+        logger.notice("weft node \(settings.name) has stopped")
     }
 
     /// Between two looks at how near the others are: who changes is heard of at once.
@@ -72,7 +72,7 @@ extension NodeProcess {
     private func keepNetworks() async {
         do {
             try await bounds.networks?.serve()
-        } catch { logger.error("steps get no networks of their own any more", metadata: ["reason": "\(error)"]) }
+        } catch { logger.error("cannot create isolated networks for steps", metadata: ["reason": "\(error)"]) }
     }
 
     /// Between two looks at what came to the store, or went; more where a look takes long, as when events were lost.
@@ -97,7 +97,7 @@ extension NodeProcess {
             }
         } catch is CancellationError {
         } catch {
-            logger.error("what this node holds is not told any more", metadata: ["reason": "\(error)"])
+            logger.error("this node stopped advertising its content", metadata: ["reason": "\(error)"])
         }
     }
 

@@ -53,7 +53,7 @@ struct NodeProcess {
     init(_ settings: NodeSettings, _ logger: Logger) throws {
         guard let tls = settings.tls, let peers = settings.peers else {
             throw UsageError(
-                "the config has one of `tls` and `peers`: a node of a mesh needs both, a registry alone neither")
+                "the config has only one of `tls` and `peers`: a mesh node needs both, a standalone registry neither")
         }
         (self.settings, self.peers, self.logger) = (settings, peers, logger)
         try FileManager.default.createDirectory(atPath: settings.store, withIntermediateDirectories: true)

@@ -25,10 +25,10 @@ enum NodeUsers {
         } catch {
             if let strict = classes.first(where: { $0.users == .own }) {
                 throw UsageError(
-                    "stages of the class `\(strict.name)` are to have users of their own, which this host can't give "
-                        + "them: \(error). With `users: auto` in `classes` of the config they run as the host's root")
+                    "class `\(strict.name)` requires user namespaces, which are unavailable on this host: \(error). "
+                        + "Set `users: auto` under `classes` in the config to run its stages as the host's root")
             }
-            warn("stages run as the host's root, without users of their own: \(error)")
+            warn("stages run as the host's root, without user namespaces: \(error)")
             return false
         }
     }

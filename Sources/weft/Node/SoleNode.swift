@@ -34,7 +34,7 @@ struct SoleNode {
         client = RegistryClient(try NodeParts.registry(of: settings))
         distrust = Distrust(logger: logger)
         registry = try NodeRegistry(
-            settings.registry, authority: nil, refusal: { _ in "this node is of no mesh" }, store: store,
+            settings.registry, authority: nil, refusal: { _ in "this node is not part of a mesh" }, store: store,
             threads: threads, missing: UpstreamRegistries(settings.registry.upstreams, client, distrust: distrust),
             logger: logger)
     }
@@ -48,7 +48,7 @@ struct SoleNode {
         let (signals, reloads) = (StopSignals(hangsUp: false), ReloadSignals())
         signals.call { stop.finish() }
         logger.notice(
-            "weft node \(settings.name) is up, as a registry alone: `tls` and `peers` of its config make it one of a mesh",
+            "weft node \(settings.name) is up as a standalone registry: set `tls` and `peers` to join a mesh",
             metadata: ["registry": "\(settings.registry.listen)", "store": "\(settings.store)"])
         await withDiscardingTaskGroup { group in
             group.addTask { await listener.run() }
@@ -60,7 +60,7 @@ struct SoleNode {
                         try registry.reload()
                         return true
                     } catch {
-                        logger.error("certificates were not read again", metadata: ["reason": "\(error)"])
+                        logger.error("cannot reload certificates", metadata: ["reason": "\(error)"])
                         return false
                     }
                 }
@@ -72,7 +72,7 @@ struct SoleNode {
         }
         try? await client.shutdown()
         try? store.close()
-        logger.notice("weft node \(settings.name) has ended")
+        logger.notice("weft node \(settings.name) has stopped")
     }
 
     /// Nil where the config names no address for them.

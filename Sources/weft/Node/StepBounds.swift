@@ -34,7 +34,7 @@ struct StepBounds {
             memory = try StepsGroup(
                 stateRoot: NodeParts.stateRoot(of: store.work.path), memory: Int64(settings.capacity.memory))
         } catch {
-            logger.warning("all stages together may take more than `capacity.memory`", metadata: ["reason": "\(error)"])
+            logger.warning("cannot enforce `capacity.memory` across stages", metadata: ["reason": "\(error)"])
             memory = nil
         }
     }

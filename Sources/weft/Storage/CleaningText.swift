@@ -16,12 +16,12 @@ enum CleaningText {
             lines.append("\(ReadableNumber.bytes(byteCount)) kept: \(words(for: reason))")
         }
         if report.skippedCount > 0 {
-            lines.append("\(report.skippedCount) items came into use meanwhile and were kept")
+            lines.append("\(report.skippedCount) items came into use during the cleanup and were kept")
         }
         lines += report.failures.map { "not removed: " + $0 }
         if report.shortfall > 0 {
             lines.append(
-                "\(ReadableNumber.bytes(report.shortfall)) more were asked for than may go: see what was kept, and why")
+                "\(ReadableNumber.bytes(report.shortfall)) short of the target: see above for what was kept and why")
         }
         if !isDryRun { lines.append("\(ReadableNumber.bytes(report.available)) are free on the file system") }
         return lines.joined(separator: "\n")
@@ -30,8 +30,8 @@ enum CleaningText {
     private static func name(of kind: ItemKind) -> String {
         switch kind {
         case .step: "steps"
-        case .flattened: "merged chains"
-        case .memory: "images of registries"
+        case .flattened: "flattened layer chains"
+        case .memory: "cached image metadata"
         case .partial: "downloads"
         case .blob: "blobs"
         case .layer: "layers"
@@ -42,12 +42,12 @@ enum CleaningText {
 
     private static func words(for reason: KeepReason) -> String {
         switch reason {
-        case .pinned: "builds or nodes use them"
-        case .root: "images of this host need them"
+        case .pinned: "in use by builds or nodes"
+        case .root: "referenced by local images"
         case .recent: "used in the last \(CleaningTarget.recentSeconds / 60) minutes"
-        case .unasked: "not asked for (--images, --caches)"
-        case .small: "what is remembered of steps that stay"
-        case .unneeded: "there is room for them"
+        case .unasked: "not selected (--images, --caches)"
+        case .small: "cache records of the remaining steps"
+        case .unneeded: "within the disk space limits"
         }
     }
 }

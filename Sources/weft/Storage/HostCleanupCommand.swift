@@ -9,47 +9,47 @@ import SystemPackage
 struct HostCleanupCommand: AsyncParsableCommand, EnvironmentCommand {
     static let configuration = CommandConfiguration(
         commandName: "cleanup",
-        abstract: "Free disk space: layers, blobs and steps that were not used for the longest time.",
+        abstract: "Free disk space by deleting the least recently used layers, blobs and cached steps.",
         discussion: """
-            Builds and nodes may run meanwhile: what they use stays, as do images of local repos and those with a tag that \
-            were pushed to this host's registry. Whatever goes is fetched or made again when a build needs it. A node makes \
-            room by itself, in its cache repos, too.
+            Safe to run alongside builds and nodes. Anything in use is kept, as are images in local repos and tagged \
+            images pushed to this host's registry. Deleted data is fetched or rebuilt when a build needs it. A node \
+            runs garbage collection automatically, including in its cache repos.
 
             EXAMPLES
               weft host cleanup --budget 50GiB             keep the store below 50 GiB
-              weft host cleanup --older-than 7d --images   also old images without a repo
-              weft host cleanup --budget 0B --dry-run      how much could go
+              weft host cleanup --older-than 7d --images   also delete old local images
+              weft host cleanup --budget 0B --dry-run      show how much could be freed
             """)
 
     @Option(help: ArgumentHelp("Directory of layers, blobs and caches.", valueName: "path"), completion: .directory)
     var backendStoragePath = "/var/lib/weft"
 
     @Option(
-        help: ArgumentHelp("Size that the store may have, such as 20GiB (default: any).", valueName: "size"),
+        help: ArgumentHelp("Maximum store size, such as 20GiB (default: no limit).", valueName: "size"),
         transform: HostSizes.bytes)
     var budget: Int64?
 
     @Option(
-        help: ArgumentHelp("Space that stays free on the store's file system (default: 5GiB).", valueName: "size"),
+        help: ArgumentHelp("Minimum free space on the store's file system (default: 5GiB).", valueName: "size"),
         transform: HostSizes.bytes)
     var reserve: Int64 = HostSizes.reserve
 
     @Option(
         help: ArgumentHelp(
-            "Take what was not used for so long even where there is room, such as 7d.", valueName: "time"),
+            "Delete data unused for this long, such as 7d, even if there is enough space.", valueName: "time"),
         transform: HostSizes.seconds)
     var olderThan: Int64?
 
-    @Flag(help: "Take caches of RUN --mount=type=cache, too.")
+    @Flag(help: "Also delete RUN --mount=type=cache caches.")
     var caches = false
 
-    @Flag(help: "Take images of local repos, too.")
+    @Flag(help: "Also delete images in local repos.")
     var images = false
 
-    @Flag(help: "Only say what would go.")
+    @Flag(help: "Show what would be deleted, without deleting anything.")
     var dryRun = false
 
-    @Flag(help: "JSON, for scripts.")
+    @Flag(help: "Print JSON.")
     var json = false
 
     static let environment: [EnvironmentFlag] = [EnvironmentFlag("--backend-storage-path", .text)]
@@ -61,7 +61,7 @@ struct HostCleanupCommand: AsyncParsableCommand, EnvironmentCommand {
         let cleaning = try StoreCleaning(existing: FilePath(backendStoragePath), isDryRun: dryRun) { Failure.note($0) }
         defer { cleaning.close() }
         guard let report = try cleaning.clean(request) else {
-            throw UsageError("another process cleans \(backendStoragePath) at this moment: try again when it has ended")
+            throw UsageError("another cleanup of \(backendStoragePath) is in progress: retry when it has finished")
         }
         Output.line(
             json ? try JSONText.of(CleaningRow(report, isDryRun: dryRun)) : CleaningText.of(report, isDryRun: dryRun))
@@ -74,14 +74,14 @@ enum HostSizes {
 
     @Sendable static func bytes(_ text: String) throws -> Int64 {
         guard let size = ByteSize(text) else {
-            throw ValidationError("\"\(text)\" is no size: a whole number and a unit, such as 20GiB")
+            throw ValidationError("invalid size \"\(text)\": expected a whole number and a unit, such as 20GiB")
         }
         return Int64(size.bytes)
     }
 
     @Sendable static func seconds(_ text: String) throws -> Int64 {
         guard let span = TimeSpan(text) else {
-            throw ValidationError("\"\(text)\" is no time: a whole number and a unit, such as 7d or 12h")
+            throw ValidationError("invalid duration \"\(text)\": expected a whole number and a unit, such as 7d or 12h")
         }
         return span.duration.components.seconds
     }

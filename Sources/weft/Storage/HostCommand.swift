@@ -4,12 +4,12 @@ import ArgumentParser
 struct HostCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "host",
-        abstract: "Look after what weft keeps on this host.",
+        abstract: "Manage weft's data on this host.",
         discussion: """
             EXAMPLES
-              weft host cleanup --budget 20GiB        leave 20 GiB of layers and blobs
-              weft host cleanup --older-than 7d       what nobody used for a week goes
-              weft host cleanup --budget 0B --dry-run how much could go
+              weft host cleanup --budget 20GiB        keep at most 20 GiB of data
+              weft host cleanup --older-than 7d       delete data unused for a week
+              weft host cleanup --budget 0B --dry-run show how much could be freed
             """,
         subcommands: [HostCleanupCommand.self])
 }

@@ -48,7 +48,7 @@ struct NodeCleaning {
             noteShortfall(report)
         } catch is CancellationError {
             return false
-        } catch { logger.warning("the disk was not cleaned", metadata: ["reason": "\(error)"]) }
+        } catch { logger.warning("garbage collection failed", metadata: ["reason": "\(error)"]) }
         return true
     }
 
@@ -59,7 +59,7 @@ struct NodeCleaning {
         guard let report else { return nil }
         size.bytes.withLock { $0 = report.bytesBefore - report.freedBytes }
         if report.freedBytes > 0 {
-            logger.info("room was made on the disk", metadata: ["freed": "\(ReadableNumber.bytes(report.freedBytes))"])
+            logger.info("garbage collection finished", metadata: ["freed": "\(ReadableNumber.bytes(report.freedBytes))"])
         }
         return report
     }
@@ -67,7 +67,7 @@ struct NodeCleaning {
     private func noteShortfall(_ report: CleaningReport) {
         guard report.shortfall > 0 || !report.failures.isEmpty else { return }
         logger.warning(
-            "the disk is fuller than the config allows",
+            "disk usage exceeds the configured limit",
             metadata: [
                 "lacking": "\(ReadableNumber.bytes(report.shortfall))",
                 "available": "\(ReadableNumber.bytes(report.available))",

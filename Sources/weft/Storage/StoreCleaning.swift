@@ -21,7 +21,7 @@ struct StoreCleaning {
     /// one only looks.
     init(existing root: FilePath, isDryRun: Bool, log: @escaping @Sendable (String) -> Void) throws {
         guard FileManager.default.fileExists(atPath: root.appending("layers").string) else {
-            throw UsageError("\(root) is no store of weft: name one with --backend-storage-path")
+            throw UsageError("\(root) is not a weft store: specify one with --backend-storage-path")
         }
         store = try Store(root: root, log: log)
         // Only the node's config says which there are.
