@@ -117,7 +117,9 @@ struct NodeParts {
         for area in try store.reapDead() {
             do {
                 let ended = try Runtime.reap(stateRoot: stateRoot(of: area.path))
-                for container in ended { report(.detail("stopped container \(container), left by a killed weft process")) }
+                for container in ended {
+                    report(.detail("stopped container \(container), left by a killed weft process"))
+                }
                 try area.remove()
             } catch { report(.warning("cannot clean up after a killed weft process: \(error)")) }
         }

@@ -56,7 +56,7 @@ struct Weft: AsyncParsableCommand {
             Glibc.exit(error.rawValue)
         } catch {
             guard exitCode(for: error) == .validationFailure || exitCode(for: error) == .success else {
-                Failure.print("\(error)")
+                Failure.print(error is CancellationError ? "the operation was cancelled" : "\(error)")
                 Glibc.exit(1)
             }
             exit(withError: error)

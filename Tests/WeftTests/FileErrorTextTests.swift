@@ -1,4 +1,4 @@
-// The text of file errors does not depend on full Foundation, which tests link and the program does not.
+// File errors give the path and the system's reason, never a Foundation error domain.
 import Foundation
 import SystemPackage
 import Testing
@@ -6,27 +6,28 @@ import Testing
 @testable import weft
 
 @Suite struct `File error texts` {
-    @Test(arguments: [4, 256, 257, 258, 259, 260, 263, 512, 513, 514, 516, 640, 642])
-    func `equal those of full Foundation`(code: Int) {
+    @Test(arguments: [
+        (4, "No such file or directory"), (256, "File operation failed (code 256)"), (257, "Permission denied"),
+        (258, "Invalid file name"), (259, "Invalid file format"), (260, "No such file or directory"),
+        (263, "File too large"), (512, "File operation failed (code 512)"), (513, "Permission denied"),
+        (514, "Invalid file name"), (516, "File exists"), (640, "No space left on device"),
+        (642, "Read-only file system"),
+    ])
+    func `give a reason for each code`(code: Int, reason: String) {
         let error = CocoaError(CocoaError.Code(rawValue: code))
-        let reference = NSError(domain: NSCocoaErrorDomain, code: code)
-        #expect(FileErrorText.of(error) == reference.localizedDescription)
-        #expect("\(error as any Error)" == reference.description)
+        #expect(FileErrorText.of(error) == reason)
+        #expect("\(error as any Error)" == reason)
     }
 
     @Test func `name the path and the system's error`() {
         let details: [String: Any] = ["NSFilePath": "/a", "NSUnderlyingError": POSIXError(.ENOTDIR)]
         let text = "\(CocoaError(.fileWriteUnknown, userInfo: details) as any Error)"
-        #expect(
-            text.hasSuffix(
-                #"{NSFilePath=/a, NSUnderlyingError=Error Domain=NSPOSIXErrorDomain Code=20 "Not a directory"}"#))
+        #expect(text == "/a: Not a directory")
     }
 
     @Test func `say that a ledger copy is missing`() {
         let path = FilePath("/nonexistent/\(UUID().uuidString)")
         let error = #expect(throws: UsageError.self) { try LedgerCopyReader(path) }
-        #expect(
-            error?.description == "\(path) can't be read: The operation could not be completed. The file doesn’t exist."
-        )
+        #expect(error?.description == "cannot read \(path): No such file or directory")
     }
 }

@@ -31,7 +31,9 @@ struct CADenyCommand: AsyncParsableCommand {
     @OptionGroup var authority: AuthorityFlags
 
     func validate() throws {
-        guard subject != nil || (!undo && reason.isEmpty) else { throw ValidationError("Missing the name of a node or client.") }
+        guard subject != nil || (!undo && reason.isEmpty) else {
+            throw ValidationError("Missing the name of a node or client.")
+        }
     }
 
     func run() async throws {
@@ -82,6 +84,7 @@ struct CADenyCommand: AsyncParsableCommand {
                     + "to a node's directory."
         }
         let told = "Notified nodes: \(outcome.told.joined(separator: ", "))"
-        return silent.isEmpty ? told + "." : told + ". \(silent) did not respond; the other nodes will pass the list on."
+        return silent.isEmpty
+            ? told + "." : told + ". \(silent) did not respond; the other nodes will pass the list on."
     }
 }

@@ -60,7 +60,7 @@ struct MeshAdvice {
     private var renewal: String {
         guard let renewer = mesh.renewer else {
             return """
-                Node certificates are valid for 30 days, client certificates for one. Renew them with `weft ca renew --all`,
+                Node certificates are valid for 30 days, client certificates for one. Run `weft ca renew --all`,
                 or give one node the CA key to renew them (tls.authorityKey in its config, or `weft ca init --renewer`).
                 """
         }

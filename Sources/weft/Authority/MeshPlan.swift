@@ -104,7 +104,8 @@ struct MeshPlan {
         if let administrator { values["administrators"] = "['client:\(administrator.name)']" }
         if !home.isIP { values["peers.advertise"] = home.endpoint(port: port) }
         return ConfigText(.node, values: values).text(
-            heading: "Config of weft node \(node.name), for `weft node --config FILE`. Paths are relative to this file.")
+            heading: "Config of weft node \(node.name), for `weft node --config FILE`. Paths are relative to this file."
+        )
     }
 
     func config(ofClient client: PeerOperand) throws -> String {

@@ -90,7 +90,7 @@ struct BuildCommand: AsyncParsableCommand {
     private static func doubt(of outcome: BuildOutcome) -> String? {
         guard let verification = outcome.verification, verification.different > 0 else { return nil }
         return
-            "the images were built, but \(verification.different) of \(verification.stages) stages are not "
-                + "reproducible, see above"
+            "the images were built, but \(verification.different) of \(verification.stages) "
+            + "stages are not reproducible, see above"
     }
 }

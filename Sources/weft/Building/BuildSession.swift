@@ -27,7 +27,7 @@ struct BuildSession {
     private static let transfersMax = 8
     /// Builds after one that met a broken stage, as in werf (Publishing.md#broken-stages).
     static let retriesMax = 3
-    static let again = BuildEvent.warning("retrying the build without the rejected or missing stages")
+    static let again = BuildEvent.warning("retrying the build without the rejected or lost stages")
 
     /// What a build was asked for, read and not yet acted on.
     struct Reading: Sendable {

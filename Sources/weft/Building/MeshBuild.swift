@@ -98,7 +98,7 @@ struct MeshBuild {
                         + "host instead, replace --repo with --secondary-repo=\(parts.flags.repo)"))
         } catch {
             guard !Task.isCancelled else { return }
-            parts.report(.warning("publishing is currently unavailable; the build continues: \(error)"))
+            parts.report(.warning("cannot publish right now; the build continues: \(error)"))
         }
     }
 

@@ -144,7 +144,8 @@ struct StartFlags: ParsableArguments {
     @Flag(help: "Run /bin/sh instead of the image's command; it reads commands from standard input, without a prompt.")
     var shell = false
 
-    @Flag(help: "Run /bin/bash instead of the image's command; it reads commands from standard input, without a prompt.")
+    @Flag(
+        help: "Run /bin/bash instead of the image's command; it reads commands from standard input, without a prompt.")
     var bash = false
 
     func program(_ arguments: [String]) throws -> ContainerProgram {

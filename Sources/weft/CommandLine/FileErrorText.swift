@@ -1,4 +1,4 @@
-// Messages for file errors, worded as full Foundation words them: FoundationEssentials has codes and no text.
+// Messages for file errors: FoundationEssentials has codes and no text.
 import FoundationEssentials
 import Glibc
 import SystemPackage
@@ -6,33 +6,26 @@ import SystemPackage
 // Safety: `userInfo` is a constant, and Foundation puts only immutable values into it.
 
 enum FileErrorText {
-    /// For the error of a `FileManager` or `Data` call, or of opening a file for reading.
+    /// The reason without the path, for the error of a `FileManager`, `Data` or `FileDescriptor` call.
     static func of(_ error: any Error) -> String {
-        guard let code = (error as? CocoaError)?.code ?? (error as? Errno).map(readingCode) else { return "\(error)" }
-        return "The operation could not be completed. "
-            + (reason(code) ?? "(\(CocoaError.errorDomain) error \(code.rawValue).)")
+        guard let error = error as? CocoaError else { return "\(error)" }
+        let details = unsafe error.userInfo
+        if let cause = details["NSUnderlyingError"] as? POSIXError { return "\(Errno(rawValue: cause.code.rawValue))" }
+        return reason(error.code)
     }
 
-    fileprivate static func reason(_ code: CocoaError.Code) -> String? {
+    /// Worded like `strerror`.
+    private static func reason(_ code: CocoaError.Code) -> String {
         switch code {
-        case .fileNoSuchFile, .fileReadNoSuchFile: "The file doesn’t exist."
-        case .fileReadNoPermission, .fileWriteNoPermission: "You don’t have permission."
-        case .fileReadInvalidFileName, .fileWriteInvalidFileName: "The file name is invalid."
-        case .fileReadCorruptFile: "The file isn’t in the correct format."
-        case .fileReadTooLarge: "The item is too large."
-        case .fileWriteFileExists: "A file with the same name already exists."
-        case .fileWriteOutOfSpace: "There isn’t enough space."
-        case .fileWriteVolumeReadOnly: "The volume is read only."
-        default: nil
-        }
-    }
-
-    private static func readingCode(_ errno: Errno) -> CocoaError.Code {
-        switch errno {
-        case .noSuchFileOrDirectory: .fileReadNoSuchFile
-        case .notPermitted, .permissionDenied: .fileReadNoPermission
-        case .fileTooLarge: .fileReadTooLarge
-        default: .fileReadUnknown
+        case .fileNoSuchFile, .fileReadNoSuchFile: "No such file or directory"
+        case .fileReadNoPermission, .fileWriteNoPermission: "Permission denied"
+        case .fileReadInvalidFileName, .fileWriteInvalidFileName: "Invalid file name"
+        case .fileReadCorruptFile: "Invalid file format"
+        case .fileReadTooLarge: "File too large"
+        case .fileWriteFileExists: "File exists"
+        case .fileWriteOutOfSpace: "No space left on device"
+        case .fileWriteVolumeReadOnly: "Read-only file system"
+        default: "File operation failed (code \(code.rawValue))"
         }
     }
 }
@@ -41,14 +34,8 @@ enum FileErrorText {
 /// full Foundation, which tests link, declares that conformance.
 extension CocoaError: @retroactive TextOutputStreamable {
     func write(to target: inout some TextOutputStream) {
-        let reason = FileErrorText.reason(code) ?? "(null)"
-        target.write("Error Domain=\(Self.errorDomain) Code=\(code.rawValue) \"\(reason)\"")
         let details = unsafe userInfo
-        guard !details.isEmpty else { return }
-        let fields = details.map { key, value in
-            guard let number = (value as? POSIXError)?.code.rawValue else { return "\(key)=\(value)" }
-            return "\(key)=Error Domain=NSPOSIXErrorDomain Code=\(number) \"\(Errno(rawValue: number))\""
-        }
-        target.write("UserInfo={\(fields.sorted().joined(separator: ", "))}")
+        if let path = details["NSFilePath"] { target.write("\(path): ") }
+        target.write(FileErrorText.of(self))
     }
 }

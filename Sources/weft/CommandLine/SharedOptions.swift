@@ -157,7 +157,8 @@ struct LogFlags: ParsableArguments {
     @Flag(help: "Print debug output, for bug reports.")
     var logDebug = false
 
-    @Option(help: ArgumentHelp("Color output: auto, on or off.", valueName: "mode"), completion: Completions.colourModes)
+    @Option(
+        help: ArgumentHelp("Color output: auto, on or off.", valueName: "mode"), completion: Completions.colourModes)
     var logColorMode = "auto"
 
     @Flag(inversion: .prefixedNo, help: "Draw blocks and borders instead of plain lines.")

@@ -89,7 +89,7 @@ final class LedgerCopyReader: Sendable {
     init(_ path: FilePath) throws {
         self.path = path
         do { file = try FileDescriptor.open(path, .readOnly, options: .closeOnExec) } catch {
-            throw UsageError("\(path) can't be read: \(FileErrorText.of(error))")
+            throw UsageError("cannot read \(path): \(FileErrorText.of(error))")
         }
         try check()
     }

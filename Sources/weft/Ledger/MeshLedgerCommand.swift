@@ -64,7 +64,9 @@ struct MeshLedgerInitCommand: AsyncParsableCommand {
     @OptionGroup var flags: MeshFlags
 
     func validate() throws {
-        guard (0...86_400).contains(timeout) else { throw ValidationError("--timeout=\(timeout): must be 0 to 86400 seconds.") }
+        guard (0...86_400).contains(timeout) else {
+            throw ValidationError("--timeout=\(timeout): must be 0 to 86400 seconds.")
+        }
     }
 
     func run() async throws {

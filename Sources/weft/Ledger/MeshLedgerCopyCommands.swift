@@ -100,7 +100,9 @@ struct MeshLedgerRestoreCommand: AsyncParsableCommand {
         guard case .succeed(let before)? = try copy.next()?.question else { throw copy.damaged("it has no epoch") }
         var count = 0
         while let query = try copy.next() {
-            guard case .restore(let records) = query.question else { throw copy.damaged("a chunk does not contain records") }
+            guard case .restore(let records) = query.question else {
+                throw copy.damaged("a chunk does not contain records")
+            }
             try await changes.patiently { try await $0.restore(query) }
             count += records.count
         }

@@ -36,7 +36,9 @@ struct VoterFlags: ParsableArguments {
     @OptionGroup var flags: MeshFlags
 
     func validate() throws {
-        guard (1...86_400).contains(timeout) else { throw ValidationError("--timeout=\(timeout): must be 1 to 86400 seconds.") }
+        guard (1...86_400).contains(timeout) else {
+            throw ValidationError("--timeout=\(timeout): must be 1 to 86400 seconds.")
+        }
     }
 
     /// Shows the voters as they are afterwards, where a script asks.

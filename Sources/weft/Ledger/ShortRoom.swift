@@ -5,7 +5,7 @@ import Mesh
 enum ShortRoom {
     static let warning =
         "the ledger uses more than \(MemberUpkeep.usedPercentMax) % of its quota: raise `ledger.quota` in all voters' "
-            + "configs, or publishing will soon fail"
+        + "configs, or publishing will soon fail"
 }
 
 extension VoterStatus {

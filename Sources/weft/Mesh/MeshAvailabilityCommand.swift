@@ -40,7 +40,9 @@ struct MeshAvailabilityCommand: AsyncParsableCommand {
         guard isAll else { return try show(answer.holders) }
         let rows = answer.rows.map { AvailabilityRow(name: $0.name, holds: $0.count, isLiar: $0.isLiar) }
         guard !flags.json else { return try flags.show(rows) }
-        let table = rows.map { [$0.name, "\($0.holds)", $0.isLiar ? "deprioritized: advertised content it lacks" : ""] }
+        let table = rows.map {
+            [$0.name, "\($0.holds)", $0.isLiar ? "deprioritized: advertised content it lacks" : ""]
+        }
         Output.line(TextTable.lines([["NODE", "HOLDS", ""]] + table).joined(separator: "\n"))
     }
 

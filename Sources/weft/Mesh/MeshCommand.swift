@@ -167,7 +167,9 @@ struct MeshHomeCommand: AsyncParsableCommand {
         let nodes = rows.filter { [.alive, .suspect].contains($0.state) && !$0.isDraining }.compactMap { row in
             NodeName(row.name).map { (name: $0, weight: row.slots) }
         }
-        guard let home = Homes(nodes).home(of: Array(digest.hex.utf8)) else { throw UsageError("no node accepts builds") }
+        guard let home = Homes(nodes).home(of: Array(digest.hex.utf8)) else {
+            throw UsageError("no node accepts builds")
+        }
         if flags.json { return try flags.show(["home": home.text]) }
         Output.line(home.text)
     }

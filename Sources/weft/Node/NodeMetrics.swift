@@ -93,11 +93,15 @@ struct NodeMetrics: HTTPService {
         let swim = await sources.member.counts
         page.counter("weft_probes_failed_total", "SWIM probes that got no response.", Double(swim.failedProbes))
         page.counter("weft_refutations_total", "SWIM suspicions refuted by this node.", Double(swim.refutations))
-        page.counter("weft_wrong_signatures_total", "Gossip records with an invalid signature.", Double(swim.wrongSignatures))
-        page.gauge("weft_local_health", "SWIM local health score: 0 is healthy, higher is slower.", Double(await sources.member.localHealth))
+        page.counter(
+            "weft_wrong_signatures_total", "Gossip records with an invalid signature.", Double(swim.wrongSignatures))
+        page.gauge(
+            "weft_local_health", "SWIM local health score: 0 is healthy, higher is slower.",
+            Double(await sources.member.localHealth))
         if let offset = await sources.member.clockOffset {
             page.gauge(
-                "weft_clock_offset_seconds", "Offset of this node's clock from the peers' median.", Double(offset) / 1_000)
+                "weft_clock_offset_seconds", "Offset of this node's clock from the peers' median.",
+                Double(offset) / 1_000)
         }
     }
 
@@ -120,7 +124,8 @@ struct NodeMetrics: HTTPService {
             "busy": counts.busy, "violation": counts.violations, "unfit": counts.unfitLinks,
         ]
         for (reason, count) in refused.sorted(by: { $0.key < $1.key }) {
-            page.counter("weft_calls_refused_total", "Rejected RPCs and connections.", Double(count), ["reason": reason])
+            page.counter(
+                "weft_calls_refused_total", "Rejected RPCs and connections.", Double(count), ["reason": reason])
         }
     }
 
@@ -144,7 +149,8 @@ struct NodeMetrics: HTTPService {
         ]
         for (word, count) in home.sorted(by: { $0.key < $1.key }) {
             page.counter(
-                "weft_home_claims_total", "Claims handled as a stage's home node, by outcome.", Double(count), ["word": word])
+                "weft_home_claims_total", "Claims handled as a stage's home node, by outcome.", Double(count),
+                ["word": word])
         }
     }
 

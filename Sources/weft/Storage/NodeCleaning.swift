@@ -59,7 +59,8 @@ struct NodeCleaning {
         guard let report else { return nil }
         size.bytes.withLock { $0 = report.bytesBefore - report.freedBytes }
         if report.freedBytes > 0 {
-            logger.info("garbage collection finished", metadata: ["freed": "\(ReadableNumber.bytes(report.freedBytes))"])
+            logger.info(
+                "garbage collection finished", metadata: ["freed": "\(ReadableNumber.bytes(report.freedBytes))"])
         }
         return report
     }
