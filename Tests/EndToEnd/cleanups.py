@@ -84,7 +84,7 @@ def test_a_folder_that_is_no_store_is_left_alone(world):
     run = subprocess.run(
         [world.program, 'host', 'cleanup', f'--backend-storage-path={world.path("other")}'], capture_output=True,
         text=True, env=world.environment())
-    assert run.returncode == 1 and 'is no store' in run.stderr, run
+    assert run.returncode == 1 and 'is not a weft store' in run.stderr, run
     assert os.listdir(world.path('other')) == []
 
 

@@ -150,7 +150,7 @@ def test_the_server_of_one_host(world):
     assert_all_published(events)
     server.process.send_signal(signal.SIGTERM)
     assert server.process.wait(10) == 0, open(server.log).read()
-    assert 'has ended' in open(server.log).read()
+    assert 'lock server stopped' in open(server.log).read()
 
 
 @quick

@@ -192,9 +192,9 @@ def test_nodes_hear_what_others_hold(world):
     for digest in (layers[-1], step):
         wait_until(lambda: builder in holders(mesh, digest, other), f'{other} heard it of the node that came back')
     for name in mesh.nodes:
-        assert 'is asked last' not in mesh.nodes[name].log and 'wrong signature' not in mesh.nodes[name].log
+        assert 'deprioritized' not in mesh.nodes[name].log and 'wrong signature' not in mesh.nodes[name].log
     wrong = mesh.weft('mesh', 'availability', 'nonsense')
-    assert wrong.code == 1 and 'is no digest' in wrong.all, wrong
+    assert wrong.code == 1 and 'invalid digest' in wrong.all, wrong
 
 
 @quick

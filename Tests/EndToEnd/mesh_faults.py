@@ -160,11 +160,11 @@ def test_nobody_is_there(world):
     mesh = Mesh(world, 'ab', start=False)
     ours = waits(world, 2, 0)
     run = mesh.build(ours)
-    assert 'no node' in run.all, f'it is not said that the client builds alone: {run}'
+    assert 'no mesh node' in run.all, f'it is not said that the client builds alone: {run}'
     assert_made(world, ours, 2)
     ours.write({'Dockerfile.0': SHELL + 'RUN echo never\n'})
     ours.commit()
-    world.fails(ours, 'build', *mesh.flags(work={'here': 'never'}), says='no node of the mesh answers')
+    world.fails(ours, 'build', *mesh.flags(work={'here': 'never'}), says='no mesh node is reachable')
 
 
 @long
@@ -194,7 +194,7 @@ def test_a_node_is_asked_to_end(world):
     code = mesh['b'].stop()
     run = finish(process)
     assert run.code == 0, run
-    assert code == 0 and 'has ended' in mesh['b'].log, (code, mesh['b'].log[-1000:])
+    assert code == 0 and 'has stopped' in mesh['b'].log, (code, mesh['b'].log[-1000:])
     assert sorted(mesh['b'].titles(that='is made')) == sorted(mesh['b'].titles()), f'it did not wait for its stages: {mesh["b"].log}'
     titles = [title for node in mesh.nodes.values() for title in node.titles() if '/RUN3' in title]
     assert len(titles) == len(set(titles)) == 12, f'a stage ran twice: {sorted(titles)}'

@@ -96,7 +96,7 @@ class Faults:
         return lambda: [self.mesh.clock(0, name) for name in [*names, FAR]]
 
     def stop(self, names, only_member=False):
-        processes = [int(re.findall(r'member runs.*?process=(\d+)', self.mesh[name].log)[-1]) for name in names]
+        processes = [int(re.findall(r'member started.*?process=(\d+)', self.mesh[name].log)[-1]) for name in names]
         if not only_member:
             processes += [self.mesh[name].process.pid for name in names]
         def send(number):

@@ -81,7 +81,7 @@ def test_who_may_come_in(world):
     with refused(a, 'expired_certificate', what='an expired certificate'):
         assert mesh.curl(mesh.url('a', '/weft/blobs/x'), client='old')[0] in (0, 403), 'an expired certificate was answered'
     # Of another authority.
-    world.fails(ours, 'build', *mesh.flags(client='evil', folder=other, **never), says='no node of the mesh answers')
+    world.fails(ours, 'build', *mesh.flags(client='evil', folder=other, **never), says='no mesh node is reachable')
     place = f'{other}/clients/evil/evil'
     with refused(a, 'foreign_certificate', what='another mesh'):
         status, said = mesh.curl('--cert', place + '.pem', '--key', place + '.key', mesh.url('a', '/weft/blobs/x'), client=None)
@@ -107,7 +107,7 @@ def test_one_deny_and_the_mesh_knows(world):
     process = mesh.start_build(waits(world, 9, 3, name='meanwhile'), mesh=mesh.flags(work={'here': 'never'}))
     wait_until(lambda: mesh['c'].titles(), 'c builds', 20)
     said = mesh.ca('deny', 'c', '--reason', 'broken into', space=CLIENT)
-    assert 'The mesh knows: a, b.' in said, said
+    assert 'Notified nodes: a, b.' in said, said
     output, errors = process.communicate(timeout=60)
     assert process.returncode == 0, output + errors
     for name in 'ab':
@@ -124,7 +124,7 @@ def test_one_deny_and_the_mesh_knows(world):
     mesh['a'].start()
     mesh.wait_for_members({'a': 'alive', 'b': 'alive'}, via='a')
     assert set(mesh.members('a')) == set('ab'), mesh.members('a')
-    assert 'The mesh knows: a, b, c.' in mesh.ca('deny', 'c', '--undo', space=CLIENT)
+    assert 'Notified nodes: a, b, c.' in mesh.ca('deny', 'c', '--undo', space=CLIENT)
     # Those who were lost are tried every 10 s.
     mesh.wait_for_members({name: 'alive' for name in 'abc'}, seconds=45)
 
@@ -137,7 +137,7 @@ def test_a_refusal_is_explained(world):
     mesh.ca('deny', 'left', '--reason', 'left the team')
     ours = waits(world, 1, 0)
     never = {'work': {'here': 'never'}}
-    world.fails(ours, 'build', *mesh.flags(**never), says=['no node of the mesh answers', mesh['a'].address, mesh['b'].address, 'refused'])
+    world.fails(ours, 'build', *mesh.flags(**never), says=['no mesh node is reachable', mesh['a'].address, mesh['b'].address, 'refused'])
     mesh.start()
     world.fails(ours, 'build', *mesh.flags(client='left', **never), says=['denied', 'left the team'])
     world.fails(ours, 'build', *mesh.flags(client='old', **never), says='expired')
@@ -573,7 +573,7 @@ def test_a_host_that_can_give_stages_no_users(world):
     if mount.returncode:
         raise Skipped(f'no ramfs can be mounted: {mount.stderr.strip()}')
     world.mounts.add(place)
-    for users, code, words in (('own', 1, 'users: auto'), ('auto', 0, 'run as the host\'s root'), ('host', 0, 'is good')):
+    for users, code, words in (('own', 1, 'users: auto'), ('auto', 0, 'run as the host\'s root'), ('host', 0, 'is valid')):
         path = world.path(f'{users}.yaml')
         with open(path, 'w') as file:
             file.write(f'name: a\nstore: {place}/store\nclasses: [{{name: default, users: {users}}}]\n')
@@ -643,7 +643,7 @@ def test_results_fall_with_their_maker(world):
     second = build(2)
     assert not built_by(second), f'what another node had made was not given on: {second}'
     mesh.ca('deny', maker.name, '--reason', 'broken into')
-    wait_until(lambda: 'certificates were read again' in giver.log, 'the deny list is read', RELOAD_SECONDS_MAX)
+    wait_until(lambda: 'certificates reloaded' in giver.log, 'the deny list is read', RELOAD_SECONDS_MAX)
     third = build(3)
     assert set(built_by(third)) == {giver.name}, f'a result of a node that is denied was taken: {third}'
     assert not built_by(build(4)), 'what was made again is not remembered'
@@ -655,7 +655,7 @@ def test_certificates_are_renewed(world):
     mesh = Mesh(world)
     mesh.ca('renew', '--all')
     for node in mesh.nodes.values():
-        wait_until(lambda: 'certificates were read again' in node.log, f'{node.name} reads its certificate', RELOAD_SECONDS_MAX)
+        wait_until(lambda: 'certificates reloaded' in node.log, f'{node.name} reads its certificate', RELOAD_SECONDS_MAX)
     mesh['c'].kill()
     mesh.wait_for_members({'a': 'alive', 'b': 'alive', 'c': 'dead'})
     mesh['c'].start()
@@ -709,7 +709,7 @@ def test_certificates_renew_themselves(world):
     days = subprocess.run(['openssl', 'x509', '-checkend', str(29 * 86_400), '-in', f'{place}/b/b.pem'], stdout=subprocess.DEVNULL)
     assert days.returncode == 0, 'the new certificate does not last for a month'
     assert open(f'{place}/b/b.key').read() != old and os.listdir(f'{place}/b').count('b.key.next') == 0
-    wait_until(lambda: 'certificates were read again' in mesh['b'].log, 'b uses it', RELOAD_SECONDS_MAX)
+    wait_until(lambda: 'certificates reloaded' in mesh['b'].log, 'b uses it', RELOAD_SECONDS_MAX)
     mesh['c'].kill()
     mesh['c'].start()
     mesh.wait_for_members({name: 'alive' for name in 'abc'}, via='c')

@@ -42,7 +42,7 @@ def with_ledger(world, names='abc', voters='abc', **settings):
     """A mesh with a ledger that was made, and two clients of classes that share nothing."""
     mesh = Mesh(world, names, voters=voters, **CLASSES, **settings)
     made = mesh.weft('mesh', 'ledger', 'init', timeout=INIT_SECONDS + 10)
-    assert made.code == 0 and 'is made' in made.output, made
+    assert made.code == 0 and 'ledger initialized' in made.output, made
     # A majority was enough for that.
     wait_until(lambda: sorted(filter(None, votes(mesh).values())) == ['leader'] + ['voter'] * (len(voters) - 1), 'all voters', VOTES_SECONDS)
     return mesh
@@ -147,7 +147,7 @@ def test_without_a_majority_publishing_waits(world):
     for name, seconds in (('plain', 4), ('app', 10)):
         failed = world.fails(
             ours, 'build', name, *mesh.flags(via='cd'), *repo, f'--publish-timeout={seconds}s', store=store,
-            says=['nothing can be published', 'publishing waits', 'can\'t be asked', f'{seconds} s'])
+            says=['cannot publish', 'publishing waits', 'can\'t be asked', f'{seconds} s'])
         assert f'Building stage {name}/RUN5' in failed.all, f'nothing was built meanwhile: {failed}'
     assert not registry.stages('shop'), registry.stages('shop')
     # What was built is kept: the next build only publishes, as soon as there is a majority again.
@@ -156,7 +156,7 @@ def test_without_a_majority_publishing_waits(world):
     assert process.poll() is None, finish(process)
     mesh['a'].start()
     run = finish(process)
-    assert run.code == 0 and 'publishing goes on' in run.all, run
+    assert run.code == 0 and 'publishing resumed' in run.all, run
     assert sum(built_by(run).values()) == 0, f'stages were built again: {run}'
     mesh.build(ours, 'app', *repo, mesh=mesh.flags(via='cd'), store=store)
     assert_once(registry.tags('shop'))
@@ -185,7 +185,7 @@ def test_a_new_host_waits_for_a_silent_mesh(world):
     ours.write({'word': 'second\n'})
     ours.commit()
     world.fails(ours, 'build', 'plain', *mesh.flags(), *repo, '--publish-timeout=2s', store=world.path('store-new'),
-                says=['builds alone', 'publishing waits'])
+                says=['building locally', 'publishing waits'])
 
 
 def test_who_may_not_publish_is_refused(world):
@@ -319,7 +319,7 @@ def test_two_names_of_a_repo_are_one(world):
         node.settings = {**node.settings, 'ledger': {**ledger, 'repos': [{'name': hosts[0], 'aliases': hosts[1:]}]}}
     mesh.start()
     made = mesh.weft('mesh', 'ledger', 'init', timeout=INIT_SECONDS + 10)
-    assert made.code == 0 and 'is made' in made.output, made
+    assert made.code == 0 and 'ledger initialized' in made.output, made
     ours = project(world, push_shell(registry, busybox()))
     repos = [f'{host}/shop' for host in hosts]
     flags = [[f'--repo={repo}', '--insecure-registry'] for repo in repos]
@@ -357,7 +357,7 @@ def test_the_ledger_is_in_an_etcd_of_the_user(world):
     mesh['a'].settings = {**mesh['a'].settings, 'ledger': {'etcd': [foreign_etcd(mesh, 'a')], 'prefix': 'shop/'}}
     mesh.start()
     made = mesh.weft('mesh', 'ledger', 'init', timeout=INIT_SECONDS + 10)
-    assert made.code == 0 and 'is made' in made.output, made
+    assert made.code == 0 and 'ledger initialized' in made.output, made
     registry = mesh.registry()
     ours = project(world, push_shell(registry, busybox()))
     repo = f'{registry.host}/shop'
@@ -381,7 +381,7 @@ def test_a_ledger_that_was_not_made(world):
     world.fails(ours, 'build', 'plain', *mesh.flags(), *repo, says='the ledger is not made yet')
     first = mesh.weft('mesh', 'ledger', 'init', timeout=INIT_SECONDS + 10)
     again = mesh.weft('mesh', 'ledger', 'init')
-    assert first.code == 0 and again.code == 0 and 'made before' in again.output, (first, again)
+    assert first.code == 0 and again.code == 0 and 'already initialized' in again.output, (first, again)
     assert first.output.split()[-1] == again.output.split()[-1], (first, again)
     mesh.build(ours, 'plain', *repo)
     # All die at once, and come back with what was published.

@@ -75,7 +75,7 @@ def test_a_mesh_as_weft_ca_writes_it(world):
         start_as_written(node)
     mesh.wait_for_members({name: 'alive' for name in 'abc'})
     made = mesh.weft('mesh', 'ledger', 'init', mesh=administrator, timeout=INIT_SECONDS + 10)
-    assert made.code == 0 and 'is made' in made.output, made
+    assert made.code == 0 and 'ledger initialized' in made.output, made
     repo = f'{mesh.registry().host}/shop'
     flags = [f'--repo={repo}', '--insecure-registry']
     run = mesh.build(waits(world, 3, 0), *flags, mesh=[f'--mesh={builder}'])
@@ -148,7 +148,7 @@ def test_a_node_drains_and_works_again(world):
     run = mesh.build(waits(world, 3, 0))
     assert set(built_by(run)) == {'a'}, built_by(run)
     run = mesh.weft('mesh', 'drain', 'b', '--undo')
-    assert run.code == 0 and 'takes work again' in run.output, run
+    assert run.code == 0 and 'accepts work again' in run.output, run
     wait_until(lambda: drains() == {'a': False, 'b': False}, 'a heard that b works again')
     assert homes() == {'a', 'b'}
     assert fetched(mesh, 'b', '/health')[0] == 200

@@ -68,7 +68,7 @@ def test_one_is_added_and_another_removed(world):
     assert run.code == 0, run
     found = settled(mesh, 'bcd')
     assert all(0 < row['databaseBytes'] < row['quotaBytes'] for row in found.values()), found
-    wait_until(lambda: 'no voter of the ledger any more' in mesh['a'].log, 'a word at a')
+    wait_until(lambda: 'this node is no longer a voter' in mesh['a'].log, 'a word at a')
     # Every config still names a, b and c: clients find those that are.
     ours.write({'word': 'second\n'})
     ours.commit()
@@ -78,7 +78,7 @@ def test_one_is_added_and_another_removed(world):
         mesh[name].stop()
         mesh[name].start()
     wait_until(lambda: voters(mesh).get('d', {}).get('state') in ('leader', 'voter'), 'd votes again')
-    assert mesh.status()['a']['ledger'] == '' and 'take it from `ledger.voters`' in mesh['a'].log
+    assert mesh.status()['a']['ledger'] == '' and 'remove it from `ledger.voters`' in mesh['a'].log
     mesh['b'].kill()
     refuse(mesh, 'remove', 'c', says='no majority')
 
@@ -166,7 +166,7 @@ def test_all_lose_their_data_and_a_copy_brings_it_back(world):
     assert run.report['Images']['app']['DockerTag'] in published(mesh, repo), run
     assert late in published(mesh, repo), f'{late} was not taken in: {run}'
     refused = mesh.weft('mesh', 'ledger', 'restore', copy)
-    assert refused.code == 1 and 'the ledger is there' in refused.all, refused
+    assert refused.code == 1 and 'the ledger still exists' in refused.all, refused
 
 
 def test_one_has_data_and_no_majority_and_all_begin_anew(world):
@@ -187,7 +187,7 @@ def test_one_has_data_and_no_majority_and_all_begin_anew(world):
     refused = mesh.weft('mesh', 'ledger', 'restore', copy, timeout=CHANGE_SECONDS)
     assert refused.code == 1 and 'c may still have' in refused.all and '--discard' in refused.all, refused
     restored = mesh.weft('mesh', 'ledger', 'restore', copy, '--discard', timeout=CHANGE_SECONDS)
-    assert restored.code == 0 and 'c begin the ledger anew' in restored.all, restored
+    assert restored.code == 0 and 'starting a new ledger on a, b, c' in restored.all, restored
     assert published(mesh, repo) == before
     ours.write({'word': 'after\n'})
     ours.commit()
@@ -212,7 +212,7 @@ def test_a_full_disk_stops_no_voter_for_good(world):
             os.posix_fallocate(file.fileno(), 0, left.f_bavail * left.f_bsize)
             return True
     wait_until(fill, 'a full disk')
-    wait_until(lambda: 'its reserve was given up' in node.log, 'a word of the full disk')
+    wait_until(lambda: 'its reserved space was released' in node.log, 'a word of the full disk')
     # Whatever that did to its etcd: it votes, and nothing can be agreed on without it.
     mesh['b'].kill()
     wait_until(lambda: mesh.weft('mesh', 'ledger', 'show').code == 0, 'an answer that needs a\'s vote', CHANGE_SECONDS)
@@ -270,7 +270,7 @@ def filled_up(world, names):
     refusals = [write_history(mesh, names[0], EARLY_MIB),
                 *(ask_etcd(mesh, name, '/v3/maintenance/defragment', [{}]) for name in names), write_history(mesh, names[0], LATE_MIB)]
     assert not any(refusals), refusals
-    wait_until(lambda: all('fill more than 80 % of its quota' in node.log for node in mesh.nodes.values()), 'a warning of each voter')
+    wait_until(lambda: all('uses more than 80 % of its quota' in node.log for node in mesh.nodes.values()), 'a warning of each voter')
     warned = mesh.weft('mesh', 'status')
     assert warned.code == 0 and 'raise `ledger.quota`' in warned.errors, warned
     found = numbers(mesh, names[0])
@@ -282,10 +282,10 @@ def filled_up(world, names):
     assert refusal and 'space exceeded' in refusal, refusal
     wait_until(lambda: numbers(mesh, names[0])['weft_ledger_alarms'] > 0, 'an alarm among the numbers')
     # The alarm is of the one whose file was full first.
-    first = wait_until(lambda: next((node for node in mesh.nodes.values() if 'takes publications again' in node.log), None),
+    first = wait_until(lambda: next((node for node in mesh.nodes.values() if 'accepts publications again' in node.log), None),
                        'room in the database', ROOM_SECONDS)
-    assert 'has the alarm NOSPACE' in first.log
-    assert mesh[names[0]].log.count('fill more than 80 % of its quota') == 1, 'it is said more than once'
+    assert 'raised alarm NOSPACE' in first.log
+    assert mesh[names[0]].log.count('uses more than 80 % of its quota') == 1, 'it is said more than once'
     ours.write({'word': 'second\n'})
     ours.commit()
     mesh.build(ours, *flags)
@@ -309,7 +309,7 @@ def test_locks_of_a_ledger_that_stays_full_are_not_waited_for_longer(world):
     mesh.start()
     wait_until(lambda: numbers(mesh, 'a')['weft_ledger_open'] == 1, 'an open ledger')
     assert 'space exceeded' in write_history(mesh, 'a', 1)
-    wait_until(lambda: 'records fill its quota' in mesh['a'].log, 'a voter that can make no room', ROOM_SECONDS)
+    wait_until(lambda: 'ledger quota is exceeded' in mesh['a'].log, 'a voter that can make no room', ROOM_SECONDS)
     world.fails(ours, 'build', 'plain', *mesh.flags(), f'--repo={registry.host}/shop', '--insecure-registry',
                 '--synchronization=mesh', '--publish-timeout=4s', says=['publishing waits', 'has reached its quota', '--publish-timeout'])
     assert not registry.stages('shop'), registry.stages('shop')
@@ -335,7 +335,7 @@ def test_a_ledger_that_is_made_anew_takes_over_no_repo(world):
         shutil.rmtree(f'{node.store}/ledger')
     mesh.start()
     made = mesh.weft('mesh', 'ledger', 'init', timeout=CHANGE_SECONDS)
-    assert made.code == 0 and 'is made' in made.output, made
+    assert made.code == 0 and 'ledger initialized' in made.output, made
     ours.write({'word': 'second\n'})
     ours.commit()
     # Neither for who never met the old one, nor for who did.

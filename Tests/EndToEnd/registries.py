@@ -382,7 +382,7 @@ def test_a_stage_that_is_rejected_while_another_is_made_on_it(world):
     (below,), = registry.stages('shop').values()
     reject_in_ledger(world.store, below)
     run = finish(process)
-    assert run.code == 0 and 'building again' in run.all, run
+    assert run.code == 0 and 'retrying the build' in run.all, run
     assert f'{below}-rejected' in registry.tags('shop') and len(registry.stages('shop')[below.split('-')[0]]) == 2, registry.tags('shop')
     assert json.load(open(report))['Images']['app']['DockerTag'] in registry.tags('shop')
 
@@ -410,7 +410,7 @@ def test_a_lost_layer_that_only_a_command_after_the_build_needs(world):
         manifest, _ = registry.manifest(command, tag)
         registry.lose_blob(manifest['layers'][-1]['digest'])
         run = world.weft(project, command, 'app', repo, *more, store=world.path('store-' + command))
-        assert f'{tag}-rejected' in registry.tags(command) and 'building again' in run.all, run
+        assert f'{tag}-rejected' in registry.tags(command) and 'retrying the build' in run.all, run
         assert len(registry.stages(command)[tag.split('-')[0]]) == 2, registry.tags(command)
         assert command == 'export' or run.output == 'first\n', run
     assert os.path.getsize(archive) > len(busybox()) // 4, 'layers are missing'

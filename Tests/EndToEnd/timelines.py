@@ -72,7 +72,7 @@ def test_trace_of_a_stopped_build(world):
 
 def test_trace_that_can_not_be_written(world):
     project = world.project(images(world))
-    world.fails(project, 'build', '--trace', world.path('missing/trace.json'), says=['--trace', 'there is no folder'], timeout=20)
+    world.fails(project, 'build', '--trace', world.path('missing/trace.json'), says=['--trace', '/missing not found'], timeout=20)
     assert not os.path.exists(world.path('store/blobs')), 'it was built first'
 
 

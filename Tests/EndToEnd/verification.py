@@ -26,17 +26,17 @@ def assert_first_difference(run):
 def test_stages_that_differ_are_explained(world):
     ours = project(world)
     run = world.weft(ours, 'build', 'steady', 'staged', '--verify')
-    assert run.all.count('gave the same files again') >= 4 and 'WARNING' not in run.all, run
+    assert run.all.count('same files when rebuilt') >= 4 and 'WARNING' not in run.all, run
     report = world.path('report.json')
     failed = world.fails(
         ours, 'build', 'unsteady', '--verify', '--save-build-report', f'--build-report-path={report}',
-        says=['came out otherwise', 'the second time only', '1 of '])
+        says=['not reproducible', 'the second time only', '1 of '])
     assert_first_difference(failed)
     assert '"same"' not in failed.all, failed
     # It was built all the same.
     assert '"unsteady"' in open(report).read()
     again = world.weft(ours, 'build', '--verify')
-    assert 'again' not in again.all, f'what was not built was verified: {again}'
+    assert 'reproducible' not in again.all, f'what was not built was verified: {again}'
 
 
 def test_another_node_makes_them_again(world):
@@ -47,7 +47,7 @@ def test_another_node_makes_them_again(world):
     assert run.code == 1, run
     assert_first_difference(run)
     made = dict(re.findall(r'Building stage (\S+) on (\w+) \(', run.all))
-    again = re.findall(r'Stage (\S+) gave the same files again on (\w+)', run.all)
+    again = re.findall(r'Stage (\S+) is reproducible: same files when rebuilt on (\w+)', run.all)
     assert len(again) >= 6 and all({made.get(stage), node} == set('ab') for stage, node in again), f'not on the other node: {run}'
     assert ' on a only' in run.all and ' on b only' in run.all, run
     assert set(built_by(run)) <= set('ab'), run

@@ -49,7 +49,7 @@ import Testing
                      size: 5.3 MiB
                    commit: 0123456789abcdef0123456789abcdef01234567
                 🏗️  (2/2) image frontend (0.09 seconds)
-                Use remembered step backend/COPY1
+                Use cached step backend/COPY1
                 Building stage backend/RUN1
                 backend/RUN1  RUN npm ci \\ --quiet
                 backend/RUN1  + npm ci
@@ -142,7 +142,7 @@ import Testing
     @Test func `says when somebody else was first`() throws {
         var log = ConsoleLog(LogOptions())
         let event = BuildEvent.stagePublished(whole, try SmallWorld.facts(), duration: .zero, adopted: true)
-        #expect(told(&log, [event]).output.contains("│ Somebody else stored this stage first: theirs is used\n"))
+        #expect(told(&log, [event]).output.contains("│ Another build published this stage first: using its result\n"))
     }
 
     @Test func `repeats each warning once at the end`() {
@@ -157,7 +157,7 @@ import Testing
         let digest = try SmallWorld.facts().id.digest
         #expect(
             told(&log, [.missing(whole, digest: digest)]).errors
-                == "Stage backend/dockerfile is not in the repo: nothing has the digest \(digest)\n")
+                == "Stage backend/dockerfile is not in the repo: no stage with digest \(digest)\n")
     }
 
     @Test func `tells of bytes that move now and then`() throws {

@@ -70,11 +70,11 @@ import Testing
                 "  app                       reused   repo:tag",
                 "set 2",
                 "  app                       build    publish as d1",
-                "    COPY1                   remembered    COPY1 x",
+                "    COPY1                   cached        COPY1 x",
                 "    RUN2                    run           RUN2 x",
                 "  web                       waits    for app",
                 "",
-                "1 images reused, 1 to build (1 stages to run, 1 remembered), 1 waiting for those",
+                "1 images reused, 1 to build (1 stages to run, 1 cached), 1 waiting for those",
             ])
     }
 

@@ -167,9 +167,9 @@ private final class CAFolder: Sendable {
             (["--node", "A=10.0.0.1"], "`A` is no name for a node, client or class: only a-z, 0-9, dots and dashes"),
             (["--node", "a=10.0.0.300"], "`10.0.0.300` is neither an IP address nor a DNS name."),
             (["--node", "a=10.0.0.1,"], "`` is neither an IP address nor a DNS name."),
-            (["--node", "a=10.0.0.1", "--node", "a=10.0.0.2"], "`a` is there twice;"),
-            (["--node", "a=10.0.0.1", "--node", "b=10.0.0.1"], "two nodes are reached at 10.0.0.1."),
-            (["--node", "a=10.0.0.1", "--client", "a"], "`a` is there twice;"),
+            (["--node", "a=10.0.0.1", "--node", "a=10.0.0.2"], "duplicate name `a`:"),
+            (["--node", "a=10.0.0.1", "--node", "b=10.0.0.1"], "two nodes have the same address 10.0.0.1."),
+            (["--node", "a=10.0.0.1", "--client", "a"], "duplicate name `a`:"),
             (["--client", "ci=x y"], "`x y` is no name for a node, client or class"),
             (["--name", "Mesh"], "`Mesh` is no name for a node, client or class"),
         ]

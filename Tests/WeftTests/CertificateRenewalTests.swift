@@ -99,11 +99,11 @@ import Testing
         let mine = try folder.issue("b").der
         let c = PeerIdentity(name: "c", role: .node, classes: b.classes)
         #expect(
-            refusal(node.answer(try folder.query("b", after: mine), from: c)).contains("not the certificate of `c`"))
+            refusal(node.answer(try folder.query("b", after: mine), from: c)).contains("does not belong to `c`"))
         let client = PeerIdentity(name: "b", role: .client, classes: b.classes)
-        #expect(refusal(node.answer(try folder.query("b", after: mine), from: client)).contains("not the certificate"))
+        #expect(refusal(node.answer(try folder.query("b", after: mine), from: client)).contains("does not belong to"))
         let foreign = try folder.issue("b", by: MeshAuthority.create(name: "other", now: Clock.seconds)).der
-        #expect(refusal(node.answer(try folder.query("b", after: foreign), from: b)).contains("not the certificate"))
+        #expect(refusal(node.answer(try folder.query("b", after: foreign), from: b)).contains("does not belong to"))
         #expect(refusal(node.answer(try folder.query("c", after: mine), from: b)).contains("only `weft ca issue`"))
         let old = try folder.issue("b", ago: 4_000).der
         #expect(refusal(node.answer(try folder.query("b", after: old), from: b)).contains("has expired"))

@@ -49,7 +49,7 @@ import Testing
 
     @Test func `is missing where neither the image nor the user names one`() throws {
         let program = try ContainerProgram()
-        let reason = "the image app has neither ENTRYPOINT nor CMD: give a command after --"
+        let reason = "the image app has neither ENTRYPOINT nor CMD: pass a command after --"
         #expect { try words(program, nil, nil) } throws: { "\($0)" == reason }
         #expect { try words(program, [], []) } throws: { "\($0)" == reason }
         #expect(throws: UsageError.self) { try ContainerProgram(entrypoint: "") }

@@ -45,7 +45,7 @@ import Testing
         try Data("weft-durations 1\n12 cut o".utf8).write(to: file)
         let said = Said()
         durations("shop", said).add(["run b/RUN1": 7])
-        #expect(said.texts.withLock { $0.first?.contains("learned anew") } == true)
+        #expect(said.texts.withLock { $0.first?.contains("discarding the recorded") } == true)
         #expect(try DurationBook(decoding: durations("shop").read()).expected("run b/RUN1") == 7)
     }
 }

@@ -36,7 +36,7 @@ import Testing
     @Test func `are none when they are the repo itself`() async throws {
         let (caches, warnings) = try await read(["--repo=r.x/a", "--cache-repo=r.x/a"])
         #expect(caches.isEmpty)
-        #expect(warnings == ["--cache-repo=r.x/a is --repo itself, and has no effect"])
+        #expect(warnings == ["--cache-repo=r.x/a is the same as --repo and has no effect"])
     }
 
     @Test(arguments: ["--cache-repo=r.x/A", "--secondary-repo=:local"])

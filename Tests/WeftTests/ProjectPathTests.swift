@@ -22,7 +22,7 @@ import Testing
     func `stay in the work tree`(written: String) {
         let path = ProjectPath(currentDirectory: "/w/p", workTree: "/w", project: "p")
         let error = #expect(throws: UsageError.self) { try path.fromProject(written, flag: "--config") }
-        #expect(error?.description == "--config=\(written): must lie in the work tree of the project, /w")
+        #expect(error?.description == "--config=\(written): must be inside the project's work tree, /w")
     }
 
     @Test func `may lead through a link to the work tree`() throws {
@@ -51,6 +51,6 @@ import Testing
         }
         #expect(try !version(nil) && !version("") && !version("v1") && version("v2"))
         let error = #expect(throws: UsageError.self) { try version("v3") }
-        #expect(error?.description == "WERF_STAGED_DOCKERFILE_VERSION=v3: the versions are v1 and v2")
+        #expect(error?.description == "WERF_STAGED_DOCKERFILE_VERSION=v3: must be v1 or v2")
     }
 }

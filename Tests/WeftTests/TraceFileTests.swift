@@ -20,9 +20,9 @@ import Testing
     @Test func `are refused before the build where they can't be written after it`() throws {
         defer { try? FileManager.default.removeItem(at: folder) }
         let missing = folder.appending(path: "missing/trace.json").path
-        #expect(refusal(missing)?.contains("there is no folder \(folder.path)/missing") == true)
-        #expect(refusal(folder.path)?.contains("no regular file") == true)
-        #expect(refusal("/dev/null")?.contains("no regular file") == true)
+        #expect(refusal(missing)?.contains("directory \(folder.path)/missing not found") == true)
+        #expect(refusal(folder.path)?.contains("not a regular file") == true)
+        #expect(refusal("/dev/null")?.contains("not a regular file") == true)
         #expect(refusal("")?.contains("--trace=") == true)
         #expect(refusal(folder.appending(path: "trace.json").path) == nil)
     }
