@@ -9,7 +9,7 @@ struct CADenyCommand: AsyncParsableCommand {
         discussion: """
             EXAMPLES
               weft ca deny ann --reason 'left the team'
-              weft ca deny 4c1f… --reason 'lost laptop'   by serial (see weft ca list --json)
+              weft ca deny 4c1f… --reason 'lost laptop'   serial from weft ca list --json
               weft ca deny ann --undo
               weft ca deny                    resend the revocation list to the mesh
 
