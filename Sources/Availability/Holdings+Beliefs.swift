@@ -35,7 +35,7 @@ extension Holdings {
 
     private mutating func noteWrongSignature(_ batch: Batch, from peer: NodeName) {
         counts.wrongSignatures += 1
-        effects.append(.warn(peer, "sent a batch with a wrong signature of \(batch.owner)"))
+        effects.append(.warn(peer, "sent a batch with an invalid signature of \(batch.owner)"))
     }
 
     /// A batch of an earlier life that counts more than this one: begin beyond it.

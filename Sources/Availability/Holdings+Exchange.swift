@@ -52,7 +52,7 @@ extension Holdings {
             receive(try AvailabilityPacket(bytes), from: peer)
         } catch {
             counts.unreadablePackets += 1
-            effects.append(.warn(peer, "sent what is no packet: \(error)"))
+            effects.append(.warn(peer, "sent a malformed packet: \(error)"))
         }
     }
 

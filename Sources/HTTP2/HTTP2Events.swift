@@ -39,18 +39,38 @@ package enum StreamFailure: Error, Hashable, Sendable, CustomStringConvertible {
 
     package var description: String {
         switch self {
-        case .refused: "the peer refused the stream; it did nothing for it"
+        case .refused: "the peer refused the stream without processing it"
         case .reset(let code): "the stream was reset: \(HTTP2Code(rawValue: code).map { "\($0)" } ?? "code \(code)")"
         }
     }
 }
 
 /// Error codes of RFC 9113, section 7.
-package enum HTTP2Code: UInt32, Sendable {
+package enum HTTP2Code: UInt32, Sendable, CustomStringConvertible {
     case noError = 0
     case protocolError, internalError, flowControlError, settingsTimeout, streamClosed, frameSizeError
     case refusedStream, cancel, compressionError, connectError, enhanceYourCalm, inadequateSecurity
     case http11Required
+
+    /// The name in RFC 9113, section 7.
+    package var description: String {
+        switch self {
+        case .noError: "NO_ERROR"
+        case .protocolError: "PROTOCOL_ERROR"
+        case .internalError: "INTERNAL_ERROR"
+        case .flowControlError: "FLOW_CONTROL_ERROR"
+        case .settingsTimeout: "SETTINGS_TIMEOUT"
+        case .streamClosed: "STREAM_CLOSED"
+        case .frameSizeError: "FRAME_SIZE_ERROR"
+        case .refusedStream: "REFUSED_STREAM"
+        case .cancel: "CANCEL"
+        case .compressionError: "COMPRESSION_ERROR"
+        case .connectError: "CONNECT_ERROR"
+        case .enhanceYourCalm: "ENHANCE_YOUR_CALM"
+        case .inadequateSecurity: "INADEQUATE_SECURITY"
+        case .http11Required: "HTTP_1_1_REQUIRED"
+        }
+    }
 }
 
 /// Why a whole session ended.
@@ -64,9 +84,9 @@ package enum HTTP2Failure: Error, Hashable, Sendable, CustomStringConvertible {
 
     package var description: String {
         switch self {
-        case .limit(let name): "the peer exceeded \(name)"
+        case .limit(let name): "the peer exceeded the HTTP/2 limit \(name)"
         case .broken(let reason): "HTTP/2 failed: \(reason)"
-        case .closed: "the connection takes no new requests"
+        case .closed: "the connection accepts no new requests"
         }
     }
 }

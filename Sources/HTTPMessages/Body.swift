@@ -104,7 +104,7 @@ package final class Body: Sendable {
     /// Adds a piece, and waits until there is room. Throws when nobody reads any more, or the task is cancelled.
     package func write(_ piece: [UInt8]) async throws {
         try Task.checkCancellation()
-        guard offer(piece) else { throw Failure.broken("nobody reads it any more") }
+        guard offer(piece) else { throw Failure.broken("the reader closed it") }
         while state.withLock({ $0.isFull }) {
             await withTaskCancellationHandler {
                 await withCheckedContinuation { waitForRoom($0) }
@@ -113,7 +113,7 @@ package final class Body: Sendable {
             }
             try Task.checkCancellation()
         }
-        if state.withLock({ $0.isAbandoned }) { throw Failure.broken("nobody reads it any more") }
+        if state.withLock({ $0.isAbandoned }) { throw Failure.broken("the reader closed it") }
     }
 
     private func waitForRoom(_ continuation: CheckedContinuation<Void, Never>) {
@@ -159,7 +159,7 @@ package final class Body: Sendable {
     /// What there is now. When there is nothing, `ready` is called once as soon as there is, on the writer's thread.
     package func pull(orCall ready: @escaping @Sendable () -> Void) -> Pulled {
         let pulled = state.withLock { state -> Pulled in
-            guard !state.isAbandoned else { return .failed(Failure.broken("it was thrown away")) }
+            guard !state.isAbandoned else { return .failed(Failure.broken("it was discarded")) }
             if let piece = state.pieces.takeFirst() { return .piece(piece) }
             switch state.end {
             case .finished: return .end

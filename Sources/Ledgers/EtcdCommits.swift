@@ -64,7 +64,7 @@ final class EtcdCommits: Sendable {
         for waiting in left { waiting.continuation.resume(throwing: Self.ended) }
     }
 
-    private static let ended = LedgerError.unavailable("this node stops")
+    private static let ended = LedgerError.unavailable("this node is shutting down")
 
     /// Throws `EtcdError` (nobody may know what became of it), `LedgerError` and `CancellationError`.
     func commit(_ change: Change) async throws -> Answer {
@@ -111,11 +111,11 @@ final class EtcdCommits: Sendable {
                 start.yield(Start(transaction: transaction, tickets: tickets))
             case .refuse(let tickets, .tooMany):
                 for ticket in tickets {
-                    resume(ticket, .failure(LedgerError.unavailable("too many publications wait for it")))
+                    resume(ticket, .failure(LedgerError.unavailable("too many publications are queued")))
                 }
             case .refuse(let tickets, .isDown):
                 for ticket in tickets {
-                    resume(ticket, .failure(LedgerError.unavailable("its voters don't agree, or can't be reached")))
+                    resume(ticket, .failure(LedgerError.unavailable("its voters have no quorum or are unreachable")))
                 }
             }
         }
@@ -143,7 +143,9 @@ final class EtcdCommits: Sendable {
                 // Stopped in the middle: perhaps it was done.
                 let reason =
                     error is CancellationError
-                    ? EtcdError(.lost, .unknown, call: "transaction", endpoint: "", reason: "this node stops") : error
+                    ? EtcdError(
+                        .lost, .unknown, call: "transaction", endpoint: "", reason: "this node is shutting down")
+                    : error
                 for (ticket, _) in changes { resume(ticket, .failure(reason)) }
             }
         }

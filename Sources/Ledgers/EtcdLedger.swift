@@ -37,7 +37,7 @@ package struct EtcdLedger: ListedLedger {
         do {
             let answer = try await mesh.client.transact(mesh.epoch.guarded([.get(get)]), limit: limit)
             try mesh.epoch.check(answer)
-            guard case .got(let range) = answer.parts.first else { throw LedgerError.unavailable("no answer") }
+            guard case .got(let range) = answer.parts.first else { throw LedgerError.unavailable("no response") }
             mesh.note(revision: answer.revision)
             return (range, answer.revision)
         } catch let error as EtcdError {
@@ -58,7 +58,7 @@ package struct EtcdLedger: ListedLedger {
             }
             let publication = try Publication(record.value, id: id, state: text.state)
             guard publication.manifest == text.manifest else {
-                throw .unreadable("the publication \(id)", "its state is of another manifest")
+                throw .unreadable("the publication \(id)", "its state refers to a different manifest")
             }
             publications.append(publication)
         }
@@ -69,7 +69,7 @@ package struct EtcdLedger: ListedLedger {
 
     package func propose(_ publication: Publication, on version: PublicationList.Version) async throws -> Proposed {
         guard publication.state.isUsable else {
-            throw LedgerError.refused("a \(publication.state) publication is no proposal")
+            throw LedgerError.refused("cannot propose a publication in state \(publication.state)")
         }
         let (id, text) = (publication.id, try publication.text())
         // Repos had other names when that list was read: it may have been another one, and this one unchanged since.
@@ -97,7 +97,7 @@ package struct EtcdLedger: ListedLedger {
         if mesh.isKnown(version) { return }
         _ = try await read(Get(keys.list(id.digest), isCountOnly: true), limit: MeshLedger.answerTime)
         guard mesh.isKnown(version) else {
-            throw LedgerError.refused("\(id) is proposed on a list that nobody has read")
+            throw LedgerError.refused("cannot propose \(id): compare-and-set on an unknown revision")
         }
     }
 
@@ -109,7 +109,7 @@ package struct EtcdLedger: ListedLedger {
         var ranges = answer.transaction.parts.compactMap { part in
             if case .got(let range) = part { range } else { nil }
         }
-        guard !ranges.isEmpty else { throw LedgerError.unavailable("no answer") }
+        guard !ranges.isEmpty else { throw LedgerError.unavailable("no response") }
         let range = ranges.removeFirst()
         let list = try await list(range, answer.revision, of: publication.id.digest)
         let isChanged = range.pairs.contains { $0.modRevision > version.number }
@@ -167,14 +167,14 @@ package struct EtcdLedger: ListedLedger {
                 throw LedgerError.noSuchPublication(id)
             }
             guard let found = StateText(value) else {
-                throw LedgerError.unreadable("the state of \(id)", "it is none")
+                throw LedgerError.unreadable("the state of \(id)", "invalid value")
             }
             guard found.manifest == manifest else {
-                throw LedgerError.refused("\(id) is of the manifest \(found.manifest), and not of \(manifest)")
+                throw LedgerError.refused("\(id) has the manifest \(found.manifest), not \(manifest)")
             }
             known = found
         }
-        throw LedgerError.unavailable("\(id) was marked by others again and again")
+        throw LedgerError.unavailable("too many concurrent updates of \(id)")
     }
 
     private func commit(

@@ -20,7 +20,7 @@ package struct FileLedger: Ledger {
         folder = top.appending(repo.text)
         for path in [top, folder] {
             guard unsafe mkdir(path.string, 0o700) == 0 || errno == EEXIST else {
-                throw failed("make the folder of the ledger \(path)", Errno(rawValue: errno))
+                throw failed("create the ledger directory \(path)", Errno(rawValue: errno))
             }
         }
     }
@@ -51,7 +51,7 @@ package struct FileLedger: Ledger {
                 }
             }
             guard record.publications.count < PublicationLimits.publicationsMax else {
-                throw LedgerError.refused("the stage \(publication.id.digest) was published too often")
+                throw LedgerError.refused("the stage \(publication.id.digest) has too many publications")
             }
             record.publications.append(publication)
             try write(record, publication.id.digest)
@@ -104,7 +104,7 @@ package struct FileLedger: Ledger {
             return try PublicationFile(bytes, digest)
         } catch LedgerError.unreadable(_, let reason) {
             throw LedgerError.unreadable(
-                "the file \(path(digest))", "\(reason). Remove it to believe the repo's tags alone")
+                "the file \(path(digest))", "\(reason). Remove it to rely on the repo's tags alone")
         }
     }
 
@@ -122,7 +122,7 @@ package struct FileLedger: Ledger {
     private func write(_ record: PublicationFile, _ digest: StageDigest) throws {
         let bytes = try record.bytes()
         guard bytes.count <= Self.fileBytesMax else {
-            throw LedgerError.refused("the stage \(digest) was published too often")
+            throw LedgerError.refused("the stage \(digest) has too many publications")
         }
         let temporary = folder.appending(digest.hex + ".new")
         let file = try FileDescriptor.open(

@@ -98,7 +98,7 @@ extension Ledger {
             let list = try? await publications(of: publication.id.digest)
             if list?.has(publication) == true { return .won }
         }
-        throw doubt ?? LedgerError.unavailable("it does not answer")
+        throw doubt ?? LedgerError.unavailable("no response")
     }
 }
 

@@ -26,11 +26,11 @@ struct LedgerEpoch: Sendable {
             throw .notInitialised
         }
         guard value == Array(known.utf8) else { throw .otherEpoch(known: known, found: Self.text(value)) }
-        throw .unavailable("repos have other names now (`ledger.repos`), which this voter is about to learn")
+        throw .unavailable("repo aliases (`ledger.repos`) have changed, and this voter has not loaded them yet")
     }
 
     static func text(_ value: [UInt8]) -> String {
         let text = String(decoding: value.prefix(PublicationLimits.wordBytesMax), as: UTF8.self)
-        return Publication.isWord(text) ? text : "no word"
+        return Publication.isWord(text) ? text : "(invalid)"
     }
 }

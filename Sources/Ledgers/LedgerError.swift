@@ -18,20 +18,20 @@ package enum LedgerError: Error, Hashable, CustomStringConvertible {
 
     package var description: String {
         switch self {
-        case .unavailable(let reason): "the ledger can't be asked: \(reason)"
+        case .unavailable(let reason): "the ledger is unavailable: \(reason)"
         case .outcomeUnknown(let id, let reason):
-            "whether \(id) was published is not known: \(reason). What was built is kept; build again"
+            "cannot tell whether \(id) was published: \(reason). Built stages are cached; retry the build"
         case .notInitialised:
-            "the ledger is not made yet, or is being restored: that is up to the mesh's administrators "
+            "the ledger is not initialized, or is being restored: contact a mesh administrator "
                 + "(`weft mesh ledger --help`)"
         case .otherEpoch(let known, let found):
-            "the ledger's epoch is \(found) and not \(known): it was made anew or restored since this node last used it. "
-                + "If that was done on purpose, remove the file `epoch` in the ledger's folder of this host's store; otherwise it "
-                + "is another ledger"
+            "the ledger's epoch is \(found), not \(known): it was recreated or restored since this node last used it. "
+                + "If that was intended, remove the file `epoch` in the ledger directory of this host's store; "
+                + "otherwise this is a different ledger"
         case .noSuchPublication(let id): "the ledger has no publication \(id)"
         case .unreadable(let what, let reason): "\(what) in the ledger can't be read: \(reason)"
         case .newer(let what, let version):
-            "\(what) in the ledger was written by a newer weft (form \(version)): install that one here, too"
+            "\(what) in the ledger was written by a newer weft (format \(version)): upgrade weft on this host"
         case .refused(let reason): reason
         case .full: "the ledger's \(Self.fullness)"
         }
@@ -47,6 +47,6 @@ package enum LedgerError: Error, Hashable, CustomStringConvertible {
     }
 
     private static let fullness =
-        "database has reached its quota: voters make room by themselves within a minute, or their log says that "
-        + "`ledger.quota` of their configs is to be raised"
+        "database has reached its quota: voters free space automatically within a minute; if they cannot, "
+        + "they log that `ledger.quota` in their configs must be raised"
 }

@@ -36,6 +36,8 @@ package protocol ListedLedger: Ledger {
     func forget(_ stages: [StageID]) async throws
 }
 
-package struct ListingTooOld: Error {
+package struct ListingTooOld: Error, CustomStringConvertible {
     package init() {}
+
+    package var description: String { "the ledger was compacted while it was being listed: retry" }
 }

@@ -40,7 +40,7 @@ extension MeshLedger {
         } catch let error as EtcdError {
             throw LedgerError(error)
         }
-        throw LedgerError.unavailable("the voters have yet to agree on the names of repos")
+        throw LedgerError.unavailable("the voters have not yet agreed on repo aliases")
     }
 
     /// Nil when another voter was faster.

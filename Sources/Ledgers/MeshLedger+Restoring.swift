@@ -51,5 +51,6 @@ extension MeshLedger {
         }
     }
 
-    private static let isThere = "the ledger is there: only one that was never made, or lost all its data, is restored"
+    private static let isThere =
+        "the ledger already exists: restoring needs one that is uninitialized or has lost all its data"
 }

@@ -82,7 +82,7 @@ package final class MeshLedger: Sendable {
 
     func read(_ get: Get) async throws -> RangeAnswer {
         guard case .got(let found) = try await perform([.get(get)]).first else {
-            throw LedgerError.unavailable("no answer")
+            throw LedgerError.unavailable("no response")
         }
         return found
     }
@@ -110,7 +110,7 @@ package final class MeshLedger: Sendable {
         _ client: EtcdClient, epoch: String, keys: [String] = [], prefix: String = "weft/"
     ) async throws -> String {
         guard ([epoch] + keys).allSatisfy(Publication.isWord) else {
-            throw LedgerError.refused("an epoch and its key are one word each")
+            throw LedgerError.refused("an epoch and its key must be one word each")
         }
         let key = LedgerKeys.epoch(prefix)
         let make = Transaction(
@@ -124,7 +124,7 @@ package final class MeshLedger: Sendable {
             return LedgerEpoch.text(value)
         } catch let error as EtcdError where error.outcome == .unknown {
             if let found = try await self.epoch(of: client, prefix: prefix) { return found }
-            throw LedgerError.unavailable("whether it was made is not known (\(error.reason)): do it again")
+            throw LedgerError.unavailable("cannot tell whether it was initialized (\(error.reason)): retry")
         } catch let error as EtcdError {
             throw LedgerError(error)
         }

@@ -86,8 +86,8 @@ package final class PatientLedger<Time: Clock>: Ledger where Time.Duration == Du
                 guard left > .zero else {
                     isOutOfPatience = true
                     throw LedgerError.unavailable(
-                        "\(reason). It was waited for \(limit.components.seconds) s (--publish-timeout); what was built is "
-                            + "kept, and published by the next build")
+                        "\(reason). Timed out after \(limit.components.seconds) s (--publish-timeout); built stages "
+                            + "are cached, and the next build publishes them")
                 }
                 try await clock.sleep(for: min(pause, left))
                 pause = min(pause * 2, Self.pauseMax)

@@ -30,19 +30,19 @@ struct PublicationFile {
         var rest = bytes[...]
         let head = try Self.line(&rest).split(separator: " ")
         guard head.count == 4, head[0] == Self.kind, let version = Int(head[1]), let count = Int64(head[2]) else {
-            throw .unreadable("a file", "it does not begin as one")
+            throw .unreadable("a file", "invalid header")
         }
         guard version <= Self.version else { throw .newer("the file of the stage \(digest)", version: version) }
-        guard version == Self.version else { throw .unreadable("a file", "its form \(version) never was") }
+        guard version == Self.version else { throw .unreadable("a file", "invalid format version \(version)") }
         guard head[3] == BlobDigest(of: Array(rest)).description else {
-            throw .unreadable("a file", "it was cut or changed")
+            throw .unreadable("a file", "it is truncated or corrupt")
         }
         writeCount = count
         while !rest.isEmpty {
             let words = try Self.line(&rest).split(separator: " ")
             guard words.count == 3, let timestamp = Int64(words[0]), let length = Int(words[2]),
                 let state = Publication.State(rawValue: String(words[1])), (0...rest.count).contains(length)
-            else { throw .unreadable("a file", "its line \(publications.count + 2)") }
+            else { throw .unreadable("a file", "line \(publications.count + 2) is malformed") }
             let id = StageID(digest: digest, timestamp: timestamp)
             publications.append(try Publication(Array(rest.prefix(length)), id: id, state: state))
             rest = rest.dropFirst(length)
@@ -51,7 +51,7 @@ struct PublicationFile {
 
     private static func line(_ rest: inout ArraySlice<UInt8>) throws(LedgerError) -> String {
         guard let end = rest.prefix(headBytesMax).firstIndex(of: UInt8(ascii: "\n")) else {
-            throw .unreadable("a file", "it was cut")
+            throw .unreadable("a file", "it is truncated")
         }
         defer { rest = rest[(end + 1)...] }
         return String(decoding: rest[..<end], as: UTF8.self)

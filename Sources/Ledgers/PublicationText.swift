@@ -33,21 +33,21 @@ extension Publication {
     }
 
     private func check() throws(LedgerError) {
-        try Self.require(image.manifestBytes.count, PublicationLimits.manifestBytesMax, "bytes of its manifest")
+        try Self.require(image.manifestBytes.count, PublicationLimits.manifestBytesMax, "manifest bytes")
         try Self.require(image.diffIDs.count, PublicationLimits.diffIDsMax, "layers")
         try Self.require(parents.count, PublicationLimits.parentsMax, "parents")
         try Self.require(commits.count, PublicationLimits.commitsMax, "commits")
         for word in [nonce, author.name, author.class] + commits where !Self.isWord(word) && !word.isEmpty {
             throw .refused(
                 "\"\(word.prefix(20))\" can't be part of a publication: it is longer than "
-                    + "\(PublicationLimits.wordBytesMax) bytes, or has blanks")
+                    + "\(PublicationLimits.wordBytesMax) bytes, or contains whitespace")
         }
-        guard !nonce.isEmpty, !commits.contains("") else { throw .refused("a publication has to have a nonce") }
+        guard !nonce.isEmpty, !commits.contains("") else { throw .refused("a publication must have a nonce") }
     }
 
     private static func require(_ count: Int, _ limit: Int, _ what: String) throws(LedgerError) {
         guard count <= limit else {
-            throw .refused("a publication has \(count) \(what), and at most \(limit) are taken")
+            throw .refused("a publication has \(count) \(what); the limit is \(limit)")
         }
     }
 
@@ -74,7 +74,7 @@ extension Publication {
                 throw Self.unreadable(id, "it has more than \(PublicationLimits.recordBytesMax) bytes")
             }
             guard let end = Self.headEnd(bytes), let head = String(validating: bytes[..<end], as: UTF8.self) else {
-                throw Self.unreadable(id, "it has no head")
+                throw Self.unreadable(id, "it has no header")
             }
             lines = head.split(separator: "\n", omittingEmptySubsequences: false)[...]
             manifestBytes = Array(bytes[(end + 2)...])
@@ -109,7 +109,7 @@ extension Publication {
             let isRight = manifestBytes.isEmpty || BlobDigest(of: manifestBytes) == manifest
             let image = Image(manifest: manifest, manifestBytes: manifestBytes, config: config, diffIDs: diffIDs)
             guard isRight, written[1] == "\(manifestBytes.count)", lines.isEmpty else {
-                throw Self.unreadable(id, "its manifest is not the one that it names")
+                throw Self.unreadable(id, "its manifest does not match its digest")
             }
             let publication = Publication(
                 id: id, nonce: nonce, image: image, parents: parents, commits: commits,
@@ -130,7 +130,7 @@ extension Publication {
             throw damaged
         }
 
-        private var damaged: LedgerError { Self.unreadable(id, "its line \"\(lines.first?.prefix(40) ?? "")\"") }
+        private var damaged: LedgerError { Self.unreadable(id, "malformed line \"\(lines.first?.prefix(40) ?? "")\"") }
 
         private mutating func optional(_ name: String) -> Substring? {
             guard let line = lines.first, line.hasPrefix(name + " ") else { return nil }

@@ -62,7 +62,7 @@ package final class HostLeases: LeaseKeeper {
                     try note(lock, record, &state, now)
                 } catch {
                     // Held without a line it would be somebody else's after a restart.
-                    log("a lock is not given: \(error)")
+                    log("failed to grant a lock: \(error)")
                     throw LockRefusal.shouldWait
                 }
             }
@@ -90,7 +90,7 @@ package final class HostLeases: LeaseKeeper {
             state.set(entry, lock)
             guard let record = entry.record, record != before else { return }
             // Without the line it is held for a lease's time after a restart, and no longer.
-            do { try note(lock, record, &state, now) } catch { log("a release is not written down: \(error)") }
+            do { try note(lock, record, &state, now) } catch { log("failed to record a lock release: \(error)") }
         }
     }
 

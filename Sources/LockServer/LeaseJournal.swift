@@ -32,7 +32,7 @@ struct LeaseJournal: Sendable {
             let owner = try Flock(path)
             if try owner.take() { return owner }
         } catch { throw LockError("lock \(path): \(error)") }
-        throw LockError("another lock server keeps its leases in \(folder): end it, or name another folder")
+        throw LockError("another lock server keeps its leases in \(folder): stop it, or choose another directory")
     }
 
     private init(folder: FilePath, owner: Flock, file: OpenedFile, lineCount: Int) {
@@ -44,7 +44,7 @@ struct LeaseJournal: Sendable {
     ) throws -> (records: [LockID: LockRecord], lineCount: Int) {
         let size = Int(try file.seek(offset: 0, from: .end))
         guard size <= bytesMax else {
-            throw LockError("\(folder)/leases has more than \(bytesMax) bytes: remove it when no build runs")
+            throw LockError("\(folder)/leases exceeds \(bytesMax) bytes: remove it while no build is running")
         }
         var bytes = [UInt8](repeating: 0, count: size)
         var count = 0

@@ -6,9 +6,9 @@ import Locks
 package struct LockService: HTTPService {
     /// What became of a lock, for logs.
     package enum News: String, Sendable {
-        case taken = "a lock was taken"
-        case released = "a lock was released"
-        case lost = "a holder was told that it has lost its lock"
+        case taken = "lock acquired"
+        case released = "lock released"
+        case lost = "lock lost; its holder was notified"
     }
 
     private let leases: any LeaseKeeper

@@ -169,7 +169,7 @@ package final class MeshLeases: LeaseKeeper {
         do {
             let isChanged = try await client.transact(transaction).succeeded
             // Not after a read, which a database that is full answers, too.
-            if isInTrouble.exchange(false, ordering: .relaxed) { log("locks are given and renewed again") }
+            if isInTrouble.exchange(false, ordering: .relaxed) { log("locks can be granted and renewed again") }
             return isChanged
         } catch let error as EtcdError where error.isNotFound {
             heldMemory.renew()
@@ -180,6 +180,8 @@ package final class MeshLeases: LeaseKeeper {
 
     /// Says it once, until all is well again.
     func note(_ error: EtcdError) {
-        if !isInTrouble.exchange(true, ordering: .relaxed) { log("locks can't be given or renewed for now: \(error)") }
+        if !isInTrouble.exchange(true, ordering: .relaxed) {
+            log("locks temporarily cannot be granted or renewed: \(error)")
+        }
     }
 }

@@ -1,7 +1,7 @@
 // Bytes to tagged fields, within limits.
 
 /// Why bytes are no packet.
-package enum Unreadable: Error, Hashable, Sendable {
+package enum Unreadable: Error, Hashable, Sendable, CustomStringConvertible {
     case cutShort
     /// More than `limit` of what is named.
     case tooMuch(StaticName, limit: Int)
@@ -14,6 +14,17 @@ package enum Unreadable: Error, Hashable, Sendable {
     package enum StaticName: String, Sendable {
         case packet, number, text, signed, name, address, key, hashes, buckets, news, record, accusation, names, owner
         case sequence, incarnation, versions
+    }
+
+    package var description: String {
+        switch self {
+        case .cutShort: "it is truncated"
+        case .tooMuch(let name, let limit): "`\(name.rawValue)` exceeds the limit of \(limit)"
+        case .otherVersion(let version): "unsupported version \(version)"
+        case .unknownKind(let kind): "unsupported packet type \(kind)"
+        case .missing(let name): "`\(name.rawValue)` is missing"
+        case .wrong(let name): "`\(name.rawValue)` is invalid"
+        }
     }
 }
 

@@ -7,9 +7,11 @@ extension Swim {
         } catch {
             counts.unreadablePackets += 1
             if case .otherVersion(let version) = error {
-                warn(.otherVersion, peer, "speaks version \(version) of membership, this node \(Packet.version)")
+                warn(
+                    .otherVersion, peer, "uses membership protocol version \(version); this node uses \(Packet.version)"
+                )
             } else {
-                warn(.unreadablePacket, peer, "sent what is no packet: \(error)")
+                warn(.unreadablePacket, peer, "sent a malformed packet: \(error)")
             }
         }
     }

@@ -24,7 +24,7 @@ extension Swim {
     private mutating func meet(_ record: MemberRecord, from peer: NodeName, isNews: Bool) -> Bool {
         guard !record.hasLeft else { return false }
         guard table.rows.count < Timing.membersMax else {
-            warn(.tooManyMembers, peer, "more than \(Timing.membersMax) members: \(record.name) is not taken in")
+            warn(.tooManyMembers, peer, "more than \(Timing.membersMax) members: \(record.name) is not admitted")
             return false
         }
         guard isGenuine(record, from: peer) else { return false }

@@ -78,7 +78,7 @@ extension Swim {
 
     mutating func noteWrongSignature(_ author: NodeName, from peer: NodeName) {
         counts.wrongSignatures += 1
-        warn(.wrongSignature, peer, "sent a record with a wrong signature of \(author)")
+        warn(.wrongSignature, peer, "sent a record with an invalid signature of \(author)")
     }
 
     private func isCounted(_ accusation: Accusation, _ record: MemberRecord) -> Bool {
@@ -176,7 +176,7 @@ extension Swim {
         guard timing.usesLifeguard, let wakeWas, moment > wakeWas + timing.pauseMin else { return }
         let nanoseconds = moment.since(wakeWas)
         counts.standstills += 1
-        warn(.standstill, own.name, "stood still for \(nanoseconds / 1_000_000) ms")
+        warn(.standstill, own.name, "stalled for \(nanoseconds / 1_000_000) ms")
         adjustHealth(by: 1)
         for place in suspicions.indices { suspicions[place].move(by: nanoseconds) }
         suspicionAt = suspicionAt + nanoseconds

@@ -85,5 +85,5 @@ package struct UnmadeLayer: Error, CustomStringConvertible {
         title = order.title
     }
 
-    package var description: String { "\(title) stands on a stage that was not made before it" }
+    package var description: String { "\(title) depends on a stage that has not been built" }
 }

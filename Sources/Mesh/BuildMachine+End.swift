@@ -14,7 +14,7 @@ extension BuildMachine {
     mutating func planAgain(_ reason: String) -> [Effect] {
         guard phase == .building else { return [] }
         lostForGood = reason
-        return [.report(.warning("\(reason): the build is planned again when what runs is done"))] + stop(.replanned)
+        return [.report(.warning("\(reason): replanning the build after running stages finish"))] + stop(.replanned)
     }
 
     mutating func stop(_ reason: Scheduler.StopReason) -> [Effect] {
@@ -26,11 +26,11 @@ extension BuildMachine {
         guard case .done = outcome, failure == nil else {
             if case .cancelled(let reason) = outcome {
                 mustPlanAgain = reason == .replanned
-                let text = mustPlanAgain ? "\(lostForGood): the build is planned again" : Self.text(reason)
+                let text = mustPlanAgain ? "\(lostForGood): replanning the build" : Self.text(reason)
                 failure = failure ?? text
             }
             if request.keepsGoing, case .failed(_, let count) = outcome, count > 1 {
-                failure = "\(failure ?? "") (of \(count) stages that failed this was the first)"
+                failure = "\(failure ?? "") (the first of \(count) failed stages)"
             }
             return end()
         }

@@ -101,7 +101,7 @@ extension BuildMachine {
         let place = nodeNames[job.node] ?? "a node"
         return [
             .report(.stageStopped(title)),
-            .report(.warning("\(title) failed on \(place), and another one has it, too: \(message)")),
+            .report(.warning("\(title) failed on \(place), but is also running on another node: \(message)")),
         ]
     }
 

@@ -53,7 +53,7 @@ extension BuildMachine {
         var namer = Namer()
         guard case .named(_, let digest)? = namer.step(.added(.whole(of: image), rule)).first else {
             return fail(
-                "image \(request.images[image].image.displayName): its name waits for a stage that is not there")
+                "image \(request.images[image].image.displayName): its digest depends on a missing stage")
         }
         images[image].phase = .building
         images[image].whole = WholeStage(rule: rule, digest: digest)
@@ -152,7 +152,7 @@ extension BuildMachine {
         }
         let reason =
             request.mode == .check
-            ? "was not looked for: its name depends on an image that is missing"
+            ? "was not looked up: its digest depends on a missing image"
             : "was not built: an image that it depends on failed"
         let warnings = waiting.map { Effect.report(.warning("image \($0) \(reason)")) }
         return warnings + schedule(.sealed(Self.build))

@@ -131,7 +131,7 @@ extension BuildMachine {
         if stage.publicity == .step, let digest = images[index.image].states[index.number].digest {
             // On a layer that was lost with its node something may stand already.
             if let known = layers[digest], known != result.layer, known.map({ places.isUsed($0.diffID) }) ?? false {
-                return [report] + planAgain("\(stage.title) became another when it was made again") + next
+                return [report] + planAgain("rebuilding \(stage.title) produced a different layer") + next
                     + finished(job, .done)
             }
             layers[digest] = .some(result.layer)

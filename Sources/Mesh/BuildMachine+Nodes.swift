@@ -9,7 +9,7 @@ extension BuildMachine {
         let isNew = nodeNames.updateValue(node.name, forKey: node.id) == nil && node.capacity.run > 0
         homes.note(node)
         let effects = schedule(.nodeJoined(node.id, node.capacity))
-        return isNew && !node.name.isEmpty ? [.report(.detail("node \(node.name) takes work"))] + effects : effects
+        return isNew && !node.name.isEmpty ? [.report(.detail("node \(node.name) accepts work"))] + effects : effects
     }
 
     /// A node that is lost takes with it what it ran, and the layers that nobody else has.
@@ -18,7 +18,7 @@ extension BuildMachine {
     ) -> [Effect] {
         guard let name = nodeNames[node] else { return [] }
         guard departure == .lost else {
-            return [.report(.detail("node \(name) takes no more work: \(reason)"))]
+            return [.report(.detail("node \(name) no longer accepts work: \(reason)"))]
                 + schedule(.nodeLeft(node, departure))
         }
         nodeNames[node] = nil
@@ -33,10 +33,10 @@ extension BuildMachine {
         }
         let loss = phase == .building ? loss(of: places.remove(node)) : Loss()
         if let stage = loss.beyondMending {
-            let reason = "\(title(of: stage)) needs what was on node \(name) only"
+            let reason = "\(title(of: stage)) needs layers that were only on node \(name)"
             return effects + planAgain(reason) + schedule(.nodeLeft(node, .lost))
         }
-        for (index, vertex) in loss.gone { effects += makeAgain(index, vertex, "was on node \(name) only") }
+        for (index, vertex) in loss.gone { effects += makeAgain(index, vertex, "was only on node \(name)") }
         return effects + schedule(.lost(Self.build, loss.gone.map(\.vertex), with: node))
     }
 
@@ -124,7 +124,7 @@ extension BuildMachine {
         let since = idleSince ?? now
         idleSince = since
         guard now.nanoseconds - since.nanoseconds > Self.workWaitMax else { return effects }
-        return effects + fail("no node takes the build's stages: see `weft mesh status`")
+        return effects + fail("no node accepts the build's stages: see `weft mesh status`")
     }
 
     /// A layer that nobody gives although somebody should have it is lost after some tries, and made again.
@@ -142,7 +142,7 @@ extension BuildMachine {
             return report + planAgain("a layer of \(title(of: job.vertex)) is lost") + finished(job, .stopped)
         }
         var effects = report
-        for (index, vertex) in loss.gone { effects += makeAgain(index, vertex, "is nowhere any more") }
+        for (index, vertex) in loss.gone { effects += makeAgain(index, vertex, "is no longer on any node") }
         // The job stands on it: it waits for the layer again.
         effects += schedule(.lost(Self.build, loss.gone.map(\.vertex)))
         return effects + finished(job, .stopped)

@@ -13,13 +13,13 @@ extension BuildMachine {
         images[index.image].states[index.number].result = nil
         images[index.image].underWay += 1
         places.remove(user: vertex)
-        return [.report(.warning("\(title(of: index)) \(reason) and is made again"))] + stopRuns(above: index)
+        return [.report(.warning("\(title(of: index)) \(reason) and will be rebuilt"))] + stopRuns(above: index)
     }
 
     /// `index` was published with other files than it was made with: what was made on those is of no use.
     mutating func makeAgain(above index: StageIndex) -> [Effect] {
         guard phase == .building else { return [] }
-        let reason = "stands on \(title(of: index)), which was published with other files,"
+        let reason = "depends on \(title(of: index)), which was published with different files,"
         var effects = stopRuns(above: index)
         var gone: [Scheduler.StageIndex] = []
         for (stage, vertex) in runs(above: index) where images[stage.image].states[stage.number].result != nil {
@@ -37,7 +37,7 @@ extension BuildMachine {
         let jobs = running.filter { above.contains($0.vertex) && !outdated.contains($0) }
         outdated.formUnion(jobs)
         return jobs.sorted { $0.attempt.raw < $1.attempt.raw }.flatMap { job -> [Effect] in
-            let text = "\(title(of: job.vertex)) is stopped and begins again: what it is built on counts no more"
+            let text = "restarting \(title(of: job.vertex)): its input layers are outdated"
             return [.report(.warning(text)), .stop(job)]
         }
     }

@@ -206,8 +206,8 @@ package struct BuildMachine: Sendable {
         return [
             .report(
                 .warning(
-                    "\(request.repo):\(id) was published \(minutes) minutes ahead of this host's clock: stages of such "
-                        + "times are not used. Set the clock of the host that is wrong"))
+                    "\(request.repo):\(id) was published \(minutes) minutes ahead of this host's clock: stages with "
+                        + "future timestamps are ignored. Correct the clock on the host where it is wrong"))
         ]
     }
 
@@ -238,7 +238,7 @@ package struct BuildMachine: Sendable {
         }
         // After the loop: the events of one step of the scheduler stay together.
         for job in broken where drop(job) {
-            effects += planAgain("what \(title(of: job.vertex)) is built on was lost") + finished(job, .stopped)
+            effects += planAgain("the input layers of \(title(of: job.vertex)) were lost") + finished(job, .stopped)
         }
         for vertex in lost where request.keepsGoing { effects += lose(vertex) }
         return effects

@@ -135,7 +135,7 @@ extension MadeStage {
             if error is any RetryableFailure || error is any RefusedOrder, open.failedAt.count < Self.failedCopiesMax {
                 return CopyEnd(node: node.id, outcome: .again(open))
             }
-            let reason = "it could not be made again: \(Coordinator.message(of: error))"
+            let reason = "the rebuild failed: \(Coordinator.message(of: error))"
             return CopyEnd(node: node.id, outcome: .compared(title, on: node.name, [reason]))
         }
     }

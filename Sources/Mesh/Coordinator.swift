@@ -217,7 +217,7 @@ package actor Coordinator {
 
     private func run(_ jobs: [BuildMachine.Job], _ orders: [StageOrder], in group: inout DiscardingTaskGroup) {
         guard let node = nodes[jobs[0].node] else {
-            sender.yield(.jobFailed(jobs[0], message: "its node is gone", .retryable))
+            sender.yield(.jobFailed(jobs[0], message: "its node was lost", .retryable))
             return
         }
         if isVerified { for (job, order) in zip(jobs, orders) { self.orders[job] = order } }

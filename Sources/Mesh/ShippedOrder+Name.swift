@@ -9,10 +9,10 @@ extension ShippedOrder {
     /// Contexts count with the names that came with them: whoever writes their files checks these against the bytes.
     package var nameProblem: String? {
         guard order.isRemembered, let digest = order.digest else { return nil }
-        guard let origins = order.origins else { return "the order does not say what its digest is made of" }
+        guard let origins = order.origins else { return "the request lacks the inputs of its digest" }
         do {
-            guard let actual = try name(by: origins) else { return "the order's digest has words that are not known" }
-            return actual == digest ? nil : "its digest is \(digest), and its inputs give \(actual)"
+            guard let actual = try name(by: origins) else { return "the request's digest has unknown inputs" }
+            return actual == digest ? nil : "its digest is \(digest), but its inputs hash to \(actual)"
         } catch { return "\(error)" }
     }
 
@@ -40,7 +40,7 @@ extension ShippedOrder {
     private struct MissingContext: Error, CustomStringConvertible {
         let patterns: [String]
 
-        var description: String { "the order came without its context for \(patterns.joined(separator: " "))" }
+        var description: String { "the request lacks the build context for \(patterns.joined(separator: " "))" }
     }
 
     private func name(of patterns: [String]) throws(MissingContext) -> String {

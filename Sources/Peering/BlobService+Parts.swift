@@ -11,7 +11,7 @@ extension BlobService {
     func sendArrived(of digest: BlobDigest, _ request: ServedRequest) -> ServedResponse {
         guard request.head.headerFields[.range] != nil,
             let (part, size) = arriving.part(digest, { Self.range(request.head, of: $0) })
-        else { return .text(.notFound, "\(digest) is not here") }
+        else { return .text(.notFound, "\(digest) not found") }
         var head = HTTPResponse(status: .partialContent)
         head.headerFields[.weftSize] = String(size)
         return given.counted(ServedResponse(head, body: .file(part)))
@@ -20,23 +20,23 @@ extension BlobService {
     /// What is here of a blob. Nodes that ask are named to the others who ask.
     func sayParts(_ path: String, to peer: PeerIdentity) -> ServedResponse {
         guard let digest = BlobDigest(path.dropFirst(PeerPath.parts.count)) else {
-            return .text(.badRequest, "\(path) names no blob")
+            return .text(.badRequest, "invalid blob path \(path)")
         }
         // First what is being fetched: it is in the store before it is no more.
         var answer = arriving.answer(digest)
         if answer == nil, store.blobs.contains(digest) {
             answer = PartsAnswer(nodes: fetchers.note(peer, asks: digest))
         }
-        guard let answer else { return .text(.notFound, "\(digest) is not here") }
+        guard let answer else { return .text(.notFound, "\(digest) not found") }
         return ServedResponse(HTTPResponse(status: .ok), body: .bytes(Array(answer.text.utf8)))
     }
 
     func sendPartDigests(_ path: String, to peer: PeerIdentity) -> ServedResponse {
         guard let digest = BlobDigest(path.dropFirst(PeerPath.partDigests.count)) else {
-            return .text(.badRequest, "\(path) names no blob")
+            return .text(.badRequest, "invalid blob path \(path)")
         }
         guard let size = store.blobs.size(digest), let parts = BlobParts(size: size) else {
-            return .text(.notFound, "\(digest) is not here")
+            return .text(.notFound, "\(digest) not found")
         }
         _ = fetchers.note(peer, asks: digest)
         return ServedResponse(

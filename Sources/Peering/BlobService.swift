@@ -30,7 +30,7 @@ package struct BlobService: Sendable {
     private static func digest(_ path: String) -> BlobDigest? { BlobDigest(path.dropFirst(PeerPath.blobs.count)) }
 
     func send(_ path: String, _ request: ServedRequest) -> ServedResponse {
-        guard let digest = Self.digest(path) else { return .text(.badRequest, "\(path) names no blob") }
+        guard let digest = Self.digest(path) else { return .text(.badRequest, "invalid blob path \(path)") }
         guard let size = store.blobs.size(digest), let file = try? store.blobs.open(digest) else {
             return sendArrived(of: digest, request)
         }
@@ -59,13 +59,13 @@ package struct BlobService: Sendable {
     }
 
     func take(_ path: String, _ request: ServedRequest) async -> ServedResponse {
-        guard let digest = Self.digest(path) else { return .text(.badRequest, "\(path) names no blob") }
+        guard let digest = Self.digest(path) else { return .text(.badRequest, "invalid blob path \(path)") }
         guard let size = request.head.headerFields[.weftSize].flatMap({ Int64($0) }),
             (0...Self.blobBytesMax).contains(size)
-        else { return .text(.unprocessableContent, "a blob has a size of at most \(Self.blobBytesMax) bytes") }
+        else { return .text(.unprocessableContent, "blob size must be at most \(Self.blobBytesMax) bytes") }
         return await withTaskExecutorPreference(threads) {
             do {
-                if store.blobs.size(digest) == size { return .text(.ok, "it is here") }
+                if store.blobs.size(digest) == size { return .text(.ok, "blob already exists") }
                 let writer = WriterBox(try store.blobs.begin(expecting: digest, size: size))
                 while let piece = try await request.body.next() { try writer.writer.append(piece) }
                 _ = try writer.writer.finish()

@@ -63,9 +63,9 @@ package final class DeniedPeers: DeniedNodes {
         guard isNews else { return false }
         do {
             if let memory { try CertificateFiles.write(text, to: memory, isSecret: false, replaces: true) }
-        } catch { logger.warning("the deny list was not kept for the next start", metadata: ["reason": "\(error)"]) }
+        } catch { logger.warning("failed to save the revocation list", metadata: ["reason": "\(error)"]) }
         logger.notice(
-            "the mesh has a new deny list", metadata: ["count": "\(list.list.count)", "number": "\(list.number)"])
+            "revocation list updated", metadata: ["count": "\(list.list.count)", "number": "\(list.number)"])
         changed()
         return true
     }
@@ -84,7 +84,7 @@ package final class DeniedPeers: DeniedNodes {
 
     /// Why a certificate (DER) is refused; nil when it is not.
     package func refusal(of certificate: [UInt8]) -> String? {
-        guard let peer = try? CertifiedPeer(der: certificate) else { return "it is no certificate of a mesh" }
-        return current.isDenied(peer).map { "\(peer.name) is denied: \($0)" }
+        guard let peer = try? CertifiedPeer(der: certificate) else { return "not a mesh certificate" }
+        return current.isDenied(peer).map { "\(peer.name) is revoked: \($0)" }
     }
 }

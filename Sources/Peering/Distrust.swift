@@ -51,8 +51,8 @@ package final class Distrust: Sendable {
         }
         let words: Logger.Message =
             switch fault {
-            case .wrongBytes: "a peer gave wrong bytes and is asked last"
-            case .slow: "a peer is too slow and is asked last"
+            case .wrongBytes: "peer sent corrupt data; deprioritized"
+            case .slow: "peer is too slow; deprioritized"
             }
         logger.warning(words, metadata: ["peer": "\(peer)", "reason": "\(reason)"])
     }

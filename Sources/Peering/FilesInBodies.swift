@@ -44,7 +44,7 @@ struct FileStreamSink: FileSink {
 
     mutating func flush() throws {
         while body.isFull { try wait() }
-        guard body.offer(piece) else { throw Body.Failure.broken("nobody reads it any more") }
+        guard body.offer(piece) else { throw Body.Failure.broken("the reader closed it") }
         piece = []
     }
 }

@@ -8,7 +8,7 @@ extension LedgerFailure {
         switch error {
         case let error as LedgerError: self = Self.failure(error)
         case is ListingTooOld: self.init(.tooOld)
-        case is CancellationError: self.init(.unavailable, ["the node ends"])
+        case is CancellationError: self.init(.unavailable, ["the node is shutting down"])
         default: self.init(.unavailable, ["\(error)"])
         }
     }
@@ -97,7 +97,7 @@ extension LedgerRecords {
             let record = try LedgerRecord(publication)
             byteCount += record.text.count
             guard records.count < LedgerLimits.recordsMax, byteCount <= LedgerLimits.answerBytesMax else {
-                throw .refused("the records of \(publication.id.digest) are more than one answer holds")
+                throw .refused("the records of \(publication.id.digest) exceed the response size limit")
             }
             records.append(record)
         }

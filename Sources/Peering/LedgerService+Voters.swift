@@ -66,6 +66,6 @@ extension LedgerService {
 
     private func requireAdministrator(_ peer: PeerIdentity) throws(LedgerError) {
         guard !world.administration.isAllowed(peer) else { return }
-        throw refusal(of: peer, "\(peer.name) is none of `administrators` in the node's config, which may say that")
+        throw refusal(of: peer, "permission denied: \(peer.name) is not in `administrators` in the node's config")
     }
 }

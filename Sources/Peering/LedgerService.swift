@@ -99,7 +99,7 @@ package struct LedgerService: Sendable {
 
     private func repo(_ query: LedgerQuery, _ ledger: MeshLedger) throws -> EtcdLedger {
         guard !query.repo.isEmpty, query.repo.utf8.allSatisfy({ (0x21...0x7E).contains($0) }) else {
-            throw LedgerError.refused("no repo is named")
+            throw LedgerError.refused("the request names no repo")
         }
         return ledger.repo(named: query.repo)
     }
@@ -130,9 +130,9 @@ package struct LedgerService: Sendable {
         guard !mayRead(query.repo, peer) else { return }
         throw refusal(
             of: peer,
-            "\(peer.name) may not publish to \(query.repo), nor read its records: its certificate has "
+            "\(peer.name) may not publish to \(query.repo) or read its records: its certificate has "
                 + (peer.classes.isEmpty ? "no class" : peer.classes.joined(separator: ", "))
-                + ", and `classes` of the voters' configs says which may")
+                + "; check `classes` in the voters' configs")
     }
 
     /// All or none: who saves the ledger must not take a part for the whole.
@@ -141,8 +141,8 @@ package struct LedgerService: Sendable {
         guard names.allSatisfy({ mayRead($0, peer) }) else {
             throw refusal(
                 of: peer,
-                "\(peer.name) may not publish to every repo of the ledger, so only `administrators` of the voters' configs may "
-                    + "list them: name a repo")
+                "\(peer.name) may not publish to every repo of the ledger, so listing them all requires being in "
+                    + "`administrators` in the voters' configs: specify a repo")
         }
         return names
     }
@@ -157,8 +157,8 @@ package struct LedgerService: Sendable {
         guard mayPublish(query.buildClass, query.repo) else {
             throw refusal(
                 of: peer,
-                "builds of class `\(query.buildClass)` may not publish to \(query.repo): `classes` of the voters' configs "
-                    + "says which may")
+                "builds of class `\(query.buildClass)` may not publish to \(query.repo): check `classes` in the "
+                    + "voters' configs")
         }
     }
 
@@ -171,7 +171,7 @@ package struct LedgerService: Sendable {
         let aheadMax = proposed.origin == .tag ? 2 * Self.aheadMax : Self.aheadMax
         guard proposed.id.timestamp <= world.now() + aheadMax, StageID(tag: proposed.id.description) != nil else {
             throw LedgerError.refused(
-                "\(proposed.id) is of a time to come: the clock of \(peer.name) is wrong, or that of this voter")
+                "\(proposed.id) has a future timestamp: check the clocks of \(peer.name) and this voter")
         }
         let author = Publication.Author(name: peer.name, class: query.buildClass)
         let publication = proposed.by(author)

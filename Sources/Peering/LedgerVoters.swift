@@ -53,7 +53,7 @@ package final class LedgerVoters: Sendable {
                     prefer(address)
                     return answer
                 }
-                reasons.append("\(address): \(failure.words.first ?? "it can't say")")
+                reasons.append("\(address): \(failure.words.first ?? "no reason given")")
             } catch let error as NodeTrouble {
                 reasons.append("\(error)")
             } catch let error as Unheard {
@@ -67,7 +67,8 @@ package final class LedgerVoters: Sendable {
         // Voters may have moved, or not have been met by the node that named them.
         _ = try await find()
         throw LedgerError.unavailable(
-            "no voter answers\n  " + (reasons.isEmpty ? ["none is known"] : reasons).joined(separator: "\n  "))
+            "no voter is reachable\n  "
+                + (reasons.isEmpty ? ["no voters are known"] : reasons).joined(separator: "\n  "))
     }
 
     /// The same, with a voter's failure thrown.
@@ -77,7 +78,7 @@ package final class LedgerVoters: Sendable {
         return answer
     }
 
-    static let nonsense = LedgerError.unavailable("a voter's answer is none to the question")
+    static let nonsense = LedgerError.unavailable("unexpected response from a voter")
 
     /// Makes the ledger where there is none, with an epoch of that key; gives the epoch that it has then.
     package func initialise(_ key: String) async throws -> String {
@@ -95,7 +96,7 @@ package final class LedgerVoters: Sendable {
             else { continue }
             return voters
         }
-        throw LedgerError.unavailable("no node answers")
+        throw LedgerError.unavailable("no node is reachable")
     }
 
     /// Has a voter change who the voters are; throws `LedgerError`.
@@ -111,8 +112,10 @@ package final class LedgerVoters: Sendable {
     }
 
     /// What was asked may have been done.
-    struct Unsure: Error {
+    struct Unsure: Error, CustomStringConvertible {
         let reason: String
+
+        var description: String { "\(reason); the outcome is unknown" }
     }
 
     /// Nothing was done.

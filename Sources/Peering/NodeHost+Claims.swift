@@ -35,8 +35,8 @@ extension NodeHost {
             guard await bring(shippedLayer) else { return nil }
         }
         try? runner.memory.remember(stated, as: digest, by: scope)
-        logger.info("a stage was made for another build", metadata: ["stage": "\(order.title)", "peer": "\(node)"])
-        report(.detail("\(order.title) was made on \(node) for another build"))
+        logger.info("stage already built for another build", metadata: ["stage": "\(order.title)", "peer": "\(node)"])
+        report(.detail("\(order.title) was built on \(node) for another build"))
         return StageResult(
             layer: step.layer, pulledFrom: nil, duration: begun.duration(to: .now), statement: stated.statement)
     }
@@ -63,10 +63,10 @@ extension NodeHost {
 
     /// A stage that waits for another's has begun, to its coordinator: no other node would have it sooner.
     func noteWaiting(_ order: StageOrder, for node: String?, _ report: @Sendable (BuildEvent) -> Void) {
-        logger.info("a stage waits", metadata: ["stage": "\(order.title)", "peer": "\(node ?? "")"])
+        logger.info("stage waiting for another build", metadata: ["stage": "\(order.title)", "peer": "\(node ?? "")"])
         report(.stageStarted(order.title))
         guard let node else { return }
-        report(.detail("\(order.title) is being made on \(node) for another build"))
+        report(.detail("\(order.title) is being built on \(node) for another build"))
     }
 
     // MARK: A home

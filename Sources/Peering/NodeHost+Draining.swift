@@ -15,21 +15,21 @@ extension NodeHost {
         let isResumed = isDraining.withLock { isDraining in
             guard !isEnding.withLock({ $0 }) else { return false }
             guard isDraining else { return true }
-            logger.notice("takes work again", metadata: ["peer": "\(peer.name)", "reason": "\(reason)"])
+            logger.notice("accepting work again", metadata: ["peer": "\(peer.name)", "reason": "\(reason)"])
             isDraining = false
             admission.open()
             surroundings.draining(false)
             return true
         }
-        guard isResumed else { throw CallError.refused(peer: facts.name, reason: "it is about to end") }
+        guard isResumed else { throw CallError.refused(peer: facts.name, reason: "it is shutting down") }
     }
 
     private func requireRight(_ peer: PeerIdentity) throws {
         guard surroundings.mayAdminister(peer) else {
-            surroundings.refusals.note(.rights, of: peer.name, "it wants to drain this node, and is no administrator")
+            surroundings.refusals.note(.rights, of: peer.name, "drain request from a non-administrator")
             throw CallError.refused(
                 peer: facts.name,
-                reason: "\(peer.name) is none of `administrators` in the config of \(facts.name), which may say that")
+                reason: "permission denied: \(peer.name) is not in `administrators` in the config of \(facts.name)")
         }
     }
 

@@ -29,7 +29,7 @@ extension NodeHost {
         guard let blob = compressed(diffID) else { return }
         do {
             try store.blobs.verify(blob.digest)
-        } catch { logger.warning("a blob was damaged", metadata: ["blob": "\(blob.digest)", "reason": "\(error)"]) }
+        } catch { logger.warning("corrupt blob", metadata: ["blob": "\(blob.digest)", "reason": "\(error)"]) }
     }
 
     /// Nil when it can't be made; the log says why.
@@ -37,7 +37,7 @@ extension NodeHost {
         do {
             return try store.layers.compressed(diffID, cores: Self.compressionCores)
         } catch {
-            logger.error("a layer can't be given", metadata: ["layer": "\(diffID)", "reason": "\(error)"])
+            logger.error("failed to serve a layer", metadata: ["layer": "\(diffID)", "reason": "\(error)"])
             return nil
         }
     }
@@ -71,13 +71,13 @@ extension NodeHost {
                 } catch { return error }
             }
             guard let trouble else { return true }
-            logger.warning("a layer was not taken", metadata: ["layer": "\(layer.diffID)", "reason": "\(trouble)"])
+            logger.warning("layer rejected", metadata: ["layer": "\(layer.diffID)", "reason": "\(trouble)"])
         }
         layers.note(layer.holders, have: layer.diffID)
         do {
             return try await layers.bring(LayerName(diffID: layer.diffID, byteCount: layer.byteCount)) { _ in }
         } catch {
-            logger.warning("a layer did not come", metadata: ["layer": "\(layer.diffID)", "reason": "\(error)"])
+            logger.warning("failed to fetch a layer", metadata: ["layer": "\(layer.diffID)", "reason": "\(error)"])
             return false
         }
     }

@@ -13,7 +13,7 @@ extension NodeHost {
         var layers: [StageIndex: LayerName?] = [:]
         var outcomes: [StageOutcome] = []
         if !shard.following.isEmpty {
-            logger.info("stages came together", metadata: ["count": "\(shard.following.count + 1)"])
+            logger.info("received a batch of stages", metadata: ["count": "\(shard.following.count + 1)"])
         }
         for order in [shard] + shard.following {
             let order = order.filled(by: layers)
@@ -38,14 +38,14 @@ extension NodeHost {
             let policy = surroundings.policy(order.buildClass)
         else {
             let caller = IncomingCall.current?.peer.name ?? facts.name
-            surroundings.refusals.note(.rights, of: caller, "an order of class `\(order.buildClass)`")
-            return .refused(reason: "\(facts.name) does not build for you as class `\(order.buildClass)`")
+            surroundings.refusals.note(.rights, of: caller, "build request for class `\(order.buildClass)`")
+            return .refused(reason: "\(facts.name) does not allow this client to build as class `\(order.buildClass)`")
         }
         if let problem = order.nameProblem {
             logger.warning(
-                "an order is not what it is called",
+                "build request does not match its digest",
                 metadata: ["peer": "\(call.peer.name)", "stage": "\(order.order.title)", "reason": "\(problem)"])
-            return .failed(message: "\(facts.name) refuses \(order.order.title): \(problem)", isRetryable: false)
+            return .failed(message: "\(facts.name) rejected \(order.order.title): \(problem)", isRetryable: false)
         }
         return await lasting.perform(order, for: call, events) { await self.perform(order, policy, $0) }
     }
@@ -60,9 +60,9 @@ extension NodeHost {
             voice.add(event)
         }
         guard room >= facts.reserveBytes else {
-            return .refused(reason: "\(facts.name) has less than \(facts.reserveBytes) bytes of disk left")
+            return .refused(reason: "\(facts.name) has less than \(facts.reserveBytes) bytes of free disk space")
         }
-        guard !isDraining.withLock({ $0 }) else { return .refused(reason: "\(facts.name) takes no more work") }
+        guard !isDraining.withLock({ $0 }) else { return .refused(reason: "\(facts.name) is draining") }
         guard let claims = surroundings.claims, let want = order.want else { return await make(order, policy, report) }
         let begun = ContinuousClock.now
         do {
@@ -76,7 +76,7 @@ extension NodeHost {
                 return if case .made = outcome { (outcome, true) } else { (outcome, false) }
             }
         } catch {
-            logger.info("a stage was stopped while it waited", metadata: ["stage": "\(order.order.title)"])
+            logger.info("queued stage stopped", metadata: ["stage": "\(order.order.title)"])
             return .stopped
         }
     }
@@ -88,26 +88,26 @@ extension NodeHost {
         do {
             let memory = order.order.work.runsProgram ? surroundings.share(order.buildClass) : 0
             let result = try await admission.run(order.build, memory: memory) {
-                logger.info("a stage runs", metadata: ["stage": "\(title)", "build": "\(order.build)"])
+                logger.info("stage started", metadata: ["stage": "\(title)", "build": "\(order.build)"])
                 report(.stageStarted(order.order.title))
                 let inputs = ShippedInputs(order, store: store)
                 let scope = surroundings.scope(order.buildClass)
                 return try await runner.taking(inputs, under: policy, scope: scope).run(order.order, report: report)
             }
-            guard let result else { return .refused(reason: "\(facts.name) takes no more work") }
-            logger.info("a stage is made", metadata: ["stage": "\(title)", "took": "\(result.duration)"])
+            guard let result else { return .refused(reason: "\(facts.name) is draining") }
+            logger.info("stage built", metadata: ["stage": "\(title)", "took": "\(result.duration)"])
             work.made(in: result.duration)
             return .made(result)
         } catch is CancellationError {
-            logger.info("a stage was stopped", metadata: ["stage": "\(title)"])
+            logger.info("stage stopped", metadata: ["stage": "\(title)"])
             return .stopped
         } catch let trouble as StageTrouble {
-            logger.warning("a stage could not run", metadata: ["stage": "\(title)", "reason": "\(trouble)"])
+            logger.warning("stage could not run", metadata: ["stage": "\(title)", "reason": "\(trouble)"])
             return trouble.cause == .base
                 ? .unsupplied(message: "\(trouble)")
                 : .failed(message: "\(trouble)", isRetryable: true)
         } catch {
-            logger.info("a stage failed", metadata: ["stage": "\(title)", "reason": "\(error)"])
+            logger.info("stage failed", metadata: ["stage": "\(title)", "reason": "\(error)"])
             let isFull = room < max(Self.roomMin, facts.reserveBytes)
             return .failed(
                 message: isFull ? "\(error) (and the disk of \(facts.name) is nearly full)" : "\(error)",

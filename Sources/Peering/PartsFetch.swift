@@ -68,7 +68,7 @@ final class PartsFetch: Sendable {
                 (state.digests.indices.contains(part) ? state.digests[part] : nil, state.areDigestsOver)
             }
             if let digest { return digest }
-            guard !isOver else { throw NodeTrouble("\(claimer.name) did not say what the parts are") }
+            guard !isOver else { throw NodeTrouble("\(claimer.name) did not send the digests of the parts") }
             try await Task.sleep(for: Self.digestPause)
         }
     }

@@ -41,7 +41,7 @@ extension PeerLayers {
             case .wrong(let claimer):
                 guard try await fetchInOrder(digest, size: size, from: holder, report) else { return false }
                 // The bytes are right: what was said of their parts was not.
-                distrust.note(.wrongBytes, of: claimer.name, "what it said of the parts of \(digest) was wrong")
+                distrust.note(.wrongBytes, of: claimer.name, "wrong digests for the parts of \(digest)")
                 return true
             }
         }
@@ -98,7 +98,7 @@ extension PeerLayers {
             // What comes to this process in parts has an end, however seldom one is written.
             if arriving.answer(digest) == nil {
                 guard let end = try await turns.run("", fetch) else {
-                    throw NodeTrouble("\(SlotQueue.waitersMax) layers wait to be fetched")
+                    throw NodeTrouble("the fetch queue is full (\(SlotQueue.waitersMax) layers)")
                 }
                 if let end { return end }
             }

@@ -31,7 +31,7 @@ extension PeerLayers {
             if case TransportFailure.slow = error {
                 distrust.note(.slow, of: holder.name, "a part of \(fetch.blob.digest)")
             }
-            logger.info("a holder gives no more", metadata: ["peer": "\(holder.name)", "reason": "\(error)"])
+            logger.info("download from a peer failed", metadata: ["peer": "\(holder.name)", "reason": "\(error)"])
         }
     }
 
@@ -75,7 +75,7 @@ extension PeerLayers {
             if try await put(bytes, part, fetch) { return }
         }
         fetch.doubt(holder)
-        throw NodeTrouble("part \(part) of \(digest) is not what \(fetch.claimer.name) says")
+        throw NodeTrouble("part \(part) of \(digest) does not match the digest from \(fetch.claimer.name)")
     }
 
     private func put(_ bytes: [UInt8], _ part: Int, _ fetch: PartsFetch) async throws -> Bool {
@@ -100,10 +100,12 @@ extension PeerLayers {
         bytes.reserveCapacity(range.count)
         while bytes.count < range.count, let piece = try await body.next() { bytes += piece }
         guard bytes.count == range.count else {
-            throw NodeTrouble("\(bytes.count) bytes came in place of \(range.count)")
+            throw NodeTrouble("received \(bytes.count) bytes, expected \(range.count)")
         }
     }
 
     /// The holder does not have the blob, or not that part of it.
-    struct NotThere: Error {}
+    struct NotThere: Error, CustomStringConvertible {
+        var description: String { "blob not found on the peer" }
+    }
 }

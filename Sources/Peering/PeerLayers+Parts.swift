@@ -59,12 +59,13 @@ extension PeerLayers {
             try await withTaskExecutorPreference(threads) { try blob.finish() }
         } catch StoreError.corrupt {
             logger.info(
-                "parts don't make the blob", metadata: ["blob": "\(blob.digest)", "peer": "\(claim.holder.name)"])
+                "assembled parts do not match the blob digest",
+                metadata: ["blob": "\(blob.digest)", "peer": "\(claim.holder.name)"])
             return .wrong(claimer: claim.holder)
         }
         cut.drop(blob.digest)
         for holder in fetch.doubtedHolders {
-            distrust.note(.wrongBytes, of: holder.name, "a part of \(blob.digest) was wrong")
+            distrust.note(.wrongBytes, of: holder.name, "a part of \(blob.digest) was corrupt")
         }
         return .whole
     }
@@ -82,7 +83,7 @@ extension PeerLayers {
                 body.abandon()
             } catch {
                 try Task.checkCancellation()
-                logger.debug("no digests of parts", metadata: ["peer": "\(holder.name)", "reason": "\(error)"])
+                logger.debug("failed to get part digests", metadata: ["peer": "\(holder.name)", "reason": "\(error)"])
             }
         }
         return nil

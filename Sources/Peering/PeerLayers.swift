@@ -203,7 +203,7 @@ package final class PeerLayers: LayersElsewhere {
         } catch let error as LinkLost {
             throw error
         } catch {
-            logger.debug("a node was not asked", metadata: ["peer": "\(holder.name)", "reason": "\(error)"])
+            logger.debug("failed to query a peer", metadata: ["peer": "\(holder.name)", "reason": "\(error)"])
             return nil
         }
     }
@@ -214,7 +214,7 @@ package final class PeerLayers: LayersElsewhere {
         let reason = "\(error)"
         switch error {
         case is StoreError, is NodeTrouble: break
-        default: logger.debug("a fetch ended", metadata: ["peer": "\(holder.name)", "reason": "\(reason)"])
+        default: logger.debug("fetch failed", metadata: ["peer": "\(holder.name)", "reason": "\(reason)"])
         }
         switch error {
         case StoreError.corrupt: distrust.note(.wrongBytes, of: holder.name, reason)

@@ -91,7 +91,7 @@ package final class PeerLinks: NodeLinks {
         connection.close()
         let refusal = connection.certificate.flatMap { denied.refusal(of: $0) }
         let reason = refusal ?? "\(end)"
-        logger.info("a link ended", metadata: ["peer": "\(name)", "reason": "\(reason)"])
+        logger.info("connection closed", metadata: ["peer": "\(name)", "reason": "\(reason)"])
         if refusal == nil, end.isAccident, await comesBack(dialled) { return }
         forget(dialled)
         state.withLock { $0.listener }?(EndedLink(name: name, reason: reason))
@@ -152,7 +152,7 @@ package final class PeerLinks: NodeLinks {
             let link = BodyLink(peer: peer, incoming: incoming, outgoing: outgoing)
             if let end = await greet(link, at: address, over: connection, time) {
                 connection.close()
-                throw NodeTrouble("no link to \(address): \(end)")
+                throw NodeTrouble("no connection to \(address): \(end)")
             }
             return peer.name
         } catch let trouble as NodeTrouble {
@@ -160,7 +160,7 @@ package final class PeerLinks: NodeLinks {
         } catch is CancellationError {
             throw CancellationError()
         } catch {
-            throw NodeTrouble("no link to \(address): \(error)")
+            throw NodeTrouble("no connection to \(address): \(error)")
         }
     }
 
@@ -171,7 +171,7 @@ package final class PeerLinks: NodeLinks {
         let once = OnceAnswer<LinkEnd?>()
         let yielded = dialler.yield(
             Dialled(address: address, link: link, connection: connection, time: time) { once.give($0) })
-        if case .terminated = yielded { return .left("this side has ended") }
+        if case .terminated = yielded { return .left("shutting down") }
         return await once.value(ifCancelled: .left("it was cancelled"))
     }
 
@@ -192,7 +192,7 @@ package final class PeerLinks: NodeLinks {
             try Task.checkCancellation()
             let trouble =
                 if case .absent = failure {
-                    NodeTrouble("nobody listens at \(address): the connection was refused", isAbsent: true)
+                    NodeTrouble("cannot connect to \(address): connection refused", isAbsent: true)
                 } else { NodeTrouble("no connection to \(address): \(failure)") }
             state.withLock { $0.failures[address] = (($0.failures[address]?.count ?? 0) + 1, trouble) }
             throw trouble
@@ -200,11 +200,13 @@ package final class PeerLinks: NodeLinks {
         state.withLock { $0.failures[address] = nil }
         do {
             guard let certificate = connection.certificate else {
-                throw NodeTrouble("\(address) showed no certificate")
+                throw NodeTrouble("\(address) presented no certificate")
             }
             let peer = try PeerIdentity(certificate: certificate)
-            guard peer.role == .node else { throw NodeTrouble("\(address) is \(peer.name), which is no node") }
-            if let reason = denied.refusal(of: certificate) { throw NodeTrouble("\(address) is not called: \(reason)") }
+            guard peer.role == .node else { throw NodeTrouble("\(address) is \(peer.name), which is not a node") }
+            if let reason = denied.refusal(of: certificate) {
+                throw NodeTrouble("not connecting to \(address): \(reason)")
+            }
             return (connection, peer)
         } catch {
             connection.close()

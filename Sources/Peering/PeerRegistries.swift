@@ -45,7 +45,7 @@ package struct PeerRegistries: MissingContents {
                 let bytes = try? await body.bytes(atMost: Manifest.bytesMax)
             else { continue }
             if case .digest(let digest) = reference, BlobDigest(of: bytes) != digest {
-                distrust.note(.wrongBytes, of: holder.name, "the manifest \(digest) was another one")
+                distrust.note(.wrongBytes, of: holder.name, "manifest \(digest) does not match its digest")
                 continue
             }
             let isStale = head.headerFields[.warning] != nil
@@ -89,7 +89,7 @@ package struct PeerRegistries: MissingContents {
         if offset > 0 { head.headerFields[.range] = "bytes=\(offset)-" }
         let (answer, body) = try await links.stream(to: holder.address).exchange(head, pace: PeerPatience.bytes)
         guard answer.status.kind == .successful else {
-            throw Unreachable(description: "\(holder.name) answered \(answer.status.code)")
+            throw Unreachable(description: "\(holder.name) returned HTTP \(answer.status.code)")
         }
         defer { body.abandon() }
         while let piece = try await body.next() { try await take(piece) }
@@ -110,7 +110,7 @@ package struct PeerRegistries: MissingContents {
             return ListAnswer(
                 bytes: try await body.bytes(atMost: bytesMax), hasMore: head.headerFields[.link] != nil)
         case .notFound: return nil
-        default: throw Unreachable(description: "it answered \(head.status.code)")
+        default: throw Unreachable(description: "it returned HTTP \(head.status.code)")
         }
     }
 
@@ -144,7 +144,7 @@ package struct NodeRights: RegistryRights {
     package init() {}
 
     package func may(_ action: RegistryAction, _ repo: RepoName?, _ asker: RegistryAsker) async -> RightsAnswer {
-        action == .pull ? .allowed : .denied(reason: "peers only pull from each other")
+        action == .pull ? .allowed : .denied(reason: "peers have pull access only")
     }
 
     package func token(for asker: RegistryAsker) async -> RegistryToken? { nil }

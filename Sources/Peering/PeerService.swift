@@ -62,7 +62,7 @@ package struct PeerService: HTTPService {
 
     private func answer(_ request: ServedRequest, _ peer: PeerIdentity) async -> ServedResponse {
         switch (request.head.method, String(request.path)) {
-        case (_, let path) where path.contains("/../"): return .text(.badRequest, "no path goes up")
+        case (_, let path) where path.contains("/../"): return .text(.badRequest, "the path must not contain ..")
         case (.post, PeerPath.calls): return calls(with: peer, request)
         case (.post, PeerPath.denied): return await DenialNews.answer(request, denied)
         case (.post, PeerPath.files): return await blobs.takeFiles(request)
@@ -72,9 +72,9 @@ package struct PeerService: HTTPService {
         case (.get, let path) where path.hasPrefix(PeerPath.parts): return blobs.sayParts(path, to: peer)
         case (.get, let path) where path.hasPrefix(PeerPath.partDigests): return blobs.sendPartDigests(path, to: peer)
         case (_, let path) where path.hasPrefix(PeerPath.registry):
-            guard peer.role == .node else { return .text(.forbidden, "only nodes pull here: others have the registry") }
+            guard peer.role == .node else { return .text(.forbidden, "only nodes may pull here; use the registry") }
             return await registry.answer(request)
-        default: return .text(.notFound, "there is no \(request.path) here")
+        default: return .text(.notFound, "\(request.path) not found")
         }
     }
 
@@ -85,7 +85,7 @@ package struct PeerService: HTTPService {
 
     private func identify(_ caller: Caller) throws(Refused) -> PeerIdentity {
         guard let certificate = caller.certificate else {
-            throw Refused(reason: .certificateMissing, description: "a certificate is needed")
+            throw Refused(reason: .certificateMissing, description: "a client certificate is required")
         }
         if let reason = denied.refusal(of: certificate) { throw Refused(reason: .denied, description: reason) }
         do { return try PeerIdentity(certificate: certificate) } catch {
@@ -102,7 +102,7 @@ package struct PeerService: HTTPService {
                 let link = BodyLink(peer: peer, incoming: request.body, outgoing: writer)
                 let end = await system.serve(
                     link, isDenied: { certificate.flatMap { denied.refusal(of: $0) } != nil })
-                logger.info("a link ended", metadata: ["peer": "\(peer.name)", "reason": "\(end)"])
+                logger.info("connection closed", metadata: ["peer": "\(peer.name)", "reason": "\(end)"])
             })
     }
 }

@@ -142,11 +142,11 @@ extension RemoteWorker {
         let desk = try await build.links.node(at: address).desk
         let layer = ShippedLayer(diffID: diffID, blob: blob.digest, byteCount: blob.byteCount, holders: [])
         let lacking = try await desk.lacking(NeedsQuery(objects: [], layers: [layer]))
-        guard lacking.layers.isEmpty else { throw NodeTrouble("\(address) did not take the layer \(diffID)") }
+        guard lacking.layers.isEmpty else { throw NodeTrouble("\(address) did not accept the layer \(diffID)") }
     }
 
     private func check(_ answer: (head: HTTPResponse, body: Body), _ what: String) async throws {
         guard answer.head.status.kind != .successful else { return answer.body.abandon() }
-        throw NodeTrouble("\(address) did not take \(what): \(await PeerLinks.text(of: answer.body, answer.head))")
+        throw NodeTrouble("\(address) did not accept \(what): \(await PeerLinks.text(of: answer.body, answer.head))")
     }
 }

@@ -114,10 +114,10 @@ extension RemoteWorker.Build {
     fileprivate func problem(of result: StageResult, _ order: StageOrder, from node: String) -> String? {
         guard let digest = order.digest else { return nil }
         guard let step = order.step(making: result.layer) else {
-            return "the result of \(order.title) can't be checked: what it stands on is not known"
+            return "cannot verify the result of \(order.title): its input layers are unknown"
         }
         return verdicts.refusal(of: StatedStep(step, result.statement), as: digest, from: node)
-            .map { "the result of \(node) is not taken: \($0)" }
+            .map { "result from \(node) rejected: \($0)" }
     }
 }
 

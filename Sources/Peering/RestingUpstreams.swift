@@ -20,10 +20,10 @@ final class RestingUpstreams: Sendable {
     {
         let now = ContinuousClock.now
         if let end = ends.withLock({ $0[name] }), end > now {
-            throw Trouble(description: "\(name) did not answer, and is asked again in \(end - now)")
+            throw Trouble(description: "\(name) did not respond; retrying in \(end - now)")
         }
         do {
-            let silence = Trouble(description: "\(name) did not answer within \(Self.questionMax)")
+            let silence = Trouble(description: "\(name) did not respond within \(Self.questionMax)")
             let answer = try await Deadline.within(Self.questionMax, otherwise: silence, question)
             ends.withLock { $0[name] = nil }
             return answer

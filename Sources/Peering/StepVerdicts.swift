@@ -95,7 +95,7 @@ package final class StepVerdicts: StepWitness {
         }
         if isFirst {
             logger.warning(
-                "a result is not taken, and its step is made again; more of this node are counted only",
+                "step result rejected, rebuilding; further rejections from this node are only counted",
                 metadata: ["peer": "\(giver)", "step": "\(digest)", "reason": "\(problem)"])
         }
         return problem
@@ -105,9 +105,9 @@ package final class StepVerdicts: StepWitness {
     private func problem(
         _ stated: StatedStep, _ digest: StageDigest, _ buildClasses: [String]?
     ) -> String? {
-        guard let statement = stated.statement else { return "nobody has signed it" }
+        guard let statement = stated.statement else { return "it is not signed" }
         if let buildClasses, !buildClasses.contains(statement.buildClass) {
-            return "it was made for builds of the class `\(statement.buildClass)`"
+            return "it was built for class `\(statement.buildClass)`"
         }
         let peer: CertifiedPeer
         switch maker(of: statement) {
@@ -119,7 +119,7 @@ package final class StepVerdicts: StepWitness {
         let name = BlobDigest(of: peer.publicKey + statement.signature + text)
         if state.withLock({ $0.good.contains(name) }) { return nil }
         guard NodeKey.verify(statement.signature, of: text, by: peer.publicKey) else {
-            return "the signature of `\(peer.name)` is of something else"
+            return "the signature of `\(peer.name)` does not match it"
         }
         state.withLock { state in
             if state.good.count >= Self.goodMax { state.good.removeAll() }
@@ -133,15 +133,15 @@ package final class StepVerdicts: StepWitness {
     // Asked anew each time: the deny list and the clock go on.
     private func maker(of statement: StepStatement) -> Result<CertifiedPeer, Doubt> {
         guard let peer = certificates.peer(of: statement.certificate) else {
-            return .failure(Doubt(reason: "the mesh's authority has not signed its maker's certificate"))
+            return .failure(Doubt(reason: "the signer's certificate was not issued by the mesh CA"))
         }
         guard peer.role == .node else {
-            return .failure(Doubt(reason: "`\(peer.name)`, which signed it, is no node"))
+            return .failure(Doubt(reason: "the signer `\(peer.name)` is not a node"))
         }
         guard peer.validity(at: statement.madeAt) == .valid else {
-            return .failure(Doubt(reason: "the certificate of `\(peer.name)` was not valid when it was made"))
+            return .failure(Doubt(reason: "the certificate of `\(peer.name)` was not valid at build time"))
         }
-        if let reason = denial(peer) { return .failure(Doubt(reason: "`\(peer.name)` is denied: \(reason)")) }
+        if let reason = denial(peer) { return .failure(Doubt(reason: "`\(peer.name)` is revoked: \(reason)")) }
         return .success(peer)
     }
 }

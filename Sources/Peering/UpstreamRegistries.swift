@@ -102,7 +102,7 @@ package struct UpstreamRegistries: MissingContents {
     private struct Subject: Hashable, CustomStringConvertible {
         let repository: RepositoryName
         let digest: BlobDigest
-        var description: String { "what refers to \(digest) in \(repository)" }
+        var description: String { "the referrers of \(digest) in \(repository)" }
     }
 
     private struct LongAnswer: Error, CustomStringConvertible {
@@ -127,7 +127,9 @@ package struct UpstreamRegistries: MissingContents {
     }
 
     /// One upstream has no mirrors before it.
-    private struct Restarted: Error {}
+    private struct Restarted: Error, CustomStringConvertible {
+        var description: String { "the upstream registry cannot resume the download" }
+    }
 
     /// Nil when it is no upstream's, or may not be fetched.
     private func place(of repo: RepoName) throws -> Place? {

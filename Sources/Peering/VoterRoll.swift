@@ -29,23 +29,23 @@ package struct VoterRoll: Hashable, Sendable {
     /// Why a voter may not go; nil when the others can agree without it.
     package func refusal(toRemove name: String) -> String? {
         guard rows.contains(where: { $0.member != nil }) else {
-            return "no voter of the ledger answers: \(names.joined(separator: ", "))"
+            return "no ledger voter is reachable: \(names.joined(separator: ", "))"
         }
         guard let row = self[name], row.member != nil else {
-            return "\(name) is no voter of the ledger: they are \(names.joined(separator: ", "))"
+            return "\(name) is not a ledger voter; the voters are \(names.joined(separator: ", "))"
         }
         guard row.hasVote else { return nil }
         let others = rows.filter { $0.hasVote && $0.name != name }
         guard !others.isEmpty else {
-            return "\(name) is the only voter, and the ledger would be gone with it: add another one first"
+            return "\(name) is the only voter, and removing it would destroy the ledger: add another voter first"
         }
         let silent = others.filter { !$0.agrees }.map(\.name)
         let majority = others.count / 2 + 1
         guard others.count - silent.count < majority else { return nil }
         return
-            "without \(name) the ledger would have no majority: \(majority) of the \(others.count) other voters have to "
-            + "agree, and \(silent.joined(separator: ", ")) \(silent.count == 1 ? "does" : "do") not answer. Bring back "
-            + "what is down first"
+            "removing \(name) would lose quorum: \(majority) of the \(others.count) other voters are needed, "
+            + "and \(silent.joined(separator: ", ")) \(silent.count == 1 ? "does" : "do") not respond. Bring the "
+            + "failed voters back first"
     }
 
     /// Why nobody can be taken in: etcd wants all voters to be well. Nil when they are.
@@ -53,14 +53,14 @@ package struct VoterRoll: Hashable, Sendable {
         let silent = rows.filter { $0.hasVote && !$0.agrees }.map(\.name)
         guard let first = silent.first else { return nil }
         return
-            "nobody is taken in while \(silent.joined(separator: ", ")) \(silent.count == 1 ? "does" : "do") not answer: "
-            + "bring back what is down, or name who takes its place: `weft mesh voter replace \(first) NODE`"
+            "cannot add a voter while \(silent.joined(separator: ", ")) \(silent.count == 1 ? "does" : "do") "
+            + "not respond: bring the failed voters back, or replace them: `weft mesh voter replace \(first) NODE`"
     }
 
     /// What is to be said of their number; nil for 1, 3, 5 and 7.
     package var advice: String? {
         let count = rows.count { $0.hasVote }
         guard count > 0, count.isMultiple(of: 2) else { return nil }
-        return "\(count) voters bear the loss of \((count - 1) / 2), as \(count - 1) do: add one more, or remove one"
+        return "\(count) voters tolerate as many failures as \(count - 1) (\((count - 1) / 2)): add or remove one"
     }
 }

@@ -45,7 +45,7 @@ extension RegistryService {
                 do {
                     try await arrival.deliver(range, to: body)
                 } catch let error where !Self.isLeaving(error) {
-                    log("blob \(arrival.digest) of \(arrival.repo) could not be passed on: \(error)")
+                    log("failed to forward blob \(arrival.digest) of \(arrival.repo): \(error)")
                     throw error
                 }
             }

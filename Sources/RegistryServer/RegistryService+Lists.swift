@@ -18,7 +18,7 @@ extension RegistryService {
         }.answer(page)
         guard answer.isKnown else {
             if let failure = upstream.failure { throw failure }
-            throw RegistryRefusal(.nameUnknown, "there is no repo \(repo)")
+            throw RegistryRefusal(.nameUnknown, "repo \(repo) not found")
         }
         let fields = upstream.failure == nil ? [:] : staleFields()
         return try document(answer, page, .tags(repo, withRemembered: false), fields) {
@@ -113,7 +113,7 @@ extension RegistryService {
         guard parts.missing != nil else { return nil }
         guard let permit = listers.enter(request.served.caller) else {
             counterBook.change { $0.refusedByLimits += 1 }
-            throw RegistryRefusal(.tooManyRequests, "too many lists at once", fields: [.retryAfter: "1"])
+            throw RegistryRefusal(.tooManyRequests, "too many concurrent list requests", fields: [.retryAfter: "1"])
         }
         return permit
     }

@@ -33,7 +33,7 @@ extension RegistryService {
         do {
             return try await parts.manifest(reference, of: repo)
         } catch let error as ImageError {
-            throw RegistryRefusal(.manifestInvalid, "what came can't be served. \(error)", status: .badGateway)
+            throw RegistryRefusal(.manifestInvalid, "the fetched manifest is invalid. \(error)", status: .badGateway)
         }
     }
 
@@ -49,7 +49,7 @@ extension RegistryService {
             return image
         }
         throw RegistryRefusal(
-            .manifestUnknown, "it has the type \(manifest.mediaType), which the header Accept does not name")
+            .manifestUnknown, "its media type \(manifest.mediaType) is not in the Accept header")
     }
 
     private static let platformOfOldClients = Platform(os: "linux", architecture: "amd64")
@@ -83,7 +83,7 @@ extension RegistryService {
 
     private func received(_ request: RegistryRequest) async throws -> StoredManifest {
         let tooLong = RegistryRefusal(
-            .sizeInvalid, "a manifest has at most \(Manifest.bytesMax) bytes", status: .contentTooLarge)
+            .sizeInvalid, "the manifest exceeds the limit of \(Manifest.bytesMax) bytes", status: .contentTooLarge)
         guard request.contentLength.map({ $0 <= Int64(Manifest.bytesMax) }) ?? true else { throw tooLong }
         var bytes: [UInt8] = []
         do {
@@ -96,7 +96,7 @@ extension RegistryService {
         let type = request.fields[.contentType]
         do {
             if let type, MediaType(type) == nil {
-                throw RegistryRefusal(.manifestInvalid, "Content-Type is no media type")
+                throw RegistryRefusal(.manifestInvalid, "Content-Type is not a valid media type")
             }
             return try StoredManifest(bytes, contentType: type.flatMap { MediaType($0) })
         } catch let error as ImageError { throw RegistryRefusal(.manifestInvalid, "\(error)") }
@@ -116,7 +116,7 @@ extension RegistryService {
                 throw RegistryRefusal(.manifestBlobUnknown, "\(part.digest) is not in \(repo): push it first")
             }
             guard size == part.size else {
-                throw RegistryRefusal(.sizeInvalid, "\(part.digest) has \(size) bytes, and not \(part.size)")
+                throw RegistryRefusal(.sizeInvalid, "\(part.digest) has \(size) bytes, not \(part.size)")
             }
         }
     }

@@ -10,7 +10,8 @@ extension RegistryService {
         case .unauthorized(let challenge):
             counterBook.change { $0.refusedByRights += 1 }
             throw RegistryRefusal(
-                .unauthorized, "credentials are needed, or others", fields: [.wwwAuthenticate: challenge])
+                .unauthorized, "authentication required: credentials are missing or insufficient",
+                fields: [.wwwAuthenticate: challenge])
         case .denied(let reason):
             counterBook.change { $0.refusedByRights += 1 }
             throw RegistryRefusal(.denied, reason)
@@ -20,7 +21,7 @@ extension RegistryService {
     /// Only builds publish into a project of this node.
     func requireWritable(_ repo: RepoName) throws {
         guard try !contents.isReadOnly(repo) else {
-            throw RegistryRefusal(.denied, "\(repo) is a project that is built on this node: only its builds change it")
+            throw RegistryRefusal(.denied, "\(repo) is read-only: it is a project that is built on this node")
         }
     }
 
@@ -33,7 +34,7 @@ extension RegistryService {
         guard let token = await rights.token(for: request.asker) else {
             counterBook.change { $0.refusedByRights += 1 }
             throw RegistryRefusal(
-                .unauthorized, "the credentials are wrong", fields: [.wwwAuthenticate: "Basic realm=\"weft\""])
+                .unauthorized, "invalid credentials", fields: [.wwwAuthenticate: "Basic realm=\"weft\""])
         }
         let document = TokenDocument(token: token.text, accessToken: token.text, expiresIn: token.seconds)
         return .document(try document.json, fields: [.cacheControl: "no-store"])

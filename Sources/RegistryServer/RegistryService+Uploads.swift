@@ -56,7 +56,7 @@ extension RegistryService {
         try await require(.push, repo, request)
         let upload = try uploads.find(id, of: repo)
         guard let digest = try request.digest() else {
-            throw RegistryRefusal(.digestInvalid, "the query names no digest")
+            throw RegistryRefusal(.digestInvalid, "the digest parameter is missing")
         }
         try await receive(request, into: upload, at: try Self.start(request))
         defer { uploads.remove(upload) }
@@ -76,7 +76,8 @@ extension RegistryService {
         let bytesMax = limits.uploadBytesMax
         guard request.contentLength.map({ $0 <= bytesMax }) ?? true else {
             uploads.remove(upload)
-            throw RegistryRefusal(.sizeInvalid, "a blob has at most \(bytesMax) bytes here", status: .contentTooLarge)
+            throw RegistryRefusal(
+                .sizeInvalid, "the blob exceeds the limit of \(bytesMax) bytes", status: .contentTooLarge)
         }
         let turn = try upload.takeTurn(at: start)
         do {
@@ -85,7 +86,7 @@ extension RegistryService {
                 counterBook.change { $0.receivedByteCount += Int64(piece.count) }
             }
         } catch let cut as CutBody {
-            throw RegistryRefusal(.uploadInvalid, "\(cut.reason); go on from the upload's status")
+            throw RegistryRefusal(.uploadInvalid, "\(cut.reason); get the upload's status and resume")
         } catch let refusal as RegistryRefusal where refusal.status == .conflict {
             throw refusal
         } catch is CancellationError {
@@ -110,7 +111,7 @@ extension RegistryService {
     private static func start(_ request: RegistryRequest) throws -> Int64? {
         guard let text = request.fields[.contentRange] else { return nil }
         guard let range = ContentRange(text), request.contentLength.map({ $0 == range.count }) ?? true else {
-            throw RegistryRefusal(.sizeInvalid, "Content-Range is not FIRST-LAST, or does not fit Content-Length")
+            throw RegistryRefusal(.sizeInvalid, "Content-Range is not FIRST-LAST, or does not match Content-Length")
         }
         return range.first
     }
@@ -120,7 +121,7 @@ extension RegistryService {
             try upload.finish(digest)
         } catch StoreError.corrupt(_, let actual) {
             counterBook.change { $0.wrongUploads += 1 }
-            throw RegistryRefusal(.digestInvalid, "the bytes that came are \(actual)")
+            throw RegistryRefusal(.digestInvalid, "the uploaded data has the digest \(actual)")
         }
         try contents.link(digest, to: upload.repo, isFetched: false)
         return .created(at: "/v2/\(upload.repo)/blobs/\(digest)", digest)

@@ -59,7 +59,7 @@ package struct RegistryService: HTTPService {
         } else {
             counterBook.change { $0.refusedByLimits += 1 }
             response = refuse(
-                request, RegistryRefusal(.tooManyRequests, "too many requests at once", fields: [.retryAfter: "1"]))
+                request, RegistryRefusal(.tooManyRequests, "too many concurrent requests", fields: [.retryAfter: "1"]))
         }
         response.head.headerFields[.apiVersion] = "registry/2.0"
         counterBook.count((try? route.get())?.kind ?? .unknown, status: response.head.status.code)
@@ -100,7 +100,7 @@ package struct RegistryService: HTTPService {
         case (.upload(let repo, let id), .patch): return try await appendToUpload(id, repo, request)
         case (.upload(let repo, let id), .put): return try await finishUpload(id, repo, request)
         case (.upload(let repo, let id), .delete): return try await cancelUpload(id, repo, request)
-        default: throw RegistryRefusal(.unsupported, "this method does nothing at this path")
+        default: throw RegistryRefusal(.unsupported, "method not allowed for this path")
         }
     }
 
@@ -144,12 +144,12 @@ package struct RegistryService: HTTPService {
         case let refusal as RegistryRefusal: return refusal
         case let error as StoreError where error.isDiskFull:
             log("\(error)")
-            return RegistryRefusal(.diskFull, "no space is left on this node's disk; nothing was kept of this request")
+            return RegistryRefusal(.diskFull, "no space left on this node's disk; the request's data was discarded")
         case is MissingFailure, is CancellationError:
-            return RegistryRefusal(.unavailable, "it can't be had at the moment: \(error)")
+            return RegistryRefusal(.unavailable, "temporarily unavailable: \(error)")
         default:
             log("\(error)")
-            return RegistryRefusal(.unknown, "the node could not do it; its log says why")
+            return RegistryRefusal(.unknown, "internal error; see the node's log")
         }
     }
 }

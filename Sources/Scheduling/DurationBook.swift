@@ -104,13 +104,13 @@ extension DurationBook {
             let start = (lines.first ?? rest).prefix(DurationBook.shownBytesMax)
             throw .unknownVersion(String(decoding: start, as: UTF8.self))
         }
-        guard rest.isEmpty, !lines.isEmpty else { throw .badLine(lines.count + 1, why: "is cut off") }
+        guard rest.isEmpty, !lines.isEmpty else { throw .badLine(lines.count + 1, why: "is truncated") }
         for (number, line) in lines.enumerated().dropFirst() {
             guard number <= DurationBook.entriesMax else {
-                throw .badLine(number + 1, why: "is one too many: there are at most \(DurationBook.entriesMax) entries")
+                throw .badLine(number + 1, why: "exceeds the limit of \(DurationBook.entriesMax) entries")
             }
             let (key, duration) = try DurationBook.entry(of: line, number: number + 1)
-            guard entries[key] == nil else { throw .badLine(number + 1, why: "names a key a second time") }
+            guard entries[key] == nil else { throw .badLine(number + 1, why: "has a duplicate key") }
             insert(key, duration)
         }
     }
@@ -118,9 +118,9 @@ extension DurationBook {
     private static func entry(of line: ArraySlice<UInt8>, number: Int) throws(DurationBookError) -> (String, Int64) {
         guard let blank = line.firstIndex(of: UInt8(ascii: " ")), line.first != UInt8(ascii: "+"),
             let duration = Int64(String(decoding: line[..<blank], as: UTF8.self)), duration >= 0
-        else { throw .badLine(number, why: "does not begin with nanoseconds and a blank") }
+        else { throw .badLine(number, why: "does not begin with nanoseconds and a space") }
         guard let bytes = unescape(line[(blank + 1)...]), let key = String(validating: bytes, as: UTF8.self) else {
-            throw .badLine(number, why: "has a key that is not UTF-8 or has a wrong escape")
+            throw .badLine(number, why: "has a key that is not UTF-8 or has an invalid escape")
         }
         guard key.utf8.count <= keyBytesMax else { throw .badLine(number, why: "has a key over \(keyBytesMax) bytes") }
         return (key, duration)

@@ -14,9 +14,9 @@ package final class BodyLink: PeerLink {
 
         package var description: String {
             switch self {
-            case .ended: "the link has ended"
-            case .tooLong(let count): "a frame of \(count) bytes is more than \(frameBytesMax)"
-            case .cut: "the link ended in the middle of a frame"
+            case .ended: "the connection is closed"
+            case .tooLong(let count): "a frame of \(count) bytes exceeds the limit of \(frameBytesMax)"
+            case .cut: "the connection closed in the middle of a frame"
             }
         }
     }

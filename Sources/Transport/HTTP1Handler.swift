@@ -47,7 +47,7 @@ final class HTTP1Handler: ChannelDuplexHandler {
     func handlerRemoved(context: ChannelHandlerContext) { self.context = nil }
 
     func channelInactive(context: ChannelHandlerContext) {
-        end("the other side has gone")
+        end("the peer disconnected")
         context.fireChannelInactive()
     }
 
@@ -135,7 +135,7 @@ final class HTTP1Handler: ChannelDuplexHandler {
     }
 
     private func bodyTooLong(_ exchange: Exchange, _ context: ChannelHandlerContext) {
-        exchange.inbound?.fail(Body.Failure.broken("it exceeds requestBodyBytesMax"))
+        exchange.inbound?.fail(Body.Failure.broken("it exceeds the size limit for request bodies"))
         exchange.answering.cancel()
         guard !exchange.isAnswered else { return context.close(promise: nil) }
         serving.brokeOff("requestBodyBytesMax", caller.address)
@@ -217,7 +217,7 @@ final class HTTP1Handler: ChannelDuplexHandler {
             case .failed(let error):
                 // Without the end that the head promised: the reader sees that this is not all.
                 exchange.outbound = nil
-                serving.logger.debug("a response was broken off", metadata: ["reason": "\(error)"])
+                serving.logger.debug("response aborted", metadata: ["reason": "\(error)"])
                 context.close(promise: nil)
             case .later, nil: return
             }

@@ -141,7 +141,7 @@ final class HTTP2Link {
             session.consumed(id, piece.count)
             session.reset(id, .enhanceYourCalm)
             owner?.brokeOff(.body, "requestBodyBytesMax")
-            stream.inbound?.fail(Body.Failure.broken("it exceeds requestBodyBytesMax"))
+            stream.inbound?.fail(Body.Failure.broken("it exceeds the size limit for request bodies"))
         } else if stream.inbound?.offer(piece) != true {
             session.consumed(id, piece.count)
         }

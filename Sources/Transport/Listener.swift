@@ -91,7 +91,7 @@ package final class Listener: Sendable {
             address: address?.ipAddress ?? "unknown", close: { channel.close(promise: nil) }, drain: nil)
         guard let number = serving.table.admit(entry, serving.limits) else {
             serving.counters.refusedConnections.add(1, ordering: .relaxed)
-            serving.refusals.note(.crowd, of: entry.address, "connectionsMax or connectionsPerAddressMax")
+            serving.refusals.note(.crowd, of: entry.address, "too many connections, in total or from this address")
             throw TransportFailure.refused
         }
         serving.counters.connections.add(1, ordering: .relaxed)

@@ -24,9 +24,9 @@ struct OutboundBody {
         guard let promised = left else { return pulled }
         switch pulled {
         case .piece(let piece):
-            guard promised >= Int64(piece.count) else { return broken("it is longer than its promised length") }
+            guard promised >= Int64(piece.count) else { return broken("it is longer than its declared length") }
             left = promised - Int64(piece.count)
-        case .end where promised > 0: return broken("it is shorter than its promised length")
+        case .end where promised > 0: return broken("it is shorter than its declared length")
         case .end, .failed, .later: break
         }
         return pulled
@@ -108,7 +108,7 @@ final class FileReader: Sendable {
         guard failure != EINTR else { return readPiece(into: body) }
         guard !piece.isEmpty else {
             return body.fail(
-                Body.Failure.broken(failure == 0 ? "the file has become shorter" : "read error \(failure)"))
+                Body.Failure.broken(failure == 0 ? "the file was truncated" : "read error \(failure)"))
         }
         let isLast = state.withLock { state in
             state.next += Int64(piece.count)

@@ -56,7 +56,7 @@ package final class PeerConnection: Sendable {
             channel.close(promise: nil)
             try Task.checkCancellation()
             let failure = shared.failure ?? .cancelled
-            logger.debug("no connection", metadata: ["peer": "\(host):\(port)", "reason": "\(failure)"])
+            logger.debug("connection failed", metadata: ["peer": "\(host):\(port)", "reason": "\(failure)"])
             throw failure
         }
         return PeerConnection(shared, mailbox)
@@ -83,7 +83,7 @@ package final class PeerConnection: Sendable {
             throw TransportFailure.tls(failure)
         } catch {
             if isRefusal(error) { throw TransportFailure.absent("\(host):\(port)") }
-            throw TransportFailure.unreachable("\(host):\(port): \(error)")
+            throw TransportFailure.unreachable("\(host):\(port): \(Self.reason(of: error))")
         }
     }
 
@@ -98,6 +98,13 @@ package final class PeerConnection: Sendable {
         } onCancel: {
             outcome.fail(CancellationError())
         }
+    }
+
+    /// NIO's own description of a failed connect shows its types.
+    private static func reason(of error: any Error) -> String {
+        guard let failure = error as? NIOConnectionError else { return "\(error)" }
+        guard !failure.connectionErrors.isEmpty else { return "the host name cannot be resolved" }
+        return failure.connectionErrors.map { "\($0.error)" }.joined(separator: ", ")
     }
 
     /// Whether every address of the peer refused the connection.

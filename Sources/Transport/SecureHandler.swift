@@ -80,7 +80,7 @@ final class SecureHandler: ChannelDuplexHandler {
 
     func channelInactive(context: ChannelHandlerContext) {
         handshakeEnded(.truncated)
-        end(.lost("the other side has gone"))
+        end(.lost("the peer disconnected"))
         context.fireChannelInactive()
     }
 
@@ -145,7 +145,7 @@ final class SecureHandler: ChannelDuplexHandler {
         flushOutgoing()
         context.fireChannelReadComplete()
         if tls.phase == .closedByPeer {
-            end(.lost("the other side has closed it"))
+            end(.lost("closed by the peer"))
             close()
         }
     }

@@ -71,7 +71,7 @@ final class ServedStreams: StreamOwner {
         if failure != nil { stream.answering?.cancel() }
         // A body that is longer or shorter than its content-length is one.
         if failure == .reset(.protocolError) {
-            serving.refusals.note(.nonsense, of: caller.address, "a request broke the rules of HTTP/2")
+            serving.refusals.note(.nonsense, of: caller.address, "malformed HTTP/2 request")
         }
     }
 

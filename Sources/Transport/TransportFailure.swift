@@ -32,13 +32,13 @@ package enum TransportFailure: Error, Hashable, Sendable, CustomStringConvertibl
     package var description: String {
         switch self {
         case .unreachable(let reason): "the peer can't be reached: \(reason)"
-        case .absent(let place): "nobody listens at \(place)"
+        case .absent(let place): "connection refused by \(place)"
         case .tls(let failure): "\(failure)"
-        case .refused: "the peer takes no more requests on this connection"
-        case .reset(let code): "the peer broke the exchange off" + (code.map { " (\($0))" } ?? "")
+        case .refused: "the peer accepts no more requests on this connection"
+        case .reset(let code): "the peer reset the stream" + (code.map { " (\($0))" } ?? "")
         case .lost(let reason): "the connection was lost: \(reason)"
-        case .deadlineExceeded: "the deadline has passed"
-        case .slow: "the peer answers too slowly"
+        case .deadlineExceeded: "timed out"
+        case .slow: "the peer responds too slowly"
         case .cancelled: "it was cancelled"
         case .misuse(let reason): reason
         }

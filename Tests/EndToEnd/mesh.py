@@ -192,7 +192,7 @@ def test_nodes_hear_what_others_hold(world):
     for digest in (layers[-1], step):
         wait_until(lambda: builder in holders(mesh, digest, other), f'{other} heard it of the node that came back')
     for name in mesh.nodes:
-        assert 'deprioritized' not in mesh.nodes[name].log and 'wrong signature' not in mesh.nodes[name].log
+        assert 'deprioritized' not in mesh.nodes[name].log and 'invalid signature' not in mesh.nodes[name].log
     wrong = mesh.weft('mesh', 'availability', 'nonsense')
     assert wrong.code == 1 and 'invalid digest' in wrong.all, wrong
 
@@ -251,7 +251,7 @@ def test_two_clients_at_once(world):
     assert_same_images(left, right)
     # `on-top` has the tag of what is below in an argument, and that is each client's own.
     # One that waited and is called back may have begun just then: only what was finished counts.
-    made = [title for node in mesh.nodes.values() for title in node.titles(that='is made')]
+    made = [title for node in mesh.nodes.values() for title in node.titles(that='built')]
     titles = collections.Counter(title for title in made if not title.startswith('on-top/'))
     twice = {title: count for title, count in titles.items() if count > 1}
     # Two stages of that Dockerfile have a RUN1 each, and two a COPY1, one of which other images have as well.
@@ -270,7 +270,7 @@ def test_short_stages_go_together(world):
         'busybox': busybox(), 'werf.yaml': werf(image('app'), image('branch', dockerfile='Dockerfile.branch')),
         'Dockerfile': SHELL + ''.join(lines), 'Dockerfile.branch': SHELL.replace('FROM scratch', 'FROM scratch AS shell', 1) + branch})
     run = mesh.build(ours)
-    together = [int(found) for node in mesh.nodes.values() for found in re.findall(r'stages came together.* count=(\d+)', node.log)]
+    together = [int(found) for node in mesh.nodes.values() for found in re.findall(r'received a batch of stages.* count=(\d+)', node.log)]
     assert together and max(together) >= count // 2, f'orders with more than one stage: {together} {run}'
     assert sum(len(node.titles()) for node in mesh.nodes.values()) >= count, run
     text = world.run(ours, 'run', 'app', *mesh.flags(), '--', 'sh', '-c', 'cat /ran-* | sort -n | tail -n 1; ls / | grep -c copied').output

@@ -195,7 +195,7 @@ def test_a_node_is_asked_to_end(world):
     run = finish(process)
     assert run.code == 0, run
     assert code == 0 and 'has stopped' in mesh['b'].log, (code, mesh['b'].log[-1000:])
-    assert sorted(mesh['b'].titles(that='is made')) == sorted(mesh['b'].titles()), f'it did not wait for its stages: {mesh["b"].log}'
+    assert sorted(mesh['b'].titles(that='built')) == sorted(mesh['b'].titles()), f'it did not wait for its stages: {mesh["b"].log}'
     titles = [title for node in mesh.nodes.values() for title in node.titles() if '/RUN3' in title]
     assert len(titles) == len(set(titles)) == 12, f'a stage ran twice: {sorted(titles)}'
     mesh.wait_for_members({'a': 'alive', 'b': 'left', 'c': 'alive'}, seconds=5)
@@ -426,7 +426,7 @@ def test_the_client_is_paused(world):
     process.send_signal(signal.SIGSTOP)
     time.sleep(20)
     for node, place in heard.items():
-        assert re.search(r'a link ended.*peer=me', node.log[place:]), f'{node.name} has not missed the client'
+        assert re.search(r'connection closed.*peer=me', node.log[place:]), f'{node.name} has not missed the client'
     process.send_signal(signal.SIGCONT)
     run = finish(process)
     assert run.code == 0, run
@@ -441,7 +441,7 @@ def test_a_drain_has_an_end(world):
     process = mesh.start_build(ours)
     busy_nodes(mesh, process)
     assert mesh['b'].stop() == 0, mesh['b'].log[-1000:]
-    assert not [title for title in mesh['b'].titles(that='is made') if '/RUN3' in title], 'it waited for its stages'
+    assert not [title for title in mesh['b'].titles(that='built') if '/RUN3' in title], 'it waited for its stages'
     wait_until(lambda: len([1 for words in mesh.stages() if MARK in words and words.startswith('/bin/sh')]) <= SLOTS,
                'what ran on it is gone', 3)
     run = finish(process)

@@ -139,7 +139,7 @@ def test_a_refusal_is_explained(world):
     never = {'work': {'here': 'never'}}
     world.fails(ours, 'build', *mesh.flags(**never), says=['no mesh node is reachable', mesh['a'].address, mesh['b'].address, 'refused'])
     mesh.start()
-    world.fails(ours, 'build', *mesh.flags(client='left', **never), says=['denied', 'left the team'])
+    world.fails(ours, 'build', *mesh.flags(client='left', **never), says=['revoked', 'left the team'])
     world.fails(ours, 'build', *mesh.flags(client='old', **never), says='expired')
     run = world.build(ours, *mesh.flags(client='left'))
     assert 'left the team' in run.all, f'the client builds alone, and nobody says why: {run}'
@@ -440,9 +440,9 @@ def test_calls_without_the_right(world):
     """For nodes only, for a class that the certificate does not have, and for administrators."""
     mesh = Mesh(world, 'ab', administrators=['client:boss'])
     cases = {
-        'node.gossip/1': ('gossip', 'role', 'a client may not call'), 'node.perform/1': ('order', 'rights', 'does not build for you'),
-        'node.ledger/1': ('ledger.dismiss', 'rights', 'none of `administrators`'),
-        'node.drain/1': ('drain', 'rights', 'none of `administrators`')}
+        'node.gossip/1': ('gossip', 'role', 'a client may not call'), 'node.perform/1': ('order', 'rights', 'does not allow this client'),
+        'node.ledger/1': ('ledger.dismiss', 'rights', 'not in `administrators`'),
+        'node.drain/1': ('drain', 'rights', 'not in `administrators`')}
     for target, (message, reason, words) in cases.items():
         with refused(mesh['a'], reason, what=target):
             call(mesh, target, message, words)
@@ -663,7 +663,7 @@ def test_certificates_are_renewed(world):
     time.sleep(3)
     assert set(mesh.members('a').values()) == {'alive'}, mesh.members('a')
     for node in mesh.nodes.values():
-        assert 'wrong signature' not in node.log, f'{node.name} believes somebody no more: {node.log[-2000:]}'
+        assert 'invalid signature' not in node.log, f'{node.name} believes somebody no more: {node.log[-2000:]}'
     assert_good(mesh, nodes='abc')
 
 
@@ -721,5 +721,5 @@ def test_certificates_renew_themselves(world):
     mesh['b'].start()
     mesh.wait_for_members({name: 'alive' for name in 'abc'}, via='c')
     for node in mesh.nodes.values():
-        assert 'wrong signature' not in node.log, f'{node.name} believes somebody no more: {node.log[-2000:]}'
+        assert 'invalid signature' not in node.log, f'{node.name} believes somebody no more: {node.log[-2000:]}'
     assert 'was renewed' not in mesh['a'].log + mesh['c'].log, 'one that was not due'

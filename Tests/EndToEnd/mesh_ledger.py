@@ -122,7 +122,7 @@ def test_the_leader_is_killed_meanwhile(world):
     registry = mesh.registry()
     ours = project(world, push_shell(registry, busybox()), pause=1)
     runs = start_both(mesh, ours, f'{registry.host}/shop')
-    wait_until(lambda: any('a stage runs' in node.log for node in mesh.nodes.values()), 'a stage that runs')
+    wait_until(lambda: any('stage started' in node.log for node in mesh.nodes.values()), 'a stage that runs')
     killed = leader(mesh)
     mesh[killed].kill()
     reports, _ = reports_of(runs)
@@ -378,7 +378,7 @@ def test_a_ledger_that_was_not_made(world):
     ours = project(world, push_shell(registry, busybox()))
     repo = [f'--repo={registry.host}/shop', '--insecure-registry']
     wait_until(lambda: {row['ledger'] for row in mesh.status().values()} == {'not made'}, 'voters that agree', 30)
-    world.fails(ours, 'build', 'plain', *mesh.flags(), *repo, says='the ledger is not made yet')
+    world.fails(ours, 'build', 'plain', *mesh.flags(), *repo, says='the ledger is not initialized')
     first = mesh.weft('mesh', 'ledger', 'init', timeout=INIT_SECONDS + 10)
     again = mesh.weft('mesh', 'ledger', 'init')
     assert first.code == 0 and again.code == 0 and 'already initialized' in again.output, (first, again)

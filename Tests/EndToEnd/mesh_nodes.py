@@ -321,7 +321,7 @@ def test_a_log_for_programs(world):
     assert mesh['a'].stop() == 0
     lines = [json.loads(line) for line in mesh['a'].log.splitlines()]
     assert all({'time', 'level', 'logger', 'message'} <= set(line) for line in lines), lines[:5]
-    assert {'a stage runs', 'a stage is made', 'drains'} <= {line['message'] for line in lines}
+    assert {'stage started', 'stage built', 'drains'} <= {line['message'] for line in lines}
     assert any('two\nlines, a "quote"' in line.get('reason', '') for line in lines), lines[-5:]
 
 

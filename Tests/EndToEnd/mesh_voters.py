@@ -80,7 +80,7 @@ def test_one_is_added_and_another_removed(world):
     wait_until(lambda: voters(mesh).get('d', {}).get('state') in ('leader', 'voter'), 'd votes again')
     assert mesh.status()['a']['ledger'] == '' and 'remove it from `ledger.voters`' in mesh['a'].log
     mesh['b'].kill()
-    refuse(mesh, 'remove', 'c', says='no majority')
+    refuse(mesh, 'remove', 'c', says='would lose quorum')
 
 
 def test_one_whose_data_is_gone_is_replaced(world):
@@ -340,4 +340,4 @@ def test_a_ledger_that_is_made_anew_takes_over_no_repo(world):
     ours.commit()
     # Neither for who never met the old one, nor for who did.
     world.fails(ours, 'build', *mesh.flags(), *flags, says='another ledger', store=world.path('store-new'))
-    world.fails(ours, 'build', *mesh.flags(), *flags, says='made anew or restored', store=world.path('store-old'))
+    world.fails(ours, 'build', *mesh.flags(), *flags, says='recreated or restored', store=world.path('store-old'))

@@ -90,9 +90,9 @@ class Node:
     def log(self):
         return open(self.log_path, errors='replace').read() if os.path.exists(self.log_path) else ''
 
-    def titles(self, after=0, that='runs'):
-        """Stages that began to run there, or of which the log says `is made`, from this place of it on."""
-        return re.findall(rf'a stage {that} .*?stage=(\S+)', self.log[after:])
+    def titles(self, after=0, that='started'):
+        """Stages that began to run there, or of which the log says `built`, from this place of it on."""
+        return re.findall(rf'stage {that} .*?stage=(\S+)', self.log[after:])
 
     def start(self, join=None, waits=True, **environment):
         """Returns when it is up, or without `waits` at once."""

@@ -38,7 +38,7 @@ import Testing
             mesh.lines == [
                 "2.0 s  n3 stands still", "4.7 s  n1: n3 is suspect", "4.7 s  n2: n3 is suspect",
                 "4.7 s  n0: n3 is suspect", "4.8 s  n4: n3 is suspect",
-                "5.5 s  n3 warns: stood still for 3069 ms", "5.5 s  n2: n3 is alive", "5.5 s  n4: n3 is alive",
+                "5.5 s  n3 warns: stalled for 3069 ms", "5.5 s  n2: n3 is alive", "5.5 s  n4: n3 is alive",
                 "5.5 s  n1: n3 is alive", "5.5 s  n0: n3 is alive",
             ])
         #expect(mesh.agree())

@@ -66,6 +66,6 @@ import Testing
     @Test func `is not run while something is missing`() {
         let some = Self.order.filled(by: [Self.stage(1): Self.layer("1")])
         #expect(some.awaited.count == 3)
-        #expect(UnmadeLayer(some)?.description == "backend/RUN1 stands on a stage that was not made before it")
+        #expect(UnmadeLayer(some)?.description == "backend/RUN1 depends on a stage that has not been built")
     }
 }

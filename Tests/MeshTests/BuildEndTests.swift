@@ -55,7 +55,7 @@ import Testing
         #expect(lines.contains("missing base/RUN2"))
         #expect(lines.contains("done tool"))
         #expect(
-            lines.contains("warning: image app was not looked for: its name depends on an image that is missing"))
+            lines.contains("warning: image app was not looked up: its digest depends on a missing image"))
         #expect(lines.last == "end: done")
         #expect(!lines.contains { $0.hasPrefix("run") || $0.hasPrefix("publish") || $0.hasPrefix("keep") })
         #expect(story.outcome?.missing.map(\.title.description) == ["base/RUN2"])

@@ -15,8 +15,8 @@ import Testing
                 return [await left, await right]
             }
             let words =
-                "left (weft 1.0) speaks version 1 of the mesh's protocol and right (weft 2.0) speaks versions 2 to 3 "
-                + "of the mesh's protocol: upgrade left"
+                "left (weft 1.0) supports version 1 of the mesh protocol and right (weft 2.0) supports versions 2 to 3 "
+                + "of the mesh protocol: upgrade left"
             #expect(ends == [.unfit(words), .unfit(words)])
         }
     }
@@ -36,7 +36,7 @@ import Testing
             async let ignored = other.serve(right)
             return (await end, await ignored).0
         }
-        #expect(end == .unfit("it calls itself \(name), and its certificate says right"))
+        #expect(end == .unfit("it identifies as \(name), but its certificate is for right"))
     }
 
     /// Its calls are a client's, also to that node, and it hears what its stages say.
@@ -84,7 +84,7 @@ import Testing
             let end = await pair.left.serve(pair.leftLink)
             return (end, clock.now.elapsed)
         }
-        #expect(end == .broken("no hello from right: closed"))
+        #expect(end == .broken("handshake with right failed: closed"))
         #expect(time >= .seconds(10) && time < .seconds(11))
     }
 
@@ -117,7 +117,7 @@ import Testing
             }
             return (await end, pair.rightServices.values.most)
         }
-        #expect(end == .violated("it doesn't read what it asks for"))
+        #expect(end == .violated("it does not read its responses"))
         #expect(most <= 4)
     }
 

@@ -76,7 +76,7 @@ import Testing
             try await clock.sleep(for: .seconds(1))
             diary.write("\(pair.rightServices.values.running) run, \(pair.rightServices.values.stopped) stopped")
         }
-        #expect(told.lines == ["right did not answer node.card/1 in time after 3 s", "0 run, 1 stopped"])
+        #expect(told.lines == ["RPC node.card/1 to right timed out after 3 s", "0 run, 1 stopped"])
         #expect(told.ends.right == .goodbye("done"))
     }
 
@@ -114,8 +114,8 @@ import Testing
             do { _ = try await desk.card() } catch { diary.write("\(error)") }
         }
         #expect(
-            told.lines == Array(repeating: "no link to right: cut", count: 5) + [
-                "0 run, 5 stopped", "no link to right: there is none",
+            told.lines == Array(repeating: "no connection to right: cut", count: 5) + [
+                "0 run, 5 stopped", "no connection to right: not connected",
             ])
         #expect(told.ends.left == .broken("cut"))
         #expect(told.ends.right == .broken("cut"))
@@ -139,7 +139,7 @@ import Testing
                 diary.write("\(pair.rightServices.values.running) run")
             }
             #expect(told.lines.count == 3)
-            #expect(told.lines.first?.hasPrefix("no link to right: ") == true)
+            #expect(told.lines.first?.hasPrefix("no connection to right: ") == true)
             #expect(told.lines.suffix(2) == ["before 3 min: true", "0 run"])
         }
     }
@@ -192,7 +192,7 @@ import Testing
             let desk = try NodeDesk.at("left", from: pair.right)
             do { _ = try await desk.card() } catch { diary.write("\(error)") }
         }
-        #expect(told.lines == ["no link to left: there is none"])
+        #expect(told.lines == ["no connection to left: not connected"])
     }
 
     @Test func `to actors that aren't there are refused`() throws {
@@ -204,7 +204,7 @@ import Testing
         }
         #expect(
             told.lines
-                == ["nobody", "ear", "node"].map { "right refused: right has nobody named \($0) for build.heard/1" })
+                == ["nobody", "ear", "node"].map { "right refused: right has no service \($0) for build.heard/1" })
         #expect(told.pair.right.counts.values.unknownActors == 3)
     }
 
@@ -235,7 +235,7 @@ import Testing
             let desk = try NodeDesk.at("right", from: pair.left)
             let packet = GossipPacket(bytes: Array(repeating: 0, count: MessageLimits.payloadBytesMax))
             do { _ = try await desk.gossip(packet) } catch {
-                diary.write("\(error)".contains("at most") ? "too large" : "\(error)")
+                diary.write("\(error)".contains("the limit is") ? "too large" : "\(error)")
             }
             // This one the other side doesn't take, and the link lives on.
             let refused = GossipPacket(bytes: Array(repeating: 0, count: MessageLimits.payloadBytesMax - 5))

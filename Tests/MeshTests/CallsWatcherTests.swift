@@ -65,7 +65,7 @@ import Testing
             Issue.record("no warning where lines are missing")
             return
         }
-        #expect(text == "backend/RUN1: 7 lines came faster than they could be sent, and are not shown")
+        #expect(text == "backend/RUN1: 7 log lines dropped: output was faster than it could be sent")
     }
 
     @Test func `that fails is not spoken to again`() throws {

@@ -68,7 +68,7 @@ import Testing
                 Self.make, Self.test, "run app/RUN4 on alpine+2", "run app/RUN3 on @777", "run app/RUN4 on @777+1",
             ])
         #expect(lines.contains("stopped app/RUN4"))
-        let reason = "stands on app/RUN1, which was published with other files, and is made again"
+        let reason = "depends on app/RUN1, which was published with different files, and will be rebuilt"
         #expect(lines.contains("warning: app/RUN3 \(reason)"))
         // The third layer that was made.
         let layers = story.publications["app/RUN3"]?.content.layers.map(\.diffID)

@@ -66,7 +66,7 @@ import Testing
         #expect(story.outcome?.records.map(\.name) == ["d"])
         #expect(
             story.outcome?.failure
-                == "image a: Dockerfile:3: what is this? (of 2 stages that failed this was the first)")
+                == "image a: Dockerfile:3: what is this? (the first of 2 failed stages)")
     }
 
     @Test func `a stop ends it all the same`() {

@@ -127,7 +127,7 @@ import Testing
             await story.pass(.seconds(1))
             await story.linked { client, _ in await story.order(from: client) }
             let lines = story.heard.lines
-            #expect(lines.count { $0.hasSuffix("lines came while the link was broken, and are not shown") } == 1)
+            #expect(lines.count { $0.hasSuffix("log lines dropped while the connection was down") } == 1)
             #expect(lines.suffix(1_000) == (2_000..<3_000).map { "\($0)" }[...])
         }
     }

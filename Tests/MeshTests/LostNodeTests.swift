@@ -46,7 +46,7 @@ import Testing
         story.make(told.job)
         let outcome = try #require(story.outcome)
         #expect(outcome.mustPlanAgain)
-        #expect(outcome.failure?.hasPrefix("app/RUN2 needs what was on node n") == true)
+        #expect(outcome.failure?.hasPrefix("app/RUN2 needs layers that were only on node n") == true)
     }
 
     @Test func `can be stopped while it waits for that`() throws {

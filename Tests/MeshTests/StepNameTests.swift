@@ -125,7 +125,7 @@ import Testing
             #expect(Self.problem(Self.copy(), called: digest, context: context) != nil, "\(number)")
         }
         let absent = ShippedContext(patterns: ["lib"], entries: Self.context.entries)
-        #expect(Self.problem(Self.copy(), called: digest, context: absent)?.contains("without its context") == true)
+        #expect(Self.problem(Self.copy(), called: digest, context: absent)?.contains("lacks the build context") == true)
     }
 
     @Test func `needs what lies below; no word of it is anything but a digest`() throws {

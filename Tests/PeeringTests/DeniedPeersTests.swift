@@ -31,7 +31,7 @@ import Transport
         let peers = peers()
         let b = try makers.signer("b").certificate
         #expect(peers.take(try signed("name b broken into\n", 10)))
-        #expect(peers.refusal(of: b) == "b is denied: broken into")
+        #expect(peers.refusal(of: b) == "b is revoked: broken into")
         for number in [9, 10] as [Int64] { #expect(try !peers.take(signed("", number)), "an older one") }
         #expect(peers.refusal(of: b) != nil)
         #expect(peers.take(try signed("", 11)))
@@ -97,9 +97,9 @@ import Transport
             let stream = try await a.links.stream(to: b.address)
             a.denied.take(try nodes.denying("name b broken into\n"))
             let end = await ended.value(ifCancelled: .init(name: "", reason: ""))
-            #expect(end.name == "b" && end.reason == "b is denied: broken into")
+            #expect(end.name == "b" && end.reason == "b is revoked: broken into")
             try await waitUntil("the connection is closed") { !stream.isUsable }
-            let words = "is not called: b is denied: broken into"
+            let words = "not connecting to \(b.address): b is revoked: broken into"
             #expect(await trouble { _ = try await a.links.node(at: b.address) }.contains(words))
             #expect(await trouble { _ = try await a.links.stream(to: b.address) }.contains(words))
         }
@@ -113,7 +113,7 @@ import Transport
             _ = try await b.links.node(at: a.address)
             a.denied.take(try nodes.denying("name b broken into\n"))
             #expect(await ended.value(ifCancelled: .init(name: "", reason: "")).name == "a")
-            #expect(await trouble { _ = try await b.links.node(at: a.address) }.contains("b is denied: broken into"))
+            #expect(await trouble { _ = try await b.links.node(at: a.address) }.contains("b is revoked: broken into"))
             #expect(a.listener.refusals.counts[.denied] == 1)
         }
     }

@@ -64,10 +64,10 @@ import Testing
 
     @Test func `is that of its step and class only`() {
         let stated = made(by: maker)
-        #expect(refusal(of: stated, as: StageDigest(of: ["other"])) == "the signature of `maker` is of something else")
-        #expect(refusal(of: stated, for: ["release"]) == "it was made for builds of the class `ci`")
+        #expect(refusal(of: stated, as: StageDigest(of: ["other"])) == "the signature of `maker` does not match it")
+        #expect(refusal(of: stated, for: ["release"]) == "it was built for class `ci`")
         let renamed = stated.changed(buildClass: "release")
-        #expect(refusal(of: renamed, for: ["release"])?.contains("something else") == true)
+        #expect(refusal(of: renamed, for: ["release"])?.contains("does not match it") == true)
         let (layer, sources) = (Self.step.layer, Self.step.sources)
         for other in [
             RememberedStep(layer: nil, on: Self.step.base, reading: sources),
@@ -78,7 +78,7 @@ import Testing
             RememberedStep(layer: layer, on: Self.step.base, reading: sources.reversed()),
             RememberedStep(layer: layer, on: Self.step.base),
         ] {
-            #expect(refusal(of: StatedStep(other, stated.statement))?.contains("something else") == true)
+            #expect(refusal(of: StatedStep(other, stated.statement))?.contains("does not match it") == true)
             #expect(refusal(of: made(by: maker, of: other)) == nil)
         }
     }
@@ -86,15 +86,15 @@ import Testing
     @Test func `is nobody's without the whole of a statement`() throws {
         let stated = made(by: maker)
         let statement = try #require(stated.statement)
-        #expect(refusal(of: StatedStep(Self.step, nil)) == "nobody has signed it")
+        #expect(refusal(of: StatedStep(Self.step, nil)) == "it is not signed")
         for count in [0, 1, 32, 63] {
             let cut = Array(statement.signature.prefix(count))
-            #expect(refusal(of: stated.changed(signature: cut))?.contains("something else") == true)
+            #expect(refusal(of: stated.changed(signature: cut))?.contains("does not match it") == true)
         }
         #expect(refusal(of: stated.changed(signature: statement.signature + [0])) != nil)
         for count in [0, 1, 100, statement.certificate.count - 1] {
             let cut = Array(statement.certificate.prefix(count))
-            #expect(refusal(of: stated.changed(certificate: cut))?.contains("has not signed") == true)
+            #expect(refusal(of: stated.changed(certificate: cut))?.contains("not issued by the mesh CA") == true)
         }
         var changed = statement.certificate
         changed[changed.count / 2] ^= 1
@@ -109,8 +109,8 @@ import Testing
         let strangers = try Makers()
         let stranger = strangers.verdicts(try strangers.signer("maker"))
         let stated = StatedStep(Self.step, stranger.statement(of: Self.step, as: Self.digest, for: "ci"))
-        #expect(refusal(of: stated) == "the mesh's authority has not signed its maker's certificate")
-        #expect(refusal(of: made(by: try makers.signer("ann", role: .client))) == "`ann`, which signed it, is no node")
+        #expect(refusal(of: stated) == "the signer's certificate was not issued by the mesh CA")
+        #expect(refusal(of: made(by: try makers.signer("ann", role: .client))) == "the signer `ann` is not a node")
     }
 
     @Test func `falls with its maker, and with the certificate that it was signed with`() throws {
@@ -123,11 +123,11 @@ import Testing
         #expect(refusal(of: stated) == nil)
         #expect(taker.stillBelieves(statement))
         try makers.deny("serial \(CertifiedPeer(der: maker.certificate).serial) lost\n")
-        #expect(refusal(of: stated) == "`maker` is denied: lost")
+        #expect(refusal(of: stated) == "`maker` is revoked: lost")
         #expect(!taker.stillBelieves(statement))
         #expect(refusal(of: later) == nil)
         try makers.deny("name maker broken into\n")
-        #expect(refusal(of: later) == "`maker` is denied: broken into")
+        #expect(refusal(of: later) == "`maker` is revoked: broken into")
         #expect(refusal(of: made(by: try makers.signer("other"))) == nil)
         try makers.deny("")
         #expect(refusal(of: stated) == nil)
@@ -138,7 +138,7 @@ import Testing
         makers.pass(31 * Self.day)
         #expect(refusal(of: stated) == nil)
         let expired = made(by: maker)
-        #expect(refusal(of: expired) == "the certificate of `maker` was not valid when it was made")
+        #expect(refusal(of: expired) == "the certificate of `maker` was not valid at build time")
         let signer = try makers.signer("maker")
         func fresh(ahead seconds: Int64) -> StatedStep {
             let maker = makers.verdicts(signer, ahead: seconds)
@@ -156,7 +156,7 @@ import Testing
             #expect(taker.refusal(of: StatedStep(Self.step, nil), as: Self.digest, from: giver) != nil)
         }
         #expect(taker.refusedCount == 4)
-        #expect(makers.log.lines == ["a: nobody has signed it", "b: nobody has signed it"])
+        #expect(makers.log.lines == ["a: it is not signed", "b: it is not signed"])
     }
 
     @Test func `is signed with the key of the certificate`() throws {

@@ -28,7 +28,7 @@ import Testing
 
     @Test(arguments: [
         ("ABc", "2 of the 2"), ("A", "only voter"), ("AB+", "only voter"), ("ABcd", "2 of the 3"), ("Ab", "1 of the 1"),
-        ("BC", "no voter"),
+        ("BC", "not a ledger voter"),
     ])
     func `keeps one without which there is no majority`(text: String, words: String) {
         let refusal = roll(text).refusal(toRemove: "a") ?? ""
@@ -42,6 +42,6 @@ import Testing
 
     @Test func `advises an odd number`() {
         #expect(roll("ABC").advice == nil && roll("ABCD+").advice == nil)
-        #expect(roll("ABCD").advice?.contains("4 voters bear the loss of 1") == true)
+        #expect(roll("ABCD").advice?.contains("4 voters tolerate as many failures as 3 (1)") == true)
     }
 }

@@ -82,7 +82,7 @@ import Testing
         #expect(silent.asked.count == 1 && broken.asked.count == 1)
         let log = scratch.log.lines.withLock { $0 }
         #expect(log.count == 2, "\(log)")
-        #expect(log.contains("peer silent is left out of lists: it did not answer in time"), "\(log)")
+        #expect(log.contains("peer silent is left out of lists: timed out"), "\(log)")
     }
 
     @Test func `have no names of a peer that are none, or were not asked for`() async throws {
@@ -106,7 +106,7 @@ import Testing
         let node = registry(ListedPeer("odd") { _, _ in ListAnswer(bytes: Array(text.utf8), hasMore: true) })
         #expect(try await node.pages("/v2/app/tags/list") == [["v1"]])
         #expect(
-            scratch.log.lines.withLock { $0 } == ["peer odd is left out of lists: its answer is not what was asked for"]
+            scratch.log.lines.withLock { $0 } == ["peer odd is left out of lists: unexpected response"]
         )
     }
 

@@ -53,17 +53,17 @@ import Testing
     @Test(arguments: [
         ("", DurationBookError.unknownVersion("")),
         ("weft-durations 2\n", .unknownVersion("weft-durations 2")),
-        ("weft-durations 1", .badLine(1, why: "is cut off")),
-        ("weft-durations 1\n5 a", .badLine(2, why: "is cut off")),
-        ("weft-durations 1\n5\n", .badLine(2, why: "does not begin with nanoseconds and a blank")),
-        ("weft-durations 1\n-5 a\n", .badLine(2, why: "does not begin with nanoseconds and a blank")),
+        ("weft-durations 1", .badLine(1, why: "is truncated")),
+        ("weft-durations 1\n5 a", .badLine(2, why: "is truncated")),
+        ("weft-durations 1\n5\n", .badLine(2, why: "does not begin with nanoseconds and a space")),
+        ("weft-durations 1\n-5 a\n", .badLine(2, why: "does not begin with nanoseconds and a space")),
         (
             "weft-durations 1\n1 a\n99999999999999999999 b\n",
-            .badLine(3, why: "does not begin with nanoseconds and a blank")
+            .badLine(3, why: "does not begin with nanoseconds and a space")
         ),
-        ("weft-durations 1\n5 a%2\n", .badLine(2, why: "has a key that is not UTF-8 or has a wrong escape")),
-        ("weft-durations 1\n5 %FF\n", .badLine(2, why: "has a key that is not UTF-8 or has a wrong escape")),
-        ("weft-durations 1\n5 a\n6 a\n", .badLine(3, why: "names a key a second time")),
+        ("weft-durations 1\n5 a%2\n", .badLine(2, why: "has a key that is not UTF-8 or has an invalid escape")),
+        ("weft-durations 1\n5 %FF\n", .badLine(2, why: "has a key that is not UTF-8 or has an invalid escape")),
+        ("weft-durations 1\n5 a\n6 a\n", .badLine(3, why: "has a duplicate key")),
     ])
     func `bytes that are no book are refused with their line`(text: String, error: DurationBookError) {
         #expect(throws: error) { try DurationBook(decoding: Array(text.utf8)) }

@@ -26,8 +26,8 @@ struct ExampleConfig: CustomTestStringConvertible {
     static let oneNode = ExampleConfig(
         path: "one-node/node.yaml",
         heading:
-            "A node of its own: a registry for this host, and a cache of others. Every key is here; a key behind a "
-            + "# shows its example or default. Run: weft node --config node.yaml",
+            "A standalone node: a registry for this host and a pull-through cache. Every key is listed; a key "
+            + "that is commented out shows its example or default. Run: weft node --config node.yaml",
         table: .node,
         values: [
             "name": "one", "store": "/var/lib/weft", "registry.listen": "127.0.0.1:5080",
@@ -47,9 +47,9 @@ struct ExampleConfig: CustomTestStringConvertible {
         return ExampleConfig(
             path: "three-nodes/\(name).yaml",
             heading:
-                "One of three nodes on one host, to try a mesh. Certificates, made in this folder: weft ca init --dir "
+                "One of three nodes on one host, to try a mesh. Create certificates here with: weft ca init --dir "
                 + "tls --node a=127.0.0.1 --node b=127.0.0.2 --node c=127.0.0.3 --client me --client you "
-                + "(and the token to push with: weft ca token me --file users)",
+                + "(and a push token with: weft ca token me --file users)",
             table: .node,
             values: [
                 "name": name, "store": "/var/lib/weft-mesh/\(name)",
@@ -116,14 +116,14 @@ struct ExampleConfig: CustomTestStringConvertible {
         values.merge(ledger(of: ["a", "b", "c", "d", "e"], in: "tls")) { $1 }
         return ExampleConfig(
             path: "five-nodes/\(name).yaml",
-            heading: "One of five nodes on five hosts: as /etc/weft/node.yaml there, with its certificates in "
-                + "/etc/weft/tls. Node a renews certificates. Who pulls and pushes by name: weft ca token NAME",
+            heading: "One of five nodes on five hosts. Install as /etc/weft/node.yaml, with its certificates in "
+                + "/etc/weft/tls. Node a renews certificates. To add a registry user: weft ca token NAME",
             table: .node, values: values)
     }
 
     static let fiveNodesClient = ExampleConfig(
         path: "five-nodes/mesh.yaml",
-        heading: "The client `ci` of the five nodes: as ~/.weft/mesh.yaml, with its certificate beside it.",
+        heading: "The client `ci` of the five nodes. Install as ~/.weft/mesh.yaml, next to its certificate.",
         table: .client,
         values: [
             "certificate": "ci.pem", "key": "ci.key", "authority": "authority.pem",

@@ -28,6 +28,6 @@ import Testing
         #expect(message(long) == "node.yaml:1:1: the file is longer than 262144 bytes. Is it the right file?")
         let many = "name: a\nclasses: [" + String(repeating: "a,", count: 1_001) + "]"
         #expect(message(many) == "node.yaml:2:10: `classes` has more than 1000 elements.")
-        #expect(message("name: \"a\\0\"") == "node.yaml:1:7: `name` has a zero byte in it.")
+        #expect(message("name: \"a\\0\"") == "node.yaml:1:7: `name` contains a NUL byte.")
     }
 }

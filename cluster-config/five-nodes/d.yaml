@@ -1,54 +1,55 @@
-# One of five nodes on five hosts: as /etc/weft/node.yaml there, with its certificates in
-# /etc/weft/tls. Node a renews certificates. Who pulls and pushes by name: weft ca token NAME
+# One of five nodes on five hosts. Install as /etc/weft/node.yaml, with its certificates in
+# /etc/weft/tls. Node a renews certificates. To add a registry user: weft ca token NAME
 
 # Name of this node, as in its certificate.
 name: d
 
-# Where the node stands: a rack, a room, a site. Layers come from the own zone first.
+# Location of the node: a rack, room or site. Peers in the same zone are tried first for layers.
 zone: rack-2
 
-# The node's certificate, from `weft ca issue node`. Read again when a file changes.
+# The node's certificate, from `weft ca issue node`. Reloaded when a file changes.
 tls:
-  # The certificate, then its authority's.
+  # The certificate, followed by the CA certificate.
   certificate: tls/d.pem
   # Its private key; mode 0600.
   key: tls/d.key
-  # The mesh's authority: who is believed.
+  # CA certificate of the mesh.
   authority: tls/authority.pem
-  # Certificates that are not believed any more. Absent: none.
+  # List of revoked certificates. Default: none.
   denied: tls/denied
 
-# Links to other nodes and clients: HTTP/2, with certificates on both sides.
+# Connections to other nodes and clients: HTTP/2 with mutual TLS.
 peers:
-  # Address to listen at.
+  # Address to listen on.
   listen: 0.0.0.0:5090
-  # Address that others call. Absent: `listen`, or the node's name when that is 0.0.0.0 or [::].
+  # Address that peers connect to. Default: `listen`, or the node's name if that is 0.0.0.0 or
+  # [::].
   advertise: 10.0.0.4:5090
-  # Some nodes of the mesh; the first that answers tells of the others. Empty: this node begins
-  # a mesh.
+  # Seed nodes; the rest are discovered from the first that responds. Empty: this node starts a
+  # new mesh.
   join: [10.0.0.1:5090, 10.0.0.2:5090, 10.0.0.3:5090]
 
-# The registry that this node is: for docker, podman, skopeo, and as a mirror.
+# The node's built-in registry: for docker, podman, skopeo, and as a mirror.
 registry:
-  # Address to listen at; elsewhere than on 127.0.0.1 it speaks TLS.
+  # Address to listen on; uses TLS except on 127.0.0.1.
   listen: 0.0.0.0:5080
-  # Address in answers to clients. Absent: `listen`.
+  # Address in responses to clients. Default: `listen`.
   advertise: d.example.com:5080
-  # Who gets in. Certificates of the mesh always do.
+  # Authentication. Mesh certificates are always accepted.
   auth:
-    # Whether people without a name may pull. Absent: true on 127.0.0.1, false elsewhere.
+    # Whether anonymous pulls are allowed. Default: true on 127.0.0.1, false elsewhere.
     anonymousPull: false
-    # File of names and tokens, as `weft ca token` writes it. Absent: none.
+    # File of user tokens, written by `weft ca token`. Default: none.
     users: users
-  # Who may push where. Absent: nobody.
+  # Push permissions. Default: all pushes are denied.
   push:
     - repos: ['shop/**', 'cache/**']
       who: ['class:ci']
-  # Who may pull what. Absent: everyone who got in, everything.
+  # Pull permissions. Default: every admitted client may pull every repo.
   pull:
     - repos: ['**']
       who: [anyone]
-  # Registries that this node fetches from, and keeps what it fetched.
+  # Registries for which this node is a pull-through cache.
   upstreams:
     - name: docker.io
       url: https://registry-1.docker.io
@@ -57,15 +58,15 @@ registry:
       url: https://ghcr.io
       allow: ['example/**']
 
-# What builds may take of this host.
+# Limits on the resources that builds use on this host.
 capacity:
-  # Size of the store; the least used goes first. Absent: no bound.
+  # Store size limit; least used data is evicted. Default: unlimited.
   disk: 200GiB
-  # Space on the store's file system to keep free: with less the node takes no stage, and below
-  # half of it running ones are ended where cleaning the store is not enough.
+  # Disk space to keep free on the store's file system. Below it the node accepts no stages;
+  # below half of it, running stages are stopped if garbage collection does not free enough.
   reserve: 10GiB
 
-# Classes of builds, and what each may. Absent: `default`, which may publish all.
+# Build classes and their permissions. Default: `default`, which may publish anywhere.
 classes:
   - name: ci
     publish: ['shop/**']
@@ -75,32 +76,30 @@ classes:
     time: 30m
     reuse: [ci]
 
-# Who may have this node take no more work, make the ledger and change its voters: client:NAME,
-# node:NAME, class:NAME. Absent: nobody, but everybody may make the ledger.
+# Identities that may drain this node, initialize the ledger and change its voters: client:NAME,
+# node:NAME, class:NAME. Default: none, but any peer may initialize the ledger.
 administrators: ['client:ci']
 
-# Who agrees on what was published: the same `voters` in all nodes' configs. Absent: nobody
-# does.
+# The record of published stages. Set the same `voters` on all nodes. Default: no ledger.
 ledger:
-  # Names of the 1, 3, 5 or 7 nodes that begin it, with etcd; `weft mesh voter` changes them
-  # later.
+  # The 1, 3, 5 or 7 initial voters (etcd members); change them later with `weft mesh voter`.
   voters: [a, b, c, d, e]
-  # Of the ledger's own authority, as `weft ca init` makes it.
+  # Certificate issued by the ledger's CA, from `weft ca init`.
   certificate: tls/ledger.pem
   # Its private key; mode 0600.
   key: tls/ledger.key
-  # The ledger's authority; not the mesh's.
+  # CA certificate of the ledger, not the mesh's.
   authority: tls/ledger-authority.pem
 
-# Numbers for Prometheus, at /metrics; and /health.
+# Prometheus metrics at /metrics, and a health check at /health.
 metrics:
-  # Address to listen at. Absent: nowhere.
+  # Address to listen on. Default: disabled.
   listen: 10.0.0.4:5070
 
-# What the node says on standard error.
+# The node's log, written to standard error.
 log:
   # text for people, json for programs.
   format: json
 
-# After SIGTERM: how long running stages may take to end.
+# How long running stages may take to finish after SIGTERM.
 drainTimeout: 5m

@@ -1,21 +1,21 @@
-# The client `ci` of the five nodes: as ~/.weft/mesh.yaml, with its certificate beside it.
+# The client `ci` of the five nodes. Install as ~/.weft/mesh.yaml, next to its certificate.
 
-# The certificate, from `weft ca issue client`.
+# Client certificate, from `weft ca issue client`.
 certificate: ci.pem
 
 # Its private key; mode 0600.
 key: ci.key
 
-# The mesh's authority: who is believed.
+# CA certificate of the mesh.
 authority: authority.pem
 
-# Nodes to ask; the first that answers is taken.
+# Nodes to connect to; the first that responds is used.
 join: [10.0.0.1:5090, 10.0.0.2:5090, 10.0.0.3:5090]
 
-# Class of the builds; one of the certificate's.
+# Build class; must be listed in the certificate.
 class: ci
 
 # Whether this host builds stages itself.
 work:
-  # auto: while no node takes work; always: as one more node; never.
+  # auto: only while no node accepts work; always: as an additional node; never.
   here: never

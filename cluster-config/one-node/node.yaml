@@ -1,182 +1,179 @@
-# A node of its own: a registry for this host, and a cache of others. Every key is here; a key
-# behind a # shows its example or default. Run: weft node --config node.yaml
+# A standalone node: a registry for this host and a pull-through cache. Every key is listed; a
+# key that is commented out shows its example or default. Run: weft node --config node.yaml
 
 # Name of this node, as in its certificate.
 name: one
 
-# Where the node stands: a rack, a room, a site. Layers come from the own zone first.
+# Location of the node: a rack, room or site. Peers in the same zone are tried first for layers.
 # zone: default
 
-# Folder of layers and caches. Builds on this host may share it, another node may not.
+# Directory for layers and caches. Local builds may share it; another node may not.
 store: /var/lib/weft
 
-# The node's certificate, from `weft ca issue node`. Read again when a file changes.
+# The node's certificate, from `weft ca issue node`. Reloaded when a file changes.
 # tls:
-#   # The certificate, then its authority's.
+#   # The certificate, followed by the CA certificate.
 #   certificate: tls/a.pem
 #   # Its private key; mode 0600.
 #   key: tls/a.key
-#   # The mesh's authority: who is believed.
+#   # CA certificate of the mesh.
 #   authority: tls/authority.pem
-#   # Certificates that are not believed any more. Absent: none.
+#   # List of revoked certificates. Default: none.
 #   denied: tls/denied
-#   # The authority's key. With it this node renews the others' certificates; give it to one or two
-#   # nodes.
+#   # The CA's private key. With it, this node renews other nodes' certificates; give it to one or
+#   # two nodes.
 #   authorityKey: tls/authority.key
-#   # With `authorityKey`: clients that get new certificates, too, as client:NAME or class:NAME.
-#   # Absent: none, so that one that was stolen soon ends.
+#   # With `authorityKey`: clients whose certificates are also renewed, as client:NAME or
+#   # class:NAME. Default: none, so that a stolen certificate expires soon.
 #   renews: ['client:ci']
 
-# Links to other nodes and clients: HTTP/2, with certificates on both sides.
+# Connections to other nodes and clients: HTTP/2 with mutual TLS.
 # peers:
-#   # Address to listen at.
+#   # Address to listen on.
 #   listen: 10.0.0.1:5090
-#   # Address that others call. Absent: `listen`, or the node's name when that is 0.0.0.0 or [::].
+#   # Address that peers connect to. Default: `listen`, or the node's name if that is 0.0.0.0 or
+#   # [::].
 #   advertise: 10.0.0.1:5090
-#   # Some nodes of the mesh; the first that answers tells of the others. Empty: this node begins a
-#   # mesh.
+#   # Seed nodes; the rest are discovered from the first that responds. Empty: this node starts a
+#   # new mesh.
 #   join: [10.0.0.2:5090, 10.0.0.3:5090]
 
-# The registry that this node is: for docker, podman, skopeo, and as a mirror.
+# The node's built-in registry: for docker, podman, skopeo, and as a mirror.
 registry:
-  # Address to listen at; elsewhere than on 127.0.0.1 it speaks TLS.
+  # Address to listen on; uses TLS except on 127.0.0.1.
   listen: 127.0.0.1:5080
-  # Address in answers to clients. Absent: `listen`.
+  # Address in responses to clients. Default: `listen`.
   # advertise: a.example.com:5080
-  # Further names under which clients know this registry, as in containerd's `hosts.toml` or a
-  # proxy before it. Asked for another registry's images by name, it has none but those of
-  # `upstreams`.
+  # Other names that clients use for this registry, as in containerd's `hosts.toml` or a reverse
+  # proxy. Requests that name another registry are served only for `upstreams`.
   # names: [registry.example.com]
-  # A certificate that docker believes. Absent: the node's own.
+  # A certificate that docker trusts. Default: the node's certificate.
   # tls:
-  #   # The certificate, then those above it.
+  #   # The certificate, followed by its chain.
   #   certificate: tls/registry.pem
   #   # Its private key; mode 0600.
   #   key: tls/registry.key
-  # Who gets in. Certificates of the mesh always do.
+  # Authentication. Mesh certificates are always accepted.
   # auth:
-  #   # Whether people without a name may pull. Absent: true on 127.0.0.1, false elsewhere.
+  #   # Whether anonymous pulls are allowed. Default: true on 127.0.0.1, false elsewhere.
   #   anonymousPull: true
-  #   # File of names and tokens, as `weft ca token` writes it. Absent: none.
+  #   # File of user tokens, written by `weft ca token`. Default: none.
   #   users: users
-  # Who may push where. Absent: nobody.
+  # Push permissions. Default: all pushes are denied.
   # push:
-  #     # Patterns of repos: `*` is one level, `**` all below.
+  #     # Repo patterns: `*` is one level, `**` any depth.
   #   - repos: ['shop/**']
-  #     # Of these: user:NAME, client:NAME, node:NAME, class:NAME.
+  #     # Any of user:NAME, client:NAME, node:NAME, class:NAME.
   #     who: ['class:ci', 'user:ann']
-  # Who may pull what. Absent: everyone who got in, everything.
+  # Pull permissions. Default: every admitted client may pull every repo.
   # pull:
-  #     # Patterns of repos, as for push.
+  #     # Repo patterns, as for push.
   #   - repos: ['**']
-  #     # As for push, and `anyone`: everyone who got in.
+  #     # As for push, or `anyone`: every admitted client.
   #     who: [anyone]
-  # Repos that are caches, for `--cache-repo` and BuildKit: where room is lacking their least
-  # recently used images go. Others keep what has a tag.
+  # Cache repos, for `--cache-repo` and BuildKit: their least recently used images are evicted
+  # when disk space is low. Other repos keep all tagged images.
   # caches: ['cache/**']
-  # Registries that this node fetches from, and keeps what it fetched.
-  # - name: Name under which clients ask for it.
-  # - url: Where it is; a path may follow.
+  # Registries for which this node is a pull-through cache.
+  # - name: Registry name that clients use.
+  # - url: Its URL; may include a path.
   # - allow: Patterns of repos that may be fetched.
   upstreams:
     - name: docker.io
       url: https://registry-1.docker.io
       allow: ['library/**']
 
-# What builds may take of this host.
+# Limits on the resources that builds use on this host.
 capacity:
-  # Stages that run at once. Absent: as many as cores.
+  # Maximum concurrent stages. Default: the number of cores.
   # slots: 4
-  # Layers that come from other nodes at once.
+  # Maximum concurrent layer downloads from other nodes.
   # transfers: 16
-  # Memory of all stages together. Absent: four fifths of the host's.
+  # Total memory for all stages. Default: 80% of the host's.
   # memory: 12GiB
-  # Size of the store; the least used goes first. Absent: no bound.
+  # Store size limit; least used data is evicted. Default: unlimited.
   # disk: 200GiB
-  # Space on the store's file system to keep free: with less the node takes no stage, and below
-  # half of it running ones are ended where cleaning the store is not enough.
+  # Disk space to keep free on the store's file system. Below it the node accepts no stages;
+  # below half of it, running stages are stopped if garbage collection does not free enough.
   reserve: 5GiB
-  # First of the 65536 ids of this host that stand for users of stages (`users: own`); greater
-  # ids of theirs begin at 2147549184. Nobody else may have these.
+  # First of the 65536 host IDs that the users of stages are mapped to (`users: own`); higher
+  # IDs are mapped from 2147549184. These IDs must not be used for anything else.
   # users: 1879048192
 
-# Classes of builds, and what each may. Absent: `default`, which may publish all.
+# Build classes and their permissions. Default: `default`, which may publish anywhere.
 # classes:
-#     # As in clients' certificates.
+#     # Class name, as in client certificates.
 #   - name: default
-#     # Of stages: nat (the outside, not this host), host (all), none.
+#     # Stage network: nat (outbound, no access to this host), host (all), none.
 #     network: nat
-#     # Of stages: own (their root is nobody on this host; where that can't be the node does not
-#     # start), auto (own, or the host's with a warning), host (their root is the host's).
+#     # User namespace of stages: own (root is unprivileged on the host; the node does not start
+#     # without it), auto (own, or else host with a warning), host (root is the host's root).
 #     users: own
-#     # Repos that its builds may publish to: shop/** in any registry, or
-#     # registry.example.com/shop/**. Absent: none.
+#     # Repos its builds may publish to: shop/** in any registry, or registry.example.com/shop/**.
+#     # Default: none.
 #     publish: ['**']
-#     # Memory of one stage, kept for it while it runs. Absent: what `capacity.memory` has left.
+#     # Memory limit per stage, reserved while it runs. Default: the rest of `capacity.memory`.
 #     memory: 4GiB
-#     # Processes of one stage.
+#     # Process limit per stage.
 #     processes: 4096
-#     # Longest time of one stage.
+#     # Timeout per stage.
 #     time: 1h
 #     # Classes whose stages its builds may reuse, besides its own.
 #     reuse: []
 
-# Who may have this node take no more work, make the ledger and change its voters: client:NAME,
-# node:NAME, class:NAME. Absent: nobody, but everybody may make the ledger.
+# Identities that may drain this node, initialize the ledger and change its voters: client:NAME,
+# node:NAME, class:NAME. Default: none, but any peer may initialize the ledger.
 # administrators: ['client:ci']
 
-# Who agrees on what was published: the same `voters` in all nodes' configs. Absent: nobody
-# does.
+# The record of published stages. Set the same `voters` on all nodes. Default: no ledger.
 # ledger:
-#   # Names of the 1, 3, 5 or 7 nodes that begin it, with etcd; `weft mesh voter` changes them
-#   # later.
+#   # The 1, 3, 5 or 7 initial voters (etcd members); change them later with `weft mesh voter`.
 #   voters: [a, b, c]
-#   # Voters only: where the others' etcd calls; all use the same port. Absent: the host of
+#   # Voters only: etcd's peer address; same port on all voters. Default: the host of
 #   # `peers.listen`, 5095.
 #   listen: 10.0.0.1:5095
-#   # Voters only: where this node's own etcd answers it, on this host alone.
+#   # Voters only: etcd's client address; loopback only.
 #   client: 127.0.0.1:5096
-#   # Voters only: etcd's folder. Absent: `ledger` in the store.
+#   # Voters only: etcd's data directory. Default: `ledger` in the store.
 #   data: /var/lib/weft/ledger
-#   # Of the ledger's own authority, as `weft ca init` makes it.
+#   # Certificate issued by the ledger's CA, from `weft ca init`.
 #   certificate: ledger.pem
 #   # Its private key; mode 0600.
 #   key: ledger.key
-#   # The ledger's authority; not the mesh's.
+#   # CA certificate of the ledger, not the mesh's.
 #   authority: ledger-authority.pem
-#   # Voters only: size of etcd's database at which it takes no more.
+#   # Voters only: etcd's database quota; writes fail once it is reached.
 #   quota: 4GiB
-#   # In place of `voters`: an etcd that is there, spoken to by this node for others, as in
+#   # Instead of `voters`: an external etcd that this node uses for the mesh, e.g.
 #   # [https://10.0.0.9:2379].
 #   etcd: 
-#   # With `etcd`: of all its keys. Absent: weft/.
+#   # With `etcd`: prefix of all keys. Default: weft/.
 #   prefix: 
-#   # Registries and repos that builds call by several names: the same in all nodes' configs. Each
-#   # node's own registry is one for itself: never list two of them as one. Absent: none.
+#   # Aliases of registries and repos that have several names; must be the same on all nodes. Each
+#   # node's built-in registry is distinct: never list one as an alias of another. Default: none.
 #   repos:
-#       # The name that counts: a registry's, or that of one repo, as in
-#       # `registry.example.com/shop`.
+#       # Canonical name of a registry, or of one repo, as in `registry.example.com/shop`.
 #     - name: registry.example.com
-#       # The others.
+#       # Its other names.
 #       aliases: ['10.0.0.9:5000', registry.corp]
 
-# Voters only: locks for builds by werf, the same at all voters: `werf build --synchronization
+# Voters only: locks for werf, shared by all voters: `werf build --synchronization
 # http://NODE:55581`.
 # locks:
-#   # Address to listen at: plain HTTP, for all who reach it. Absent: nowhere.
+#   # Address to listen on: plain HTTP, no authentication. Default: disabled.
 #   listen: 10.0.0.1:55581
 
-# Numbers for Prometheus, at /metrics; and /health.
+# Prometheus metrics at /metrics, and a health check at /health.
 metrics:
-  # Address to listen at. Absent: nowhere.
+  # Address to listen on. Default: disabled.
   listen: 127.0.0.1:5070
 
-# What the node says on standard error.
+# The node's log, written to standard error.
 log:
   # One of debug, info, warning, error.
   level: info
   # text for people, json for programs.
   # format: text
 
-# After SIGTERM: how long running stages may take to end.
+# How long running stages may take to finish after SIGTERM.
 # drainTimeout: 60s

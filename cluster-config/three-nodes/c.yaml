@@ -1,76 +1,74 @@
-# One of three nodes on one host, to try a mesh. Certificates, made in this folder: weft ca init
+# One of three nodes on one host, to try a mesh. Create certificates here with: weft ca init
 # --dir tls --node a=127.0.0.1 --node b=127.0.0.2 --node c=127.0.0.3 --client me --client you
-# (and the token to push with: weft ca token me --file users)
+# (and a push token with: weft ca token me --file users)
 
 # Name of this node, as in its certificate.
 name: c
 
-# Folder of layers and caches. Builds on this host may share it, another node may not.
+# Directory for layers and caches. Local builds may share it; another node may not.
 store: /var/lib/weft-mesh/c
 
-# The node's certificate, from `weft ca issue node`. Read again when a file changes.
+# The node's certificate, from `weft ca issue node`. Reloaded when a file changes.
 tls:
-  # The certificate, then its authority's.
+  # The certificate, followed by the CA certificate.
   certificate: tls/nodes/c/c.pem
   # Its private key; mode 0600.
   key: tls/nodes/c/c.key
-  # The mesh's authority: who is believed.
+  # CA certificate of the mesh.
   authority: tls/authority.pem
-  # Certificates that are not believed any more. Absent: none.
+  # List of revoked certificates. Default: none.
   denied: tls/denied
 
-# Links to other nodes and clients: HTTP/2, with certificates on both sides.
+# Connections to other nodes and clients: HTTP/2 with mutual TLS.
 peers:
-  # Address to listen at.
+  # Address to listen on.
   listen: 127.0.0.3:5090
-  # Some nodes of the mesh; the first that answers tells of the others. Empty: this node begins
-  # a mesh.
+  # Seed nodes; the rest are discovered from the first that responds. Empty: this node starts a
+  # new mesh.
   join: [127.0.0.1:5090, 127.0.0.2:5090]
 
-# The registry that this node is: for docker, podman, skopeo, and as a mirror.
+# The node's built-in registry: for docker, podman, skopeo, and as a mirror.
 registry:
-  # Address to listen at; elsewhere than on 127.0.0.1 it speaks TLS.
+  # Address to listen on; uses TLS except on 127.0.0.1.
   listen: 127.0.0.3:5080
-  # Who gets in. Certificates of the mesh always do.
+  # Authentication. Mesh certificates are always accepted.
   auth:
-    # File of names and tokens, as `weft ca token` writes it. Absent: none.
+    # File of user tokens, written by `weft ca token`. Default: none.
     users: users
-  # Who may push where. Absent: nobody.
+  # Push permissions. Default: all pushes are denied.
   push:
     - repos: ['**']
       who: ['user:me']
 
-# What builds may take of this host.
+# Limits on the resources that builds use on this host.
 capacity:
-  # Stages that run at once. Absent: as many as cores.
+  # Maximum concurrent stages. Default: the number of cores.
   slots: 2
-  # Memory of all stages together. Absent: four fifths of the host's.
+  # Total memory for all stages. Default: 80% of the host's.
   memory: 2GiB
-  # Space on the store's file system to keep free: with less the node takes no stage, and below
-  # half of it running ones are ended where cleaning the store is not enough.
+  # Disk space to keep free on the store's file system. Below it the node accepts no stages;
+  # below half of it, running stages are stopped if garbage collection does not free enough.
   reserve: 1GiB
 
-# Who may have this node take no more work, make the ledger and change its voters: client:NAME,
-# node:NAME, class:NAME. Absent: nobody, but everybody may make the ledger.
+# Identities that may drain this node, initialize the ledger and change its voters: client:NAME,
+# node:NAME, class:NAME. Default: none, but any peer may initialize the ledger.
 administrators: ['client:me']
 
-# Who agrees on what was published: the same `voters` in all nodes' configs. Absent: nobody
-# does.
+# The record of published stages. Set the same `voters` on all nodes. Default: no ledger.
 ledger:
-  # Names of the 1, 3, 5 or 7 nodes that begin it, with etcd; `weft mesh voter` changes them
-  # later.
+  # The 1, 3, 5 or 7 initial voters (etcd members); change them later with `weft mesh voter`.
   voters: [a, b, c]
-  # Of the ledger's own authority, as `weft ca init` makes it.
+  # Certificate issued by the ledger's CA, from `weft ca init`.
   certificate: tls/nodes/c/ledger.pem
   # Its private key; mode 0600.
   key: tls/nodes/c/ledger.key
-  # The ledger's authority; not the mesh's.
+  # CA certificate of the ledger, not the mesh's.
   authority: tls/nodes/c/ledger-authority.pem
 
-# Numbers for Prometheus, at /metrics; and /health.
+# Prometheus metrics at /metrics, and a health check at /health.
 metrics:
-  # Address to listen at. Absent: nowhere.
+  # Address to listen on. Default: disabled.
   listen: 127.0.0.3:5070
 
-# After SIGTERM: how long running stages may take to end.
+# How long running stages may take to finish after SIGTERM.
 drainTimeout: 20s

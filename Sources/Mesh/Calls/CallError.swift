@@ -10,7 +10,7 @@ package struct LinkLost: Error, Hashable, Sendable, CustomStringConvertible {
         self.reason = reason
     }
 
-    package var description: String { "no link to \(peer): \(reason)" }
+    package var description: String { "no connection to \(peer): \(reason)" }
 }
 
 package enum CallError: Error, Hashable, Sendable, CustomStringConvertible {
@@ -30,11 +30,11 @@ package enum CallError: Error, Hashable, Sendable, CustomStringConvertible {
     package var description: String {
         switch self {
         case .busy(let peer): "\(peer) is busy"
-        case .late(let peer, let target): "\(peer) did not answer \(target) in time"
+        case .late(let peer, let target): "RPC \(target) to \(peer) timed out"
         case .refused(let peer, let reason): "\(peer) refused: \(reason)"
         case .failed(let peer, let message): "\(peer) failed: \(message)"
-        case .unreadable(let peer, let reason): "what was said to or by \(peer) can't be read: \(reason)"
-        case .unlisted(let target): "\(target) is not in the table of calls"
+        case .unreadable(let peer, let reason): "malformed RPC message to or from \(peer): \(reason)"
+        case .unlisted(let target): "unknown RPC: \(target)"
         }
     }
 

@@ -49,13 +49,13 @@ package enum LinkEnd: Hashable, Sendable, CustomStringConvertible {
 
     package var description: String {
         switch self {
-        case .closed: "the peer closed it"
-        case .goodbye(let reason): "the peer left: \(reason)"
+        case .closed: "closed by the peer"
+        case .goodbye(let reason): "the peer disconnected: \(reason)"
         case .broken(let reason): reason
         case .unfit(let reason): reason
-        case .violated(let reason): "the peer broke the rules: \(reason)"
-        case .silent(let duration): "nothing was heard for \(duration)"
-        case .left(let reason): "this side left: \(reason)"
+        case .violated(let reason): "protocol violation by the peer: \(reason)"
+        case .silent(let duration): "timed out: nothing received for \(duration)"
+        case .left(let reason): "closed locally: \(reason)"
         }
     }
 }

@@ -151,7 +151,7 @@ package final class EventQueue: Sendable {
     /// Puts a warning where lines are missing.
     private func note(_ state: inout State) {
         guard state.dropped > 0 else { return }
-        let text = "\(title): \(state.dropped) lines came faster than they could be sent, and are not shown"
+        let text = "\(title): \(state.dropped) log lines dropped: output was faster than it could be sent"
         state.dropped = 0
         state.events.append(.warning(text))
         state.byteCount += text.utf8.count

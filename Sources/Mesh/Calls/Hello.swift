@@ -35,7 +35,7 @@ struct Hello: Message, Hashable {
             throw MessageError("name", .missing)
         }
         guard WireName.isNode(PeerIdentity.certified(name)) else {
-            throw MessageError("name", .invalid("isn't the name of a node"))
+            throw MessageError("name", .invalid("is not a valid node name"))
         }
         self.name = name
     }
@@ -57,6 +57,6 @@ struct Hello: Message, Hashable {
         let range =
             versions.count == 1
             ? "version \(versions.lowerBound)" : "versions \(versions.lowerBound) to \(versions.upperBound)"
-        return "\(name) (weft \(program)) speaks \(range) of the mesh's protocol"
+        return "\(name) (weft \(program)) supports \(range) of the mesh protocol"
     }
 }

@@ -47,7 +47,7 @@ extension LinkSession {
         case .call(let request): try start(request, for: system, in: &group)
         case .reply(let reply): answered(reply.id, .success(reply.result))
         case .failure(let failure): answered(failure.id, .failure(failure))
-        default: throw MessageError("frame", .invalid("is of a kind that has no place here"))
+        default: throw MessageError("frame", .invalid("has an unexpected type"))
         }
     }
 
@@ -65,7 +65,9 @@ extension LinkSession {
         guard count <= CallFrame.wholeBytesMax else {
             throw MessageError("parts", .tooLong(count: count, max: CallFrame.wholeBytesMax))
         }
-        guard isHeld else { throw MessageError("parts", .invalid("of all links of \(peer.name) are too many bytes")) }
+        guard isHeld else {
+            throw MessageError("parts", .invalid("exceed the size limit for all connections of \(peer.name)"))
+        }
     }
 
     @discardableResult

@@ -50,7 +50,7 @@ extension LinkSession {
         guard let actor = system.actor(named: request.actor), target.isFunction(actor) else {
             counts.add(\.unknownActors)
             return CallFailure(
-                id: request.id, .refused, "\(system.name) has nobody named \(request.actor) for \(target.name)")
+                id: request.id, .refused, "\(system.name) has no service \(request.actor) for \(target.name)")
         }
         return nil
     }
@@ -94,7 +94,8 @@ extension LinkSession {
             return .failure(
                 CallFailure(
                     id: id, .unreadable,
-                    "\(request.target) answers \(bytes.count) bytes, and at most \(MessageLimits.payloadBytesMax) go"))
+                    "\(request.target) returned \(bytes.count) bytes; the limit is \(MessageLimits.payloadBytesMax)"
+                ))
         case .success(let bytes): return .reply(CallReply(id: id, result: bytes))
         case .failure(let error as MessageError): return .failure(CallFailure(id: id, .unreadable, "\(error)"))
         case .failure(CallError.refused(_, let reason)): return .failure(CallFailure(id: id, .refused, reason))

@@ -111,6 +111,6 @@ final class LinkSession: Sendable {
     func post(_ frame: CallFrame, call: UInt64? = nil) {
         guard !outbox.post(frame, call: call) else { return }
         counts.add(\.violations)
-        end(.violated("it doesn't read what it asks for"))
+        end(.violated("it does not read its responses"))
     }
 }

@@ -11,7 +11,7 @@ extension MeshSystem {
         do throws(MessageError) {
             return try Value(encoded: bytes)
         } catch {
-            throw CallError.unreadable(peer: actor.id.node, reason: "the answer: \(error)")
+            throw CallError.unreadable(peer: actor.id.node, reason: "response: \(error)")
         }
     }
 
@@ -29,7 +29,7 @@ extension MeshSystem {
         }
         guard address.actor.utf8.count <= WireName.buildBytesMax else {
             throw CallError.refused(
-                peer: address.node, reason: "no actor has a name of \(address.actor.utf8.count) bytes")
+                peer: address.node, reason: "invalid service name of \(address.actor.utf8.count) bytes")
         }
         let byteCount = arguments.reduce(0) { $0 + $1.count }
         guard byteCount <= MessageLimits.payloadBytesMax else {
@@ -56,7 +56,7 @@ extension MeshSystem {
         let session = state.withLock { state in
             state.sessions.last { $0.peer.name == node && $0.peer.role == .node && $0.ended == nil }
         }
-        guard let session else { throw LinkLost(peer: node, reason: "there is none") }
+        guard let session else { throw LinkLost(peer: node, reason: "not connected") }
         return session
     }
 

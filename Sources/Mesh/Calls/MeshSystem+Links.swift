@@ -92,9 +92,9 @@ extension MeshSystem {
             _ = try await link.next()
             return .failure(Unfit(end: .unfit(reason)))
         } catch let error as MessageError {
-            return .failure(Unfit(end: .unfit("\(link.peer.name) does not speak the mesh's protocol: \(error)")))
+            return .failure(Unfit(end: .unfit("\(link.peer.name) does not support the mesh protocol: \(error)")))
         } catch {
-            return .failure(Unfit(end: .broken("no hello from \(link.peer.name): \(error)")))
+            return .failure(Unfit(end: .broken("handshake with \(link.peer.name) failed: \(error)")))
         }
     }
 
@@ -106,7 +106,7 @@ extension MeshSystem {
     /// Why there is nothing to talk about; nil when there is.
     private func refusal(of theirs: Hello, _ peer: PeerIdentity) -> String? {
         guard peer.calling(itself: theirs.name) != nil else {
-            return "it calls itself \(theirs.name), and its certificate says \(peer.name)"
+            return "it identifies as \(theirs.name), but its certificate is for \(peer.name)"
         }
         guard hello.version(with: theirs) == nil else { return nil }
         return hello.mismatch(with: theirs)

@@ -59,7 +59,7 @@ package final class MeshSystem: DistributedActorSystem, Sendable {
     where Act.ID == MeshAddress {
         guard id.node == name else { return nil }
         guard let actor = actor(named: id.actor) as? Act else {
-            throw CallError.refused(peer: name, reason: "nobody is named \(id.actor)")
+            throw CallError.refused(peer: name, reason: "unknown service \(id.actor)")
         }
         return actor
     }

@@ -31,7 +31,7 @@ package distributed actor NodeDesk {
 
     package distributed func gossip(_ packet: GossipPacket) async throws -> GossipPacket {
         guard let peer = IncomingCall.current?.peer else {
-            throw CallError.refused(peer: id.node, reason: "gossip comes from another node")
+            throw CallError.refused(peer: id.node, reason: "only other nodes may send gossip")
         }
         return await services.gossip(packet, from: peer)
     }
@@ -63,7 +63,7 @@ package distributed actor NodeDesk {
 
     private func caller() throws -> PeerIdentity {
         guard let peer = IncomingCall.current?.peer else {
-            throw CallError.refused(peer: id.node, reason: "only another node asks for that")
+            throw CallError.refused(peer: id.node, reason: "only other nodes may send this request")
         }
         return peer
     }

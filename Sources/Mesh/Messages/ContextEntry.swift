@@ -74,7 +74,7 @@ extension ContextEntry: Message {
         let digest = try fields.blobDigest(3, "digest")
         let objectID = try fields.optionalData(4, "objectID", max: 32)
         guard objectID.map({ [20, 32].contains($0.count) }) ?? true else {
-            throw MessageError("objectID", .invalid("is no name of git's"))
+            throw MessageError("objectID", .invalid("is not a git object ID"))
         }
         let modified: Int64? = try fields.optionalCount(5, "modified")
         guard (0...Self.modifiedMax).contains(modified ?? 0) else { throw MessageError("modified", .outOfRange) }

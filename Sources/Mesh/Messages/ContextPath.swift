@@ -13,13 +13,15 @@ package enum ContextPath {
         guard !path.isEmpty else { return "is empty" }
         guard path.count <= bytesMax else { return "is longer than \(bytesMax) bytes" }
         guard path.first != slash else { return "is absolute" }
-        guard !path.contains(0) else { return "has a zero" }
+        guard !path.contains(0) else { return "has a NUL byte" }
         let parts = path.split(separator: slash, omittingEmptySubsequences: false)
-        guard parts.count <= partsMax else { return "has more than \(partsMax) parts" }
+        guard parts.count <= partsMax else { return "has more than \(partsMax) components" }
         for part in parts {
-            guard !part.isEmpty else { return "has an empty part" }
-            guard !part.elementsEqual(".".utf8), !part.elementsEqual("..".utf8) else { return "has a part . or .." }
-            guard part.count <= partBytesMax else { return "has a part longer than \(partBytesMax) bytes" }
+            guard !part.isEmpty else { return "has an empty component" }
+            guard !part.elementsEqual(".".utf8), !part.elementsEqual("..".utf8) else {
+                return "has a . or .. component"
+            }
+            guard part.count <= partBytesMax else { return "has a component longer than \(partBytesMax) bytes" }
         }
         return nil
     }

@@ -44,17 +44,17 @@ extension MessageError.Reason: CustomStringConvertible {
     package var description: String {
         switch self {
         case .missing: "is missing"
-        case .truncated: "ends too early"
-        case .tooLong(let count, let max): "has \(count) bytes, and at most \(max) are taken"
+        case .truncated: "is truncated"
+        case .tooLong(let count, let max): "has \(count) bytes; the limit is \(max)"
         case .tooMany(let max): "has more than \(max) elements"
         case .tooDeep(let max): "is more than \(max) messages deep"
         case .outOfRange: "has a number out of range"
         case .notUTF8: "isn't UTF-8"
         case .outOfOrder: "has fields out of order"
-        case .repeated: "stands there twice"
+        case .repeated: "appears twice"
         case .malformed: "is malformed"
-        case .wrongKind: "has the wrong kind"
-        case .unknownCase(let number): "is of kind \(number), which this version doesn't know"
+        case .wrongKind: "has the wrong type"
+        case .unknownCase(let number): "has type \(number), which this version does not support"
         case .invalid(let what): what
         }
     }

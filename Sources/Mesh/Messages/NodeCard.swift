@@ -38,9 +38,9 @@ package struct NodeCard: Hashable, Sendable {
 
     /// Why it takes no stages of a class; nil when it does.
     func refusal(of buildClass: String) -> String? {
-        if isDraining { return "it was asked to" }
+        if isDraining { return "it is draining" }
         if isFull { return "its disk is full" }
-        return slots(of: buildClass) == 0 ? "it builds nothing of the class \(buildClass)" : nil
+        return slots(of: buildClass) == 0 ? "it does not build class \(buildClass)" : nil
     }
 
     package init(

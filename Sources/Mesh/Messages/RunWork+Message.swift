@@ -30,7 +30,9 @@ extension RunWork: Message {
             workingDirectory: workingDirectory, user: user, mounts: mounts, network: network, hosts: hosts,
             script: script, scriptName: scriptName)
         // They are in no name: nothing else may come by that way.
-        guard proxies.allSatisfy(Self.isProxy) else { throw MessageError("proxies", .invalid("have another variable")) }
+        guard proxies.allSatisfy(Self.isProxy) else {
+            throw MessageError("proxies", .invalid("include a variable that is not a proxy setting"))
+        }
     }
 }
 
@@ -41,7 +43,7 @@ extension FieldReader {
     ) throws(MessageError) -> Value {
         let text = try text(tag, name, max: WireName.nodeBytesMax)
         guard let value = Value(rawValue: text) else {
-            throw MessageError(name, .invalid("isn't one that this version knows"))
+            throw MessageError(name, .invalid("is not supported by this version"))
         }
         return value
     }

@@ -78,7 +78,7 @@ extension ShippedOrder: Message {
         buildClass = try fields.text(7, "buildClass", max: WireName.nodeBytesMax)
         following = try fields.messages(8, "following", max: Scheduler.Shard.stagesMax - 1)
         guard following.allSatisfy({ $0.following.isEmpty }) else {
-            throw MessageError("following", .invalid("has an order that is followed by others itself"))
+            throw MessageError("following", .invalid("has a request with nested requests"))
         }
     }
 }

@@ -17,7 +17,9 @@ extension StageContent: Message {
     package init(from fields: inout FieldReader) throws(MessageError) {
         let base: BaseImage? = try fields.optionalMessage(1, "base")
         let published: StageID? = try fields.optionalMessage(2, "published")
-        guard base == nil || published == nil else { throw MessageError("published", .invalid("stands beside a base")) }
+        guard base == nil || published == nil else {
+            throw MessageError("published", .invalid("is set together with a base"))
+        }
         let root: ContentRoot = base.map { .base($0) } ?? published.map { .published($0) } ?? .scratch
         self.init(
             root: root, layers: try fields.messages(3, "layers", max: Manifest.layersMax),
@@ -45,7 +47,7 @@ extension BaseImage: Message {
             try ManifestDocument(manifestBytes, contentType: MediaType(type))
         }
         guard case .image(let manifest) = document else {
-            throw MessageError("manifest", .invalid("is that of an index"))
+            throw MessageError("manifest", .invalid("is an image index"))
         }
         let config = try Self.parse("config") { () throws(ImageError) in try ImageConfig(configBytes) }
         try Self.parse("manifest") { () throws(ImageError) in try manifest.check(config: config) }
@@ -55,6 +57,6 @@ extension BaseImage: Message {
     private static func parse<Value>(
         _ name: String, _ body: () throws(ImageError) -> Value
     ) throws(MessageError) -> Value {
-        do throws(ImageError) { return try body() } catch { throw MessageError(name, .invalid("isn't one: \(error)")) }
+        do throws(ImageError) { return try body() } catch { throw MessageError(name, .invalid("is invalid: \(error)")) }
     }
 }

@@ -70,7 +70,7 @@ extension StepOrigins: Message {
             }
         }
         self.init(platform: platform, below: below, sources: sources)
-        guard isWellFormed else { throw MessageError("origins", .invalid("have a word that is no digest")) }
+        guard isWellFormed else { throw MessageError("origins", .invalid("include an invalid digest")) }
     }
 }
 

@@ -30,14 +30,14 @@ extension FieldReader {
         guard let text = try optionalText(tag, name, max: WireName.nodeBytesMax) else {
             throw MessageError(name, .missing)
         }
-        guard WireName.isNode(text) else { throw MessageError(name, .invalid("isn't the name of a node")) }
+        guard WireName.isNode(text) else { throw MessageError(name, .invalid("is not a valid node name")) }
         return text
     }
 
     mutating func nodeNames(_ tag: Int, _ name: String, max: Int) throws(MessageError) -> [String] {
         let names = try texts(tag, name, max: max)
         guard names.allSatisfy(WireName.isNode) else {
-            throw MessageError(name, .invalid("have one that isn't the name of a node"))
+            throw MessageError(name, .invalid("include an invalid node name"))
         }
         return names
     }
@@ -46,7 +46,7 @@ extension FieldReader {
         guard let text = try optionalText(tag, name, max: WireName.buildBytesMax) else {
             throw MessageError(name, .missing)
         }
-        guard WireName.isBuild(text) else { throw MessageError(name, .invalid("isn't a name of [a-z0-9-]")) }
+        guard WireName.isBuild(text) else { throw MessageError(name, .invalid("is not a valid name ([a-z0-9-])")) }
         return text
     }
 }

@@ -239,7 +239,7 @@ package final class MeshNodes: Sendable {
         let met = note(answer)
         // Whoever hears of links that end may have heard of this one before the node was noted.
         guard links.system.linkedNodes.contains(answer.name) else {
-            lose(answer.name, "its link ended while it was met")
+            lose(answer.name, "its connection closed during setup")
             return nil
         }
         return met

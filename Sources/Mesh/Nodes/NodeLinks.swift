@@ -38,7 +38,7 @@ extension NodeLinks {
     package func desk(of name: String, in view: MeshView) async throws -> NodeDesk {
         // Who is dead is not called: its silence would take its time.
         guard view.isPresent(name), let address = view.address(of: name) else {
-            throw NodeTrouble("no node \(name) is there")
+            throw NodeTrouble("node \(name) not found")
         }
         return try await node(at: address).desk
     }

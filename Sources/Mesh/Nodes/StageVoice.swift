@@ -58,7 +58,7 @@ package final class StageVoice: Sendable {
             state.add(listener, from: state.lines.count - lines.count)
             if state.hasBegun { listener.events.add(.stageStarted(listener.title)) }
             if lostCount > 0 {
-                let text = "\(listener.title): \(lostCount) lines came while the link was broken, and are not shown"
+                let text = "\(listener.title): \(lostCount) log lines dropped while the connection was down"
                 listener.events.add(.warning(text))
             }
             // Under the lock: what is said from now on comes after them.

@@ -63,7 +63,7 @@ extension Encodable {
 }
 
 struct UnreadableAnswer: Error, CustomStringConvertible {
-    var description: String { "its answer is not what was asked for" }
+    var description: String { "unexpected response" }
 }
 
 extension Decodable {

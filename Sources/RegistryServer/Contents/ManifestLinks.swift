@@ -24,16 +24,16 @@ package struct ManifestLinks: Hashable, Sendable {
         let written: Written
         do {
             written = try JSONDecoder().decode(Written.self, from: Data(bytes))
-        } catch { throw Self.refused("its subject, artifactType or annotations have the wrong form") }
+        } catch { throw Self.refused("its subject, artifactType or annotations are malformed") }
         annotations = written.annotations
         if let type = written.artifactType {
-            guard let known = MediaType(type) else { throw Self.refused("its artifactType is no media type") }
+            guard let known = MediaType(type) else { throw Self.refused("its artifactType is not a valid media type") }
             artifactType = known.name
         } else {
             artifactType = nil
         }
         if let text = written.subject?.digest {
-            guard let digest = BlobDigest(text) else { throw Self.refused("the digest of its subject is none") }
+            guard let digest = BlobDigest(text) else { throw Self.refused("its subject has an invalid digest") }
             subject = digest
         } else {
             subject = nil

@@ -66,7 +66,7 @@ struct MergedList: Sendable {
                 answer.entries.append(entry)
             }
         }
-        log("a list has more than \(Self.namesMax) names that its reader may not see: its end is not shown")
+        log("list truncated: more than \(Self.namesMax) names that the client may not see")
         return answer
     }
 
@@ -98,7 +98,7 @@ struct MergedList: Sendable {
             switch replies[question.source] {
             case .page: silent.answered(source.source)
             case .failed(let error): leaveOut(source, "\(error)")
-            case .late, nil: leaveOut(source, "it did not answer in time")
+            case .late, nil: leaveOut(source, "timed out")
             }
         }
         if isOwnAsked { replies[0] = .page(own) }

@@ -38,7 +38,7 @@ struct BlobArrival: Sendable {
             }
             switch parts.flights.join(digest, size: found.size) {
             case .follow(let flight):
-                guard flight.size == found.size else { throw MissingFailure("two sources give it two sizes") }
+                guard flight.size == found.size else { throw MissingFailure("two sources report different sizes") }
                 passed = try await follow(flight, passed, upTo: range.upperBound, body)
             case .lead(let flight): passed = try await lead(flight, passed, upTo: range.upperBound, body)
             }
@@ -77,7 +77,7 @@ struct BlobArrival: Sendable {
             case .failed(let error): throw error
             case .left: return passed
             }
-            guard let file = progress.file else { throw MissingFailure("it ended before it began") }
+            guard let file = progress.file else { throw MissingFailure("the download ended before any data arrived") }
             try check(passed, in: file)
             try await copy(file, passed.offset..<max(passed.offset, available), to: body)
             (passed.offset, passed.file) = (max(passed.offset, available), file)
@@ -93,7 +93,7 @@ struct BlobArrival: Sendable {
             let count = min(Self.pieceBytes, Int(passed.offset - offset))
             guard try old.read(at: offset, atMost: count) == file.read(at: offset, atMost: count) else {
                 throw MissingFailure(
-                    "its source gave wrong bytes, and some were passed on: they come from another one next time")
+                    "its source sent corrupt data, and some was forwarded; a retry uses another source")
             }
             offset += Int64(count)
         }
@@ -103,7 +103,7 @@ struct BlobArrival: Sendable {
         var offset = range.lowerBound
         while offset < range.upperBound {
             let piece = try blob.read(at: offset, atMost: min(Self.pieceBytes, Int(range.upperBound - offset)))
-            guard !piece.isEmpty else { throw MissingFailure("its file was cut") }
+            guard !piece.isEmpty else { throw MissingFailure("its file was truncated") }
             try await body.write(piece)
             offset += Int64(piece.count)
         }

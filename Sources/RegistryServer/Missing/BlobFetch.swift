@@ -13,7 +13,9 @@ struct BlobFetch: Sendable {
     private static let resumptionsMax = 3
 
     /// The blob was wrong, and its source had given only the end of it: nobody is to blame yet.
-    private struct MixedBytes: Error {}
+    private struct MixedBytes: Error, CustomStringConvertible {
+        var description: String { "the resumed download does not match its digest" }
+    }
 
     /// Ends the flight in whatever way.
     func run(_ flight: BlobFlight, from first: MissingBlob) async {
@@ -58,7 +60,7 @@ struct BlobFetch: Sendable {
             // Another process has fetched it.
             try parts.contents.link(digest, to: repo, isFetched: true)
             guard let blob = try await parts.contents.blob(digest, of: repo) else {
-                throw MissingFailure("another process fetched it, and it is gone")
+                throw MissingFailure("another process fetched it, but it has been deleted")
             }
             return flight.begin(blob, available: flight.size)
         }
@@ -95,7 +97,7 @@ struct BlobFetch: Sendable {
             parts.counters.count(fetched: piece.count, from: found.source)
             flight.advance(to: partial.offset)
         }
-        guard partial.offset >= flight.size else { throw MissingFailure("it ended early") }
+        guard partial.offset >= flight.size else { throw MissingFailure("the download ended early") }
     }
 
     /// Nil when another process has finished it meanwhile.

@@ -63,7 +63,7 @@ struct PullThrough: Sendable {
             guard manifest.digest == digest else {
                 await missing.gaveWrongBytes(digest, source: source)
                 counters.count(fetchFrom: source, isGood: false)
-                throw MissingFailure("the manifest that came is another one")
+                throw MissingFailure("the fetched manifest does not match its digest")
             }
             return try keep(manifest, tag: nil, repo, source)
         case .tag(let tag): return try await ask(missing, tag: tag, of: repo)
@@ -130,14 +130,16 @@ struct PullThrough: Sendable {
             return nil
         }
         guard (0...Descriptor.sizeMax).contains(found.size) else {
-            throw MissingFailure("its size is said to be \(found.size) bytes")
+            throw MissingFailure("its source reports an invalid size of \(found.size) bytes")
         }
         if contents.size(digest) == found.size {
             try contents.link(digest, to: repo, isFetched: true)
             if let blob = try await contents.blob(digest, of: repo) { return .here(blob) }
         }
         // No byte of it will come that could be found wrong.
-        guard found.size > 0 || digest == BlobDigest(of: []) else { throw MissingFailure("it is said to be empty") }
+        guard found.size > 0 || digest == BlobDigest(of: []) else {
+            throw MissingFailure("its source reports a size of 0, which does not match its digest")
+        }
         return .arriving(BlobArrival(digest: digest, repo: repo, found: found, parts: self))
     }
 

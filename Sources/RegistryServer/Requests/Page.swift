@@ -14,7 +14,7 @@ struct Page: Hashable, Sendable {
             return
         }
         guard !text.isEmpty, text.utf8.allSatisfy({ (48...57).contains($0) }) else {
-            throw RegistryRefusal(.pageInvalid, "n is a number of names, from 0 on")
+            throw RegistryRefusal(.pageInvalid, "n must be a non-negative integer")
         }
         count = min(Int(text) ?? Self.countMax, Self.countMax)
     }

@@ -30,7 +30,7 @@ enum RegistryRoute: Hashable, Sendable {
     }
 
     private static var nothing: RegistryRefusal {
-        RegistryRefusal(.unsupported, "nothing is served at this path", status: .notFound)
+        RegistryRefusal(.unsupported, "path not found", status: .notFound)
     }
 
     private static func read(_ parts: [Substring]) throws(RegistryRefusal) -> RegistryRoute {
@@ -46,7 +46,7 @@ enum RegistryRoute: Hashable, Sendable {
             let name = try name(parts.dropLast(3))
             if last.isEmpty { return .uploads(name) }
             guard let id = UploadID(last) else {
-                throw RegistryRefusal(.uploadUnknown, "there is no such upload", fault: .name)
+                throw RegistryRefusal(.uploadUnknown, "upload not found", fault: .name)
             }
             return .upload(name, id)
         default: throw nothing
@@ -56,7 +56,7 @@ enum RegistryRoute: Hashable, Sendable {
     private static func name(_ parts: ArraySlice<Substring>) throws(RegistryRefusal) -> RepoName {
         let text = parts.joined(separator: "/")
         guard let name = RepoName(text) else {
-            throw RegistryRefusal(.nameInvalid, "\(PrintableText.quoted(text)) is no name of a repo")
+            throw RegistryRefusal(.nameInvalid, "\(PrintableText.quoted(text)) is not a valid repo name")
         }
         return name
     }
@@ -65,7 +65,7 @@ enum RegistryRoute: Hashable, Sendable {
         let text = withColons(text)
         if let reference = ManifestReference(text) { return reference }
         guard !text.contains(":") else { throw badDigest(text) }
-        throw RegistryRefusal(.manifestUnknown, "\(PrintableText.quoted(text)) is no tag", fault: .name)
+        throw RegistryRefusal(.manifestUnknown, "\(PrintableText.quoted(text)) is not a valid tag", fault: .name)
     }
 
     private static func digest(_ text: Substring) throws(RegistryRefusal) -> BlobDigest {
@@ -93,7 +93,7 @@ enum RegistryRoute: Hashable, Sendable {
             guard upstreams.contains(registry) else {
                 throw RegistryRefusal(
                     .nameUnknown,
-                    "this node is no mirror of \(PrintableText.quoted(registry)); if that is a name of the node's own "
+                    "this node is not a mirror of \(PrintableText.quoted(registry)); if that is a name of its own "
                         + "registry, add it to registry.names in the node's config")
             }
             return try Self.name([registry[...], repo.text[...]])

@@ -14,20 +14,22 @@ struct RequestQuery: Sendable {
         let text = path[path.utf8.index(after: mark)...]
         guard text.utf8.count <= Self.bytesMax else { throw Self.refused("it is too long") }
         let pairs = text.split(separator: "&")
-        guard pairs.count <= Self.pairsMax else { throw Self.refused("it has too many values") }
+        guard pairs.count <= Self.pairsMax else { throw Self.refused("it has too many parameters") }
         for pair in pairs {
             let parts = pair.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false)
             guard let name = Self.decoded(parts[0]), let value = Self.decoded(parts.count > 1 ? parts[1] : "") else {
-                throw Self.refused("it isn't text in UTF-8")
+                throw Self.refused("it is not valid UTF-8")
             }
-            guard values.updateValue(value, forKey: name) == nil else { throw Self.refused("it names a value twice") }
+            guard values.updateValue(value, forKey: name) == nil else {
+                throw Self.refused("it has a duplicate parameter")
+            }
         }
     }
 
     subscript(name: String) -> String? { values[name] }
 
     private static func refused(_ reason: String) -> RegistryRefusal {
-        RegistryRefusal(.unsupported, "the query can't be used: \(reason)", status: .badRequest)
+        RegistryRefusal(.unsupported, "invalid query: \(reason)", status: .badRequest)
     }
 
     private static func decoded(_ text: Substring) -> String? {

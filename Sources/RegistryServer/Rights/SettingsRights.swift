@@ -47,7 +47,7 @@ package final class SettingsRights: RegistryRights {
         guard let repo else { return mayComeIn(identity, asker) }
         if isGranted(action, repo, identity) { return .allowed }
         if identity == .nobody, hasCredentials { return unauthorized(action, repo, asker) }
-        return .denied(reason: "no rule lets you \(action.rawValue) here")
+        return .denied(reason: "permission denied: no rule allows you to \(action.rawValue) here")
     }
 
     /// Clients learn from this answer how to identify themselves later, and send nothing when it was `allowed`: so

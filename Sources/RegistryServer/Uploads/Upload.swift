@@ -38,7 +38,7 @@ final class Upload: Sendable {
         }
     }
 
-    static var gone: RegistryRefusal { RegistryRefusal(.uploadUnknown, "there is no such upload; begin a new one") }
+    static var gone: RegistryRefusal { RegistryRefusal(.uploadUnknown, "upload not found; start a new one") }
 
     /// Begins a request that writes: a number for `append`. `start`: where its bytes belong; nil: at the end.
     func takeTurn(at start: Int64?) throws(RegistryRefusal) -> Int {
@@ -64,12 +64,12 @@ final class Upload: Sendable {
     func append(_ piece: [UInt8], _ turn: Int, atMost bytesMax: Int64, now: ContinuousClock.Instant) throws {
         try state.withLock { state in
             guard state.turn == turn else {
-                throw RegistryRefusal(.uploadInvalid, "another request goes on with this upload", status: .conflict)
+                throw RegistryRefusal(.uploadInvalid, "another request is writing to this upload", status: .conflict)
             }
             guard let writer = state.writer else { throw Self.gone }
             guard writer.size + Int64(piece.count) <= bytesMax else {
                 throw RegistryRefusal(
-                    .sizeInvalid, "a blob has at most \(bytesMax) bytes here", status: .contentTooLarge)
+                    .sizeInvalid, "the blob exceeds the limit of \(bytesMax) bytes", status: .contentTooLarge)
             }
             try writer.append(piece)
             state.lastUsed = now

@@ -22,7 +22,7 @@ final class UploadTable: Sendable {
         guard counted.count >= countMax else { return }
         guard let quiet = counted.min(by: { $0.lastUsed < $1.lastUsed }),
             quiet.lastUsed.duration(to: now) > limits.uploadQuietMax
-        else { throw RegistryRefusal(.tooManyRequests, "too many uploads are open; end some, or come back later") }
+        else { throw RegistryRefusal(.tooManyRequests, "too many open uploads; finish some, or retry later") }
         remove(quiet)
     }
 

@@ -36,7 +36,8 @@ package struct ClientSettings: Equatable, Sendable {
         let join = try root.required("join", try root.endpoints("join"))
         guard !join.isEmpty else {
             throw root.refuse(
-                "join", root.value("join") ?? root.node, "is empty.", "Name one node of the mesh at least, HOST:PORT.")
+                "join", root.value("join") ?? root.node, "is empty.", "List at least one node of the mesh as HOST:PORT."
+            )
         }
         let work = try root.inside("work")
         return Self(

@@ -2,27 +2,28 @@
 
 extension KeyTable {
     package static let client = KeyTable(keys: [
-        DocumentedKey("certificate", "ci.pem", "The certificate, from `weft ca issue client`."),
+        DocumentedKey("certificate", "ci.pem", "Client certificate, from `weft ca issue client`."),
         DocumentedKey("key", "ci.key", "Its private key; mode 0600."),
-        DocumentedKey("authority", "authority.pem", "The mesh's authority: who is believed."),
-        DocumentedKey("join", "[10.0.0.1:5090, 10.0.0.2:5090]", "Nodes to ask; the first that answers is taken."),
-        DocumentedKey("class", "default", "Class of the builds; one of the certificate's."),
+        DocumentedKey("authority", "authority.pem", "CA certificate of the mesh."),
+        DocumentedKey(
+            "join", "[10.0.0.1:5090, 10.0.0.2:5090]", "Nodes to connect to; the first that responds is used."),
+        DocumentedKey("class", "default", "Build class; must be listed in the certificate."),
         DocumentedKey("work", "", "Whether this host builds stages itself."),
         DocumentedKey(
-            "work.here", "auto", "auto: while no node takes work; always: as one more node; never."),
-        DocumentedKey("work.slots", "4", "Stages that run here at once. Absent: as many as cores."),
+            "work.here", "auto", "auto: only while no node accepts work; always: as an additional node; never."),
+        DocumentedKey("work.slots", "4", "Maximum concurrent stages on this host. Default: the number of cores."),
         DocumentedKey(
-            "work.verify", "false", "Make each stage on two nodes and compare the files, as `--verify` does."),
+            "work.verify", "false", "Build each stage on two nodes and compare the files, like `--verify`."),
         DocumentedKey(
             "locks", "",
-            "Where all who publish to a repo hold their locks, when `--synchronization` says nothing. The first that fits."
+            "Lock backend shared by all publishers of a repo, unless `--synchronization` is set. First match wins."
         ),
         DocumentedKey(
             "locks[].repos", "['registry.example.com/shop/**']",
-            "Repos: shop/** in any registry, or with the registry before."),
+            "Repo patterns: shop/** in any registry, or prefixed with a registry."),
         DocumentedKey(
             "locks[].at", "mesh",
-            "As `--synchronization` has it: mesh (`locks` of the voters' configs), http://HOST:PORT, kubernetes://…, or :local."
+            "As for `--synchronization`: mesh (the voters' `locks`), http://HOST:PORT, kubernetes://…, or :local."
         ),
     ])
 }

@@ -4,152 +4,157 @@ extension KeyTable {
     package static let node = KeyTable(keys: [
         DocumentedKey("name", "a", "Name of this node, as in its certificate."),
         DocumentedKey(
-            "zone", "default", "Where the node stands: a rack, a room, a site. Layers come from the own zone first."),
+            "zone", "default",
+            "Location of the node: a rack, room or site. Peers in the same zone are tried first for layers."),
         DocumentedKey(
             "store", "/var/lib/weft",
-            "Folder of layers and caches. Builds on this host may share it, another node may not."),
+            "Directory for layers and caches. Local builds may share it; another node may not."),
 
-        DocumentedKey("tls", "", "The node's certificate, from `weft ca issue node`. Read again when a file changes."),
-        DocumentedKey("tls.certificate", "tls/a.pem", "The certificate, then its authority's."),
+        DocumentedKey("tls", "", "The node's certificate, from `weft ca issue node`. Reloaded when a file changes."),
+        DocumentedKey("tls.certificate", "tls/a.pem", "The certificate, followed by the CA certificate."),
         DocumentedKey("tls.key", "tls/a.key", "Its private key; mode 0600."),
-        DocumentedKey("tls.authority", "tls/authority.pem", "The mesh's authority: who is believed."),
-        DocumentedKey("tls.denied", "tls/denied", "Certificates that are not believed any more. Absent: none."),
+        DocumentedKey("tls.authority", "tls/authority.pem", "CA certificate of the mesh."),
+        DocumentedKey("tls.denied", "tls/denied", "List of revoked certificates. Default: none."),
         DocumentedKey(
             "tls.authorityKey", "tls/authority.key",
-            "The authority's key. With it this node renews the others' certificates; give it to one or two nodes."),
+            "The CA's private key. With it, this node renews other nodes' certificates; give it to one or two nodes."),
         DocumentedKey(
             "tls.renews", "['client:ci']",
-            "With `authorityKey`: clients that get new certificates, too, as client:NAME or class:NAME. Absent: none, so that "
-                + "one that was stolen soon ends."),
+            "With `authorityKey`: clients whose certificates are also renewed, as client:NAME or class:NAME. "
+                + "Default: none, so that a stolen certificate expires soon."),
 
-        DocumentedKey("peers", "", "Links to other nodes and clients: HTTP/2, with certificates on both sides."),
-        DocumentedKey("peers.listen", "10.0.0.1:5090", "Address to listen at."),
+        DocumentedKey("peers", "", "Connections to other nodes and clients: HTTP/2 with mutual TLS."),
+        DocumentedKey("peers.listen", "10.0.0.1:5090", "Address to listen on."),
         DocumentedKey(
             "peers.advertise", "10.0.0.1:5090",
-            "Address that others call. Absent: `listen`, or the node's name when that is 0.0.0.0 or [::]."),
+            "Address that peers connect to. Default: `listen`, or the node's name if that is 0.0.0.0 or [::]."),
         DocumentedKey(
             "peers.join", "[10.0.0.2:5090, 10.0.0.3:5090]",
-            "Some nodes of the mesh; the first that answers tells of the others. Empty: this node begins a mesh."),
+            "Seed nodes; the rest are discovered from the first that responds. Empty: this node starts a new mesh."),
 
-        DocumentedKey("registry", "", "The registry that this node is: for docker, podman, skopeo, and as a mirror."),
+        DocumentedKey("registry", "", "The node's built-in registry: for docker, podman, skopeo, and as a mirror."),
         DocumentedKey(
-            "registry.listen", "127.0.0.1:5080", "Address to listen at; elsewhere than on 127.0.0.1 it speaks TLS."),
-        DocumentedKey("registry.advertise", "a.example.com:5080", "Address in answers to clients. Absent: `listen`."),
+            "registry.listen", "127.0.0.1:5080", "Address to listen on; uses TLS except on 127.0.0.1."),
+        DocumentedKey(
+            "registry.advertise", "a.example.com:5080", "Address in responses to clients. Default: `listen`."),
         DocumentedKey(
             "registry.names", "[registry.example.com]",
-            "Further names under which clients know this registry, as in containerd's `hosts.toml` or a proxy before it. "
-                + "Asked for another registry's images by name, it has none but those of `upstreams`."),
-        DocumentedKey("registry.tls", "", "A certificate that docker believes. Absent: the node's own."),
-        DocumentedKey("registry.tls.certificate", "tls/registry.pem", "The certificate, then those above it."),
+            "Other names that clients use for this registry, as in containerd's `hosts.toml` or a reverse proxy. "
+                + "Requests that name another registry are served only for `upstreams`."),
+        DocumentedKey("registry.tls", "", "A certificate that docker trusts. Default: the node's certificate."),
+        DocumentedKey("registry.tls.certificate", "tls/registry.pem", "The certificate, followed by its chain."),
         DocumentedKey("registry.tls.key", "tls/registry.key", "Its private key; mode 0600."),
-        DocumentedKey("registry.auth", "", "Who gets in. Certificates of the mesh always do."),
+        DocumentedKey("registry.auth", "", "Authentication. Mesh certificates are always accepted."),
         DocumentedKey(
             "registry.auth.anonymousPull", "true",
-            "Whether people without a name may pull. Absent: true on 127.0.0.1, false elsewhere."),
+            "Whether anonymous pulls are allowed. Default: true on 127.0.0.1, false elsewhere."),
         DocumentedKey(
-            "registry.auth.users", "users", "File of names and tokens, as `weft ca token` writes it. Absent: none."),
-        DocumentedKey("registry.push", "", "Who may push where. Absent: nobody."),
-        DocumentedKey("registry.push[].repos", "['shop/**']", "Patterns of repos: `*` is one level, `**` all below."),
+            "registry.auth.users", "users", "File of user tokens, written by `weft ca token`. Default: none."),
+        DocumentedKey("registry.push", "", "Push permissions. Default: all pushes are denied."),
+        DocumentedKey("registry.push[].repos", "['shop/**']", "Repo patterns: `*` is one level, `**` any depth."),
         DocumentedKey(
             "registry.push[].who", "['class:ci', 'user:ann']",
-            "Of these: user:NAME, client:NAME, node:NAME, class:NAME."),
-        DocumentedKey("registry.pull", "", "Who may pull what. Absent: everyone who got in, everything."),
-        DocumentedKey("registry.pull[].repos", "['**']", "Patterns of repos, as for push."),
-        DocumentedKey("registry.pull[].who", "[anyone]", "As for push, and `anyone`: everyone who got in."),
+            "Any of user:NAME, client:NAME, node:NAME, class:NAME."),
+        DocumentedKey("registry.pull", "", "Pull permissions. Default: every admitted client may pull every repo."),
+        DocumentedKey("registry.pull[].repos", "['**']", "Repo patterns, as for push."),
+        DocumentedKey("registry.pull[].who", "[anyone]", "As for push, or `anyone`: every admitted client."),
         DocumentedKey(
             "registry.caches", "['cache/**']",
-            "Repos that are caches, for `--cache-repo` and BuildKit: where room is lacking their least recently used images "
-                + "go. Others keep what has a tag."),
-        DocumentedKey("registry.upstreams", "", "Registries that this node fetches from, and keeps what it fetched."),
-        DocumentedKey("registry.upstreams[].name", "docker.io", "Name under which clients ask for it."),
-        DocumentedKey("registry.upstreams[].url", "https://registry-1.docker.io", "Where it is; a path may follow."),
+            "Cache repos, for `--cache-repo` and BuildKit: their least recently used images are evicted when disk "
+                + "space is low. Other repos keep all tagged images."),
+        DocumentedKey("registry.upstreams", "", "Registries for which this node is a pull-through cache."),
+        DocumentedKey("registry.upstreams[].name", "docker.io", "Registry name that clients use."),
+        DocumentedKey("registry.upstreams[].url", "https://registry-1.docker.io", "Its URL; may include a path."),
         DocumentedKey("registry.upstreams[].allow", "['library/**']", "Patterns of repos that may be fetched."),
 
-        DocumentedKey("capacity", "", "What builds may take of this host."),
-        DocumentedKey("capacity.slots", "4", "Stages that run at once. Absent: as many as cores."),
-        DocumentedKey("capacity.transfers", "16", "Layers that come from other nodes at once."),
-        DocumentedKey("capacity.memory", "12GiB", "Memory of all stages together. Absent: four fifths of the host's."),
-        DocumentedKey("capacity.disk", "200GiB", "Size of the store; the least used goes first. Absent: no bound."),
+        DocumentedKey("capacity", "", "Limits on the resources that builds use on this host."),
+        DocumentedKey("capacity.slots", "4", "Maximum concurrent stages. Default: the number of cores."),
+        DocumentedKey("capacity.transfers", "16", "Maximum concurrent layer downloads from other nodes."),
+        DocumentedKey("capacity.memory", "12GiB", "Total memory for all stages. Default: 80% of the host's."),
+        DocumentedKey("capacity.disk", "200GiB", "Store size limit; least used data is evicted. Default: unlimited."),
         DocumentedKey(
             "capacity.reserve", "5GiB",
-            "Space on the store's file system to keep free: with less the node takes no stage, and below half of it "
-                + "running ones are ended where cleaning the store is not enough."),
+            "Disk space to keep free on the store's file system. Below it the node accepts no stages; below half of "
+                + "it, running stages are stopped if garbage collection does not free enough."),
         DocumentedKey(
             "capacity.users", "1879048192",
-            "First of the 65536 ids of this host that stand for users of stages (`users: own`); greater ids of theirs "
-                + "begin at 2147549184. Nobody else may have these."),
+            "First of the 65536 host IDs that the users of stages are mapped to (`users: own`); higher IDs are "
+                + "mapped from 2147549184. These IDs must not be used for anything else."),
 
-        DocumentedKey("classes", "", "Classes of builds, and what each may. Absent: `default`, which may publish all."),
-        DocumentedKey("classes[].name", "default", "As in clients' certificates."),
         DocumentedKey(
-            "classes[].network", "nat", "Of stages: nat (the outside, not this host), host (all), none."),
+            "classes", "", "Build classes and their permissions. Default: `default`, which may publish anywhere."),
+        DocumentedKey("classes[].name", "default", "Class name, as in client certificates."),
+        DocumentedKey(
+            "classes[].network", "nat", "Stage network: nat (outbound, no access to this host), host (all), none."),
         DocumentedKey(
             "classes[].users", "own",
-            "Of stages: own (their root is nobody on this host; where that can't be the node does not start), "
-                + "auto (own, or the host's with a warning), host (their root is the host's)."),
+            "User namespace of stages: own (root is unprivileged on the host; the node does not start without it), "
+                + "auto (own, or else host with a warning), host (root is the host's root)."),
         DocumentedKey(
             "classes[].publish", "['**']",
-            "Repos that its builds may publish to: shop/** in any registry, or registry.example.com/shop/**. Absent: none."
+            "Repos its builds may publish to: shop/** in any registry, or registry.example.com/shop/**. Default: none."
         ),
         DocumentedKey(
             "classes[].memory", "4GiB",
-            "Memory of one stage, kept for it while it runs. Absent: what `capacity.memory` has left."),
-        DocumentedKey("classes[].processes", "4096", "Processes of one stage."),
-        DocumentedKey("classes[].time", "1h", "Longest time of one stage."),
+            "Memory limit per stage, reserved while it runs. Default: the rest of `capacity.memory`."),
+        DocumentedKey("classes[].processes", "4096", "Process limit per stage."),
+        DocumentedKey("classes[].time", "1h", "Timeout per stage."),
         DocumentedKey(
             "classes[].reuse", "[]", "Classes whose stages its builds may reuse, besides its own."),
         DocumentedKey(
             "administrators", "['client:ci']",
-            "Who may have this node take no more work, make the ledger and change its voters: client:NAME, node:NAME, "
-                + "class:NAME. Absent: nobody, but everybody may make the ledger."
+            "Identities that may drain this node, initialize the ledger and change its voters: client:NAME, "
+                + "node:NAME, class:NAME. Default: none, but any peer may initialize the ledger."
         ),
 
         DocumentedKey(
             "ledger", "",
-            "Who agrees on what was published: the same `voters` in all nodes' configs. Absent: nobody does."),
+            "The record of published stages. Set the same `voters` on all nodes. Default: no ledger."),
         DocumentedKey(
             "ledger.voters", "[a, b, c]",
-            "Names of the 1, 3, 5 or 7 nodes that begin it, with etcd; `weft mesh voter` changes them later."),
+            "The 1, 3, 5 or 7 initial voters (etcd members); change them later with `weft mesh voter`."),
         DocumentedKey(
             "ledger.listen", "10.0.0.1:5095",
-            "Voters only: where the others' etcd calls; all use the same port. Absent: the host of `peers.listen`, 5095."
+            "Voters only: etcd's peer address; same port on all voters. Default: the host of `peers.listen`, 5095."
         ),
         DocumentedKey(
-            "ledger.client", "127.0.0.1:5096", "Voters only: where this node's own etcd answers it, on this host alone."
+            "ledger.client", "127.0.0.1:5096", "Voters only: etcd's client address; loopback only."
         ),
         DocumentedKey(
-            "ledger.data", "/var/lib/weft/ledger", "Voters only: etcd's folder. Absent: `ledger` in the store."),
-        DocumentedKey("ledger.certificate", "ledger.pem", "Of the ledger's own authority, as `weft ca init` makes it."),
+            "ledger.data", "/var/lib/weft/ledger", "Voters only: etcd's data directory. Default: `ledger` in the store."
+        ),
+        DocumentedKey(
+            "ledger.certificate", "ledger.pem", "Certificate issued by the ledger's CA, from `weft ca init`."),
         DocumentedKey("ledger.key", "ledger.key", "Its private key; mode 0600."),
-        DocumentedKey("ledger.authority", "ledger-authority.pem", "The ledger's authority; not the mesh's."),
-        DocumentedKey("ledger.quota", "4GiB", "Voters only: size of etcd's database at which it takes no more."),
+        DocumentedKey("ledger.authority", "ledger-authority.pem", "CA certificate of the ledger, not the mesh's."),
+        DocumentedKey("ledger.quota", "4GiB", "Voters only: etcd's database quota; writes fail once it is reached."),
         DocumentedKey(
             "ledger.etcd", "",
-            "In place of `voters`: an etcd that is there, spoken to by this node for others, as in [https://10.0.0.9:2379]."
+            "Instead of `voters`: an external etcd that this node uses for the mesh, e.g. [https://10.0.0.9:2379]."
         ),
-        DocumentedKey("ledger.prefix", "", "With `etcd`: of all its keys. Absent: weft/."),
+        DocumentedKey("ledger.prefix", "", "With `etcd`: prefix of all keys. Default: weft/."),
         DocumentedKey(
             "ledger.repos", "",
-            "Registries and repos that builds call by several names: the same in all nodes' configs. Each node's own "
-                + "registry is one for itself: never list two of them as one. Absent: none."),
+            "Aliases of registries and repos that have several names; must be the same on all nodes. Each node's "
+                + "built-in registry is distinct: never list one as an alias of another. Default: none."),
         DocumentedKey(
             "ledger.repos[].name", "registry.example.com",
-            "The name that counts: a registry's, or that of one repo, as in `registry.example.com/shop`."),
-        DocumentedKey("ledger.repos[].aliases", "['10.0.0.9:5000', registry.corp]", "The others."),
+            "Canonical name of a registry, or of one repo, as in `registry.example.com/shop`."),
+        DocumentedKey("ledger.repos[].aliases", "['10.0.0.9:5000', registry.corp]", "Its other names."),
 
         DocumentedKey(
             "locks", "",
-            "Voters only: locks for builds by werf, the same at all voters: `werf build --synchronization http://NODE:55581`."
+            "Voters only: locks for werf, shared by all voters: `werf build --synchronization http://NODE:55581`."
         ),
         DocumentedKey(
             "locks.listen", "10.0.0.1:55581",
-            "Address to listen at: plain HTTP, for all who reach it. Absent: nowhere."),
+            "Address to listen on: plain HTTP, no authentication. Default: disabled."),
 
-        DocumentedKey("metrics", "", "Numbers for Prometheus, at /metrics; and /health."),
-        DocumentedKey("metrics.listen", "127.0.0.1:5070", "Address to listen at. Absent: nowhere."),
-        DocumentedKey("log", "", "What the node says on standard error."),
+        DocumentedKey("metrics", "", "Prometheus metrics at /metrics, and a health check at /health."),
+        DocumentedKey("metrics.listen", "127.0.0.1:5070", "Address to listen on. Default: disabled."),
+        DocumentedKey("log", "", "The node's log, written to standard error."),
         DocumentedKey("log.level", "info", "One of debug, info, warning, error."),
         DocumentedKey("log.format", "text", "text for people, json for programs."),
-        DocumentedKey("drainTimeout", "60s", "After SIGTERM: how long running stages may take to end."),
+        DocumentedKey("drainTimeout", "60s", "How long running stages may take to finish after SIGTERM."),
     ])
 }

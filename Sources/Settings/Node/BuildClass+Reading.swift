@@ -11,7 +11,7 @@ extension BuildClass {
             let next = try BuildClass(section, capacity: capacity)
             guard !classes.contains(where: { $0.name == next.name }) else {
                 throw section.source.error(
-                    section.node, "the class `\(next.name)` is there twice.", "Keep one of the two.")
+                    section.node, "the class `\(next.name)` is defined twice.", "Keep one of the two.")
             }
             classes.append(next)
         }
@@ -31,8 +31,8 @@ extension BuildClass {
                 let name = try section.text(of: item, "reuse")
                 guard !names.contains(name) else { continue }
                 throw section.refuse(
-                    "reuse", item, "names `\(SettingsText.shown(name))`, which is no class of this file.",
-                    "Its classes are \(names.joined(separator: ", ")).")
+                    "reuse", item, "names `\(SettingsText.shown(name))`, which is not a class in this file.",
+                    "Defined classes are \(names.joined(separator: ", ")).")
             }
         }
     }
@@ -49,8 +49,8 @@ extension BuildClass {
         guard memory <= capacity.memory || section.value("memory") == nil else {
             throw section.refuse(
                 "memory", section.value("memory") ?? section.node,
-                "is more than the \(ByteSize(bytes: capacity.memory)) that all stages have together.",
-                "Take less, or raise `capacity.memory`.")
+                "exceeds the total of \(ByteSize(bytes: capacity.memory)) for all stages.",
+                "Lower it, or raise `capacity.memory`.")
         }
     }
 }

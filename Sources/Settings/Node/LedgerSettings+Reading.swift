@@ -9,8 +9,8 @@ extension LedgerSettings {
         if let etcd = try EtcdSettings(section) {
             guard names == nil else {
                 throw section.source.error(
-                    section.value("voters") ?? section.node, "`ledger` has `voters` and `etcd`.",
-                    "Name the nodes that keep the ledger, or an etcd that is there already.")
+                    section.value("voters") ?? section.node, "`ledger` has both `voters` and `etcd`.",
+                    "List either the voters or an external etcd.")
             }
             self = .etcd(etcd)
             return
@@ -19,15 +19,16 @@ extension LedgerSettings {
         let place = section.value("voters") ?? section.node
         guard Self.counts.contains(voters.count) else {
             throw section.refuse(
-                "voters", place, "has \(voters.count) names.", "Name 1, 3, 5 or 7 nodes: a majority has to agree.")
+                "voters", place, "has \(voters.count) names.",
+                "List 1, 3, 5 or 7 nodes: a quorum is a majority of them.")
         }
         guard Set(voters).count == voters.count else {
-            throw section.refuse("voters", place, "has a name twice.", "Name each node once.")
+            throw section.refuse("voters", place, "has a duplicate name.", "Name each node once.")
         }
         guard let peers else {
             throw section.source.error(
-                section.node, "`ledger` is there and `peers` is not.",
-                "A node of its own needs no ledger: take it away.")
+                section.node, "`ledger` is set but `peers` is not.",
+                "A standalone node needs no ledger: remove it.")
         }
         guard voters.contains(node) else {
             try Self.refuseVotersKeys(section, node)
@@ -41,8 +42,8 @@ extension LedgerSettings {
         for key in ["listen", "client", "data", "certificate", "key", "authority", "quota"] {
             guard let value = section.value(key) else { continue }
             throw section.refuse(
-                key, value, "is for voters, and `\(node)` is none of them.",
-                "Take it away, or name the node in `voters`.")
+                key, value, "is only for voters, and `\(node)` is not a voter.",
+                "Remove it, or add the node to `voters`.")
         }
     }
 }
@@ -59,22 +60,22 @@ extension VoterSettings {
         quota = try section.size("quota", in: Self.quotaRange) ?? Self.usualQuota
         if !client.isLoopback, let value = section.value("client") {
             throw section.refuse(
-                "client", value, "is \(client), which other hosts reach.",
-                "Only this node asks its etcd: listen at 127.0.0.1.")
+                "client", value, "is \(client), which is reachable from other hosts.",
+                "Only this node connects to its etcd: listen on 127.0.0.1.")
         }
         for (key, port) in [("listen", listen.port), ("client", client.port)] where port == peers.listen.port {
             throw section.refuse(
-                key, section.value(key) ?? section.node, "has the port \(port) of `peers.listen`.",
+                key, section.value(key) ?? section.node, "uses the same port \(port) as `peers.listen`.",
                 "Choose another one.")
         }
         guard listen.port != client.port else {
             throw section.refuse(
-                "client", section.value("client") ?? section.node, "has the port \(client.port) of `listen`.",
+                "client", section.value("client") ?? section.node, "uses the same port \(client.port) as `listen`.",
                 "Choose another one.")
         }
         if let value = section.value("prefix") {
             throw section.refuse(
-                "prefix", value, "is for `etcd`.", "The voters' etcd holds nothing else: take it away.")
+                "prefix", value, "is only valid with `etcd`.", "The voters' etcd needs no prefix: remove it.")
         }
     }
 }
@@ -100,16 +101,17 @@ extension EtcdSettings {
         guard (1...Self.urlsMax).contains(urls.count) else {
             throw section.refuse(
                 "etcd", section.value("etcd") ?? section.node, "has \(urls.count) addresses.",
-                "Name the members of your etcd, 1 to \(Self.urlsMax).")
+                "List 1 to \(Self.urlsMax) members of your etcd cluster.")
         }
         for key in ["listen", "client", "data", "quota"] {
             guard let value = section.value(key) else { continue }
-            throw section.refuse(key, value, "is for `voters`.", "An etcd of your own is set up by you: take it away.")
+            throw section.refuse(
+                key, value, "is only valid with `voters`.", "weft does not manage an external etcd: remove it.")
         }
         let hasTLS = urls.contains { $0.hasPrefix("https://") }
         guard urls.allSatisfy({ $0.hasPrefix("https://") == hasTLS }) else {
             throw section.refuse(
-                "etcd", section.value("etcd") ?? section.node, "has http and https addresses.", "Use one of the two.")
+                "etcd", section.value("etcd") ?? section.node, "mixes http and https addresses.", "Use one of the two.")
         }
         self.urls = urls
         files = hasTLS ? try LedgerFiles(section) : nil
@@ -120,7 +122,7 @@ extension EtcdSettings {
             guard isPlain, text.hasSuffix("/"), text.utf8.count <= Self.prefixBytesMax else {
                 throw section.refuse(
                     "prefix", node, "is `\(SettingsText.shown(text))`.",
-                    "Write letters and a slash at the end, as in `weft/`.")
+                    "Use letters and a trailing slash, as in `weft/`.")
             }
         }
     }
@@ -130,19 +132,20 @@ extension EtcdSettings {
         // Never shown: a password may stand in it.
         guard !text.utf8.contains(UInt8(ascii: "@")) else {
             throw section.refuse(
-                "etcd", item, "has a name or password in it.", "Leave them out; a certificate says who this node is.")
+                "etcd", item, "contains a user name or password.",
+                "Remove them; the node authenticates with a certificate.")
         }
         let isPlain = text.hasPrefix("http://")
         let rest = isPlain ? text.dropFirst(7) : text.hasPrefix("https://") ? text.dropFirst(8) : ""
         guard let endpoint = Endpoint(String(rest)) else {
             throw section.refuse(
-                "etcd", item, "has `\(SettingsText.shown(text))`, which is no address of an etcd.",
+                "etcd", item, "has `\(SettingsText.shown(text))`, which is not a valid etcd endpoint.",
                 "Write it as in `https://10.0.0.9:2379`.")
         }
         guard !isPlain || endpoint.isLoopback else {
             throw section.refuse(
-                "etcd", item, "has `\(SettingsText.shown(text))`: whoever is on the way could write to it.",
-                "Use https, or an address of this host.")
+                "etcd", item, "has `\(SettingsText.shown(text))`: plain HTTP to another host can be tampered with.",
+                "Use https, or a loopback address.")
         }
         return text
     }

@@ -39,8 +39,8 @@ extension NodeSettings {
         case .etcd, .voters(_, .some): return try section.required("listen", try section.endpoint("listen"))
         case .voters, nil:
             throw root.refuse(
-                "locks", section.node, "is for voters of the ledger, and this node is none.",
-                "Take it away: builds call the voters. Without a ledger there is `weft synchronization`.")
+                "locks", section.node, "is only for ledger voters, and this node is not a voter.",
+                "Remove it: builds connect to the voters. Without a ledger, use `weft synchronization`.")
         }
     }
 
@@ -48,8 +48,8 @@ extension NodeSettings {
         guard hasTLS == hasPeers else {
             throw root.source.error(
                 root.value(hasTLS ? "tls" : "peers") ?? root.node,
-                hasTLS ? "`tls` is there and `peers` is not." : "`peers` is there and `tls` is not.",
-                "A node of a mesh has both, a node of its own has neither.")
+                hasTLS ? "`tls` is set but `peers` is not." : "`peers` is set but `tls` is not.",
+                "A mesh node needs both; a standalone node needs neither.")
         }
     }
 }
@@ -87,7 +87,7 @@ extension TLSFiles {
         renews = try section.certified("renews")
         if authorityKey == nil, let node = section.value("renews") {
             throw section.refuse(
-                "renews", node, "is for a node that has the authority's key.", "Name that as `authorityKey`, too.")
+                "renews", node, "requires the CA's private key.", "Also set `authorityKey`.")
         }
     }
 }
@@ -99,7 +99,7 @@ extension PeerSettings {
         let advertise = try section.endpoint("advertise") ?? fallback
         if advertise.isWildcard, let node = section.value("advertise") {
             throw section.refuse(
-                "advertise", node, "is \(advertise), which nobody can call.", "Write an address of this host.")
+                "advertise", node, "is \(advertise), which peers cannot connect to.", "Write an address of this host.")
         }
         self.listen = listen
         self.advertise = advertise

@@ -10,8 +10,8 @@ extension RegistrySettings {
         self.tls = own ?? (isLocal ? nil : tls.map { KeyPair(certificate: $0.certificate, key: $0.key) })
         if self.tls == nil, !isLocal, let value = section.value("listen") {
             throw section.refuse(
-                "listen", value, "is \(listen), which other hosts reach, and there is no certificate.",
-                "Add `tls`, or listen at 127.0.0.1.")
+                "listen", value, "is \(listen), which is reachable from other hosts, but no certificate is set.",
+                "Add `tls`, or listen on 127.0.0.1.")
         }
         let auth = try section.inside("auth")
         anonymousPull = try auth.bool("anonymousPull") ?? isLocal
@@ -32,8 +32,8 @@ extension RegistrySettings {
             let text = try section.text(of: item, "names")
             guard let name = Endpoint(registry: text) else {
                 throw section.refuse(
-                    "names", item, "has `\(SettingsText.shown(text))`, which is no name of a registry.",
-                    "Write it as names of images have it: `registry.example.com` or `registry.example.com:5080`.")
+                    "names", item, "has `\(SettingsText.shown(text))`, which is not a valid registry name.",
+                    "Write it as in an image reference: `registry.example.com` or `registry.example.com:5080`.")
             }
             names.append(name)
         }
@@ -76,7 +76,7 @@ extension RepoRule {
             }
             guard allowsAnyone || principal != .anyone else {
                 throw section.refuse(
-                    "who", item, "has `anyone`: nobody pushes without a name.",
+                    "who", item, "has `anyone`: anonymous pushes are not allowed.",
                     "Name users, clients, nodes or classes.")
             }
             principals.append(principal)
@@ -98,7 +98,7 @@ extension Upstream {
                 allow: try inner.required("allow", try inner.patterns("allow")))
             guard !upstreams.contains(where: { $0.name == next.name }) else {
                 throw inner.source.error(
-                    inner.node, "the upstream `\(next.name)` is there twice.", "Keep one of the two.")
+                    inner.node, "the upstream `\(next.name)` is defined twice.", "Keep one of the two.")
             }
             upstreams.append(next)
         }
@@ -111,7 +111,8 @@ extension Upstream {
         // Never shown: a password may stand in it.
         guard !text.utf8.contains(UInt8(ascii: "@")) else {
             throw section.refuse(
-                "url", node, "has a name or password in it.", "Leave them out; credentials are docker's, of the host.")
+                "url", node, "contains a user name or password.", "Remove them; the host's Docker credentials are used."
+            )
         }
         let rest = text.hasPrefix("https://") ? text.dropFirst(8) : text.hasPrefix("http://") ? text.dropFirst(7) : ""
         let parts = rest.split(separator: "/", omittingEmptySubsequences: false)
@@ -122,7 +123,7 @@ extension Upstream {
             trimmed.isEmpty || RepoPattern(trimmed) != nil && !trimmed.utf8.contains(UInt8(ascii: "*"))
         else {
             throw section.refuse(
-                "url", node, "is `\(SettingsText.shown(text))`, which is no address of a registry.",
+                "url", node, "is `\(SettingsText.shown(text))`, which is not a valid registry URL.",
                 "Write it as in `https://registry-1.docker.io`.")
         }
         return text.hasSuffix("/") ? String(text.dropLast()) : text

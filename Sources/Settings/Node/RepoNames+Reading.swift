@@ -21,8 +21,8 @@ extension RepoNames {
         let name = try checked(item, key, section)
         for other in groups.joined() where rest(of: name, in: other) != nil || rest(of: other, in: name) != nil {
             throw section.refuse(
-                key, item, "has `\(SettingsText.shown(name))`, and `\(SettingsText.shown(other))` is there already.",
-                "Write each name once. That of a registry stands for all of its repos.")
+                key, item, "has `\(SettingsText.shown(name))`, but `\(SettingsText.shown(other))` is already listed.",
+                "List each name once. A registry name covers all of its repos.")
         }
         groups[groups.count - 1].append(name)
     }
@@ -39,7 +39,7 @@ extension RepoNames {
             !path.utf8.contains(UInt8(ascii: "*"))
         else {
             throw section.refuse(
-                key, item, "has `\(SettingsText.shown(text))`, which is no registry, and no repo with its registry.",
+                key, item, "has `\(SettingsText.shown(text))`, which is not a registry or REGISTRY/REPO.",
                 "Write it as in `registry.example.com` or `registry.example.com:5000/shop`.")
         }
         return host.lowercased() + text.dropFirst(host.count)

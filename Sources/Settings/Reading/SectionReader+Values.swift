@@ -32,7 +32,7 @@ extension SectionReader {
         guard let (text, node) = try scalar(key) else { return nil }
         guard let size = ByteSize(text) else {
             throw refuse(
-                key, node, "is `\(SettingsText.shown(text))`, which is no size.",
+                key, node, "is `\(SettingsText.shown(text))`, which is not a valid size.",
                 "Write a number and a unit, as in `20GiB`; units are B, KiB, MiB, GiB, TiB.")
         }
         guard range.contains(size.bytes) else {
@@ -46,7 +46,7 @@ extension SectionReader {
         guard let (text, node) = try scalar(key) else { return nil }
         guard let span = TimeSpan(text) else {
             throw refuse(
-                key, node, "is `\(SettingsText.shown(text))`, which is no duration.",
+                key, node, "is `\(SettingsText.shown(text))`, which is not a valid duration.",
                 "Write a number and a unit, as in `30s`; units are ms, s, m, h, d.")
         }
         guard range.contains(span.duration) else {
@@ -83,7 +83,7 @@ extension SectionReader {
         guard let why = SettingsName.problem(text) else { return text }
         throw refuse(
             key, node, "is `\(SettingsText.shown(text))`: \(why).",
-            "A name has 1 to \(SettingsName.bytesMax) of a-z, 0-9, dots and dashes.")
+            "A name has 1 to \(SettingsName.bytesMax) characters: a-z, 0-9, dots and dashes.")
     }
 
     /// A file that must exist, as an absolute path.
@@ -92,7 +92,7 @@ extension SectionReader {
         guard source.exists(path) else {
             throw refuse(
                 key, node, "names \(SettingsText.shown(path)), which can't be opened.",
-                "Relative paths begin at the folder of \(source.file).")
+                "Relative paths are resolved against the directory of \(source.file).")
         }
         return path
     }
@@ -119,7 +119,7 @@ extension SectionReader {
     private func endpoint(_ text: String, _ key: String, _ node: SettingsNode) throws(SettingsError) -> Endpoint {
         guard let endpoint = Endpoint(text) else {
             throw refuse(
-                key, node, "is `\(SettingsText.shown(text))`, which is no HOST:PORT.",
+                key, node, "is `\(SettingsText.shown(text))`, which is not a valid HOST:PORT.",
                 "Write it as in `10.0.0.1:5090`, `[fd00::1]:5090` or `a.example.com:5090`.")
         }
         return endpoint
@@ -132,8 +132,8 @@ extension SectionReader {
             let text = try text(of: item, key)
             guard let pattern = RepoPattern(text) else {
                 throw refuse(
-                    key, item, "has `\(SettingsText.shown(text))`, which is no pattern of repos.",
-                    "Write it as in `shop/api`, `shop/*` (one level) or `shop/**` (all below).")
+                    key, item, "has `\(SettingsText.shown(text))`, which is not a valid repo pattern.",
+                    "Write it as in `shop/api`, `shop/*` (one level) or `shop/**` (any depth).")
             }
             patterns.append(pattern)
         }

@@ -77,7 +77,7 @@ struct SectionReader {
 
     func text(of value: SettingsNode, _ key: String) throws(SettingsError) -> String {
         guard let text = value.scalar else { throw wrong(key, value, "a single value", nil) }
-        guard !text.utf8.contains(0) else { throw source.error(value, "`\(key)` has a zero byte in it.") }
+        guard !text.utf8.contains(0) else { throw source.error(value, "`\(key)` contains a NUL byte.") }
         return text
     }
 

@@ -20,7 +20,7 @@ struct SettingsText {
         do {
             root = try YAMLValue.parse(text)
         } catch { throw describe(error) }
-        guard let root else { throw self.error(1, 1, "the file holds nothing.", "See cluster-config for examples.") }
+        guard let root else { throw self.error(1, 1, "the file is empty.", "See cluster-config for examples.") }
         return try convert(root, depth: 1)
     }
 
@@ -78,17 +78,17 @@ struct SettingsText {
     }
 
     private func alias(_ line: Int, _ column: Int) -> SettingsError {
-        error(line, column, "anchors and aliases (`&a`, `*a`) are not read here.", "Write the value out.")
+        error(line, column, "anchors and aliases (`&a`, `*a`) are not supported.", "Write the value out.")
     }
 
     private func describe(_ problem: YAMLError) -> SettingsError {
         let hint = "Colons and dashes are followed by a space; a value with special characters goes in quotes."
         switch problem {
-        case .syntax(let problem, let mark): return error(mark.line, mark.column, "this is not YAML: \(problem).", hint)
+        case .syntax(let problem, let mark): return error(mark.line, mark.column, "invalid YAML: \(problem).", hint)
         case .duplicateKeys(let duplicates, let mark):
             let key = duplicates.map { "`\($0)`" }.sorted().joined(separator: ", ")
             return error(mark.line, mark.column, "the key \(key) is set twice.", "Keep one of the two.")
-        case .character(let problem, _): return error(1, 1, "this is not YAML: \(problem).", hint)
+        case .character(let problem, _): return error(1, 1, "invalid YAML: \(problem).", hint)
         case .tooDeep(let mark): return tooDeep(mark.line, mark.column)
         case .outOfMemory: return error(1, 1, "this file can't be read as YAML.", hint)
         }

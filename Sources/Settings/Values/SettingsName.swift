@@ -11,10 +11,10 @@ package enum SettingsName {
         guard bytes.count <= bytesMax else { return "it is longer than \(bytesMax) bytes" }
         let dot = UInt8(ascii: ".")
         guard bytes.allSatisfy({ isWord($0) || $0 == dot || $0 == UInt8(ascii: "-") }) else {
-            return "other characters stand in it"
+            return "it contains invalid characters"
         }
         guard isWord(first), isWord(last) else { return "it begins or ends with a dot or dash" }
-        return zip(bytes, bytes.dropFirst()).contains { $0 == (dot, dot) } ? "two dots follow each other" : nil
+        return zip(bytes, bytes.dropFirst()).contains { $0 == (dot, dot) } ? "it contains consecutive dots" : nil
     }
 
     private static func isWord(_ byte: UInt8) -> Bool {
