@@ -55,12 +55,12 @@ struct DocumentBuilder {
         var duplicates: [YAMLValue.Scalar: YAMLMark] = [:]
         for (position, index) in nodes[mapping].children.enumerated() where position.isMultiple(of: 2) {
             guard case .scalar(var scalar) = nodes[index].kind else { continue }
+            let isPlain = keyEquality == .textAndQuoting && scalar.tag.isEmpty
             if scalar.tag.isEmpty || scalar.tag == "!" {
                 // A key is a string, also where an alias uses it as a value.
                 scalar.tag = YAMLValue.Scalar.stringTag
                 nodes[index].kind = .scalar(scalar)
             }
-            let isPlain = keyEquality == .textAndQuoting && scalar.isPlain
             let key = YAMLValue.Scalar(text: scalar.text, isPlain: isPlain, tag: scalar.tag)
             if let mark = firstMarks[key] { duplicates[key] = mark } else { firstMarks[key] = nodes[index].mark }
         }

@@ -23,7 +23,7 @@ package struct YAMLValue: Sendable {
     package enum KeyEquality: Sendable {
         /// `1` and `"1"` are the same key.
         case text
-        /// `1` and `"1"` are different keys.
+        /// `1` differs from `"1"` and from `!!str 1`.
         case textAndQuoting
     }
 

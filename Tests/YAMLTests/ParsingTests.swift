@@ -61,6 +61,7 @@ import YAML
     @Test func `rejects duplicate keys at their first occurrence`() throws {
         #expect(throws: YAMLError.duplicateKeys(["a", "b"], at(2, 1))) { try root("b: 1\na: 1\nb: 2\n'a': 2\na: 3") }
         #expect(try YAMLValue.parse("{1: a, '1': b}", keys: .textAndQuoting).map(shown) == "{1: a, '1': b}")
+        #expect(try YAMLValue.parse("{1: a, !!str 1: b}", keys: .textAndQuoting).map(shown) == "{1: a, 1: b}")
         #expect(throws: YAMLError.duplicateKeys(["1"], at(1, 2))) {
             try YAMLValue.parse("{1: a, 1: b}", keys: .textAndQuoting)
         }
