@@ -14,7 +14,7 @@ ENVIRONMENT = {**os.environ, 'WEFT_BENCHMARKS': '1'}
 def stage():
     """The links, and the manifest as it is now."""
     os.makedirs(PACKAGE, exist_ok=True)
-    for name in ('Sources', 'Tests', 'benchmarks'):
+    for name in ('Sources', 'Tests', 'benchmarks', 'cluster-config'):
         if not os.path.islink(f'{PACKAGE}/{name}'):
             os.symlink(f'{PROJECT}/{name}', f'{PACKAGE}/{name}')
     with open(f'{PROJECT}/Package.swift') as file:
