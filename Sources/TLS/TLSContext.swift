@@ -12,6 +12,9 @@ import COpenSSL
 
     /// Certificates below the authority in a chain.
     private static let chainLengthMax: Int32 = 4
+    /// Where Debian and Fedora keep the CAs of the host.
+    private static let systemCAFiles = ["/etc/ssl/certs/ca-certificates.crt", "/etc/pki/tls/certs/ca-bundle.crt"]
+    private static let systemCADirectory = "/etc/ssl/certs"
 
     package init(_ settings: TLSSettings) throws(TLSFailure) {
         let method = unsafe settings.side == .server ? TLS_server_method() : TLS_client_method()
@@ -92,14 +95,28 @@ import COpenSSL
         unsafe SSL_CTX_set_verify(pointer, verifyMode, nil)
         unsafe SSL_CTX_set_verify_depth(pointer, Self.chainLengthMax)
         guard let store = unsafe SSL_CTX_get_cert_store(pointer) else { throw .badSettings("OpenSSL has no store") }
+        var count = 0
         try unsafe forEachCertificate(inPEM: settings.authorities) { authority throws(TLSFailure) in
+            count += 1
             guard unsafe X509_STORE_add_cert(store, authority) == 1 else { throw .taken() }
             guard settings.side == .server else { return }
             _ = unsafe SSL_CTX_add_client_CA(pointer, authority)
         }
+        if settings.trustsSystemCAs {
+            loadSystemCAs()
+        } else if count == 0, settings.side == .client {
+            throw .badSettings("there is no certificate in the CA's PEM")
+        }
         if let checkedAt = settings.checkedAt {
             unsafe X509_VERIFY_PARAM_set_time(SSL_CTX_get0_param(pointer), Int(checkedAt))
         }
+    }
+
+    /// A host without any trusts no server.
+    private func loadSystemCAs() {
+        _ = Self.systemCAFiles.contains { unsafe SSL_CTX_load_verify_file(pointer, $0) == 1 }
+        _ = unsafe SSL_CTX_load_verify_dir(pointer, Self.systemCADirectory)
+        ERR_clear_error()
     }
 
     private var verifyMode: Int32 {

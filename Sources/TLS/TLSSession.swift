@@ -19,6 +19,7 @@ import COpenSSL
     package private(set) var peerCertificate: [UInt8]?
 
     private let context: TLSContext
+    private let peer: TLSPeerName?
     private let wire: ByteWire
     private let ssl: OpaquePointer
     private let scratch: UnsafeMutableRawBufferPointer
@@ -35,6 +36,7 @@ import COpenSSL
         }
         guard let ssl = unsafe SSL_new(context.pointer) else { throw .taken() }
         self.context = context
+        self.peer = peer
         wire = ByteWire(output: output)
         unsafe self.ssl = ssl
         unsafe scratch = .allocate(byteCount: Self.recordBytesMax, alignment: 16)
@@ -63,6 +65,10 @@ import COpenSSL
             isSet = unsafe !name.isEmpty && SSL_set1_host(ssl, name) == 1
         case .address(let address):
             isSet = unsafe X509_VERIFY_PARAM_set1_ip_asc(SSL_get0_param(ssl), address) == 1
+        case .server(let name, _):
+            // OpenSSL's own check would require both name and address: `advanceHandshake` checks for either.
+            if let name { unsafe weft_SSL_set_tlsext_host_name(ssl, name) }
+            isSet = true
         }
         guard isSet else { throw .badSettings("`\(peer)` can't be expected of a certificate") }
     }
@@ -104,9 +110,25 @@ import COpenSSL
         ERR_clear_error()
         let result = unsafe SSL_do_handshake(ssl)
         guard result == 1 else { return try check(result) }
+        if case .server(let name, let address) = peer, !isPeerCertified(name: name, address: address) {
+            phase = .failed
+            throw .wrongName
+        }
         phase = .open
         applicationProtocol = chosenProtocol()
         peerCertificate = shownCertificate()
+    }
+
+    private func isPeerCertified(name: String?, address: String) -> Bool {
+        defer { ERR_clear_error() }
+        guard let certificate = unsafe SSL_get0_peer_certificate(ssl) else { return false }
+        if unsafe X509_check_ip_asc(certificate, address, 0) == 1 { return true }
+        // To OpenSSL a leading dot means any subdomain.
+        guard let name, !name.hasPrefix(".") else { return false }
+        let hasAlternativeNames = unsafe X509_get_ext_by_NID(certificate, NID_subject_alt_name, -1) >= 0
+        let flags = hasAlternativeNames ? UInt32(X509_CHECK_FLAG_NEVER_CHECK_SUBJECT) : 0
+        let host = name.hasSuffix(".") ? String(name.dropLast()) : name
+        return unsafe X509_check_host(certificate, host, host.utf8.count, flags, nil) == 1
     }
 
     /// Bytes of the next record in `scratch`; nil when more ciphertext is needed or the peer has said goodbye.

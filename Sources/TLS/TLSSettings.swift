@@ -25,8 +25,10 @@ package struct TLSSettings: Sendable {
     package var protocols: [String]
     /// Required of a server.
     package var identity: Identity?
-    /// PEM of the authorities that certificates of the other side are checked against. Nothing else is trusted.
+    /// PEM of the authorities that certificates of the other side are checked against.
     package var authorities: [UInt8]
+    /// Whether the CAs of this host are trusted, too. Without it nothing but `authorities` is.
+    package var trustsSystemCAs = false
     package var clientCertificates = ClientCertificates.required
     /// Seconds since 1970 at which certificates are checked; nil: now.
     package var checkedAt: Int64?
@@ -59,4 +61,7 @@ package enum TLSPeerName: Hashable, Sendable {
     case dns(String)
     /// An address in the certificate's IP addresses.
     case address(String)
+    /// A server of another program. Its certificate has the address that was connected to or, if one was resolved, the
+    /// name; a certificate without alternative names may have that as its common name.
+    case server(name: String?, address: String)
 }

@@ -15,7 +15,7 @@ package struct TestCertificates: Sendable {
         precondition(made.status == 0, "openssl made no certificates: \(made.output)")
     }
 
-    /// `mesh` signs node-1 (Ed25519), node-2 (P-256) and registry; `other` signs stranger.
+    /// `mesh` signs node-1 (Ed25519), node-2 (P-256), registry and common (no alternative names); `other` signs stranger.
     private static let script = """
         authority() {
             openssl req -x509 -newkey ed25519 -nodes -keyout $1.key -out $1.pem -days 30 -subj /CN=$1 \\
@@ -31,6 +31,8 @@ package struct TestCertificates: Sendable {
         leaf node-1 mesh ed25519 DNS:node-1,IP:127.0.0.1
         leaf node-2 mesh "ec -pkeyopt ec_paramgen_curve:P-256" DNS:node-2,IP:127.0.0.1
         leaf registry mesh "ec -pkeyopt ec_paramgen_curve:P-256" DNS:localhost,IP:127.0.0.1
+        openssl req -newkey ed25519 -nodes -keyout common.key -subj /CN=common |
+            openssl x509 -req -CA mesh.pem -CAkey mesh.key -days 10 -out common.pem
         leaf stranger other ed25519 DNS:stranger,IP:127.0.0.1
         """
 
