@@ -54,9 +54,10 @@ let modules: [Target] = [
         uses: [
             "Digests", "HTTPMessages", "Images", .http, .logging, .nioCore, .nioHTTP1, .nioSSL, .subprocess, .system,
         ]),
+    module("TLS", uses: ["COpenSSL"]),
     module("HTTP2", uses: ["CNghttp2", .httpTypes]),
     // Before whoever keeps agreed records: it knows of etcd, and nothing of stages.
-    module("Etcd", uses: ["CLinux", "HTTP2", .httpTypes, .nioCore, .nioPosix, .nioSSL, .system]),
+    module("Etcd", uses: ["CLinux", "HTTP2", "TLS", .httpTypes, .nioCore, .nioPosix, .system]),
     // Before Publishing: voters keep the records of repos that they publish nothing to.
     module("Ledgers", uses: ["Digests", "Etcd", "Flocks", "Settings", .system]),
     module("Locks", uses: ["Digests", "Flocks", "YAML", .http, .nioCore, .nioHTTP1, .nioSSL, .subprocess, .system]),
@@ -77,8 +78,7 @@ let modules: [Target] = [
         "RegistryServer",
         uses: ["BlobStore", "Cleaning", "Digests", "HTTPMessages", "Images", "Layers", "Settings", .httpTypes, .system]),
     module("LockServer", uses: ["Digests", "Etcd", "Flocks", "HTTPMessages", "Locks", .httpTypes, .system]),
-    module("Authority", uses: ["Flocks", .asn1, .crypto, .system, .x509]),
-    module("TLS", uses: ["COpenSSL"]),
+    module("Authority", uses: ["COpenSSL", "Digests", "Flocks", .system]),
     module(
         "Transport",
         uses: ["HTTP2", "HTTPMessages", "Mesh", "TLS", .httpTypes, .logging, .nioCore, .nioHTTP1, .nioPosix]),
@@ -158,7 +158,7 @@ let modules: [Target] = [
     .target(
         name: "EtcdTesting", dependencies: ["Etcd", .system], path: "Tests/EtcdTesting",
         swiftSettings: .house),
-    tests(of: "Etcd", with: ["EtcdTesting", "MeshSimulation", .system]),
+    tests(of: "Etcd", with: ["EtcdTesting", .system]),
     .target(
         name: "LedgerTesting", dependencies: ["Digests", "Ledgers"], path: "Tests/LedgerTesting",
         swiftSettings: .house),
@@ -215,7 +215,7 @@ let modules: [Target] = [
             "TLS", "TestSupport",
             .httpTypes, .logging, .system,
         ], swiftSettings: .house),
-    tests(of: "Authority", with: [.asn1, .crypto, .system, .x509]),
+    tests(of: "Authority", with: ["COpenSSL", "Digests", .system], inputs: true),
 
     // Readers of strangers' bytes, and the tests that compare with them.
     .target(
@@ -328,9 +328,6 @@ let package = Package(
         .package(url: "https://github.com/apple/swift-nio", exact: "2.101.2"),
         .package(url: "https://github.com/apple/swift-nio-ssl", exact: "2.37.6"),
         .package(url: "https://github.com/apple/swift-argument-parser", exact: "1.8.2"),
-        .package(url: "https://github.com/apple/swift-asn1", exact: "1.7.4"),
-        .package(url: "https://github.com/apple/swift-certificates", exact: "1.21.1"),
-        .package(url: "https://github.com/apple/swift-crypto", exact: "4.5.2"),
         .package(url: "https://github.com/apple/swift-http-types", exact: "1.8.0", traits: []),
         .package(url: "https://github.com/apple/swift-log", exact: "1.16.2"),
         .package(url: "https://github.com/swiftlang/swift-subprocess", exact: "1.0.2", traits: []),
@@ -384,9 +381,7 @@ extension Target {
 
 extension Target.Dependency {
     static var arguments: Self { .product(name: "ArgumentParser", package: "swift-argument-parser") }
-    static var asn1: Self { .product(name: "SwiftASN1", package: "swift-asn1") }
     static var benchmark: Self { .product(name: "Benchmark", package: "benchmark") }
-    static var crypto: Self { .product(name: "Crypto", package: "swift-crypto") }
     static var http: Self { .product(name: "AsyncHTTPClient", package: "async-http-client") }
     static var httpTypes: Self { .product(name: "HTTPTypes", package: "swift-http-types") }
     static var logging: Self { .product(name: "Logging", package: "swift-log") }
@@ -396,7 +391,6 @@ extension Target.Dependency {
     static var nioSSL: Self { .product(name: "NIOSSL", package: "swift-nio-ssl") }
     static var subprocess: Self { .product(name: "Subprocess", package: "swift-subprocess") }
     static var system: Self { .product(name: "SystemPackage", package: "swift-system") }
-    static var x509: Self { .product(name: "X509", package: "swift-certificates") }
 }
 
 extension Target.PluginUsage {

@@ -1,8 +1,5 @@
 // A mesh's authority as everybody sees it: the certificate that all others are checked against.
-import Crypto
-import SwiftASN1
 package import SystemPackage
-import X509
 
 package struct AuthorityCertificate: Sendable {
     package static let fileName = "authority.pem"
@@ -29,40 +26,32 @@ package struct AuthorityCertificate: Sendable {
         try self.init(pem: try CertificateFiles.read(path), what: path.string)
     }
 
-    init(_ read: PEMCertificates.One, what: String) throws(AuthorityError) {
-        certificate = read.certificate
-        pem = read.pem
-        fingerprint = Hexadecimal.text(SHA256.hash(data: read.der))
-        let time = CertificateTime(of: certificate)
-        (notBefore, notAfter) = (time.first, time.last)
-        guard let name = certificate.subject.onlyCommonName, certificate.subject == certificate.issuer,
-            case .isCertificateAuthority? = try? certificate.extensions.basicConstraints,
-            Curve25519.Signing.PublicKey(certificate.publicKey) != nil,
-            certificate.publicKey.isValidSignature(certificate.signature, for: certificate)
+    init(_ certificate: Certificate, what: String) throws(AuthorityError) {
+        self.certificate = certificate
+        pem = certificate.pem
+        fingerprint = certificate.fingerprint
+        (notBefore, notAfter) = (certificate.validity.first, certificate.validity.last)
+        guard let name = certificate.subject.onlyCommonName, (try? certificate.extensions.isCA) == true,
+            certificate.publicKey.kind == .ed25519, certificate.isSigned(by: certificate)
         else { throw .unfit(what: what, why: "it is not the certificate of a mesh's authority") }
         self.name = name
     }
 
     /// Whether the mesh's authority signed `leaf`; its time is not looked at.
     package func hasSigned(_ leaf: [UInt8]) -> Bool {
-        guard let certificate = try? Certificate(derEncoded: leaf) else { return false }
-        return certificate.issuer == self.certificate.subject
-            && self.certificate.publicKey.isValidSignature(certificate.signature, for: certificate)
+        (try? Certificate(der: leaf))?.isSigned(by: certificate) ?? false
     }
 
     func hasSigned(_ message: [UInt8], as signature: [UInt8]) -> Bool {
-        guard let key = Curve25519.Signing.PublicKey(certificate.publicKey) else { return false }
-        return NodeKey.verify(signature, of: message, by: Array(key.rawRepresentation))
+        certificate.publicKey.isValid(signature, of: message)
     }
 
     /// Why nobody should believe `leaf`, by its chain and time; nil when it is good. Deny lists are not looked at.
     /// - Parameter now: Unix seconds.
     package func problem(_ leaf: [UInt8], now: Int64) async throws(AuthorityError) -> String? {
         let peer = try CertifiedPeer(der: leaf)
-        guard let certificate = try? Certificate(derEncoded: leaf) else { return "it can't be read" }
-        guard certificate.issuer == self.certificate.subject,
-            self.certificate.publicKey.isValidSignature(certificate.signature, for: certificate)
-        else { return "it was not signed by `\(name)`" }
+        guard let certificate = try? Certificate(der: leaf) else { return "it can't be read" }
+        guard certificate.isSigned(by: self.certificate) else { return "it was not signed by `\(name)`" }
         guard now <= notAfter else { return "its authority's own certificate has expired" }
         guard now >= notBefore else { return "its authority's own certificate is not yet valid; is the clock right?" }
         switch peer.validity(at: now) {
@@ -70,35 +59,35 @@ package struct AuthorityCertificate: Sendable {
         case .notYet: return "it is not yet valid; is the clock right?"
         case .valid: break
         }
-        var verifier = Verifier(rootCertificates: CertificateStore([self.certificate])) {
-            CertificateTime.policy(at: now)
-        }
-        let result = await verifier.validate(leaf: certificate, intermediates: CertificateStore())
-        guard case .couldNotValidate(let failures) = result else { return nil }
-        return "its chain is not valid" + (failures.first.map { ": \($0.policyFailureReason)" } ?? "")
+        guard isSupportedChain(from: certificate) else { return "its chain is not valid" }
+        do { try certificate.validatePath(to: self.certificate) } catch { return "its chain is not valid: \(error)" }
+        return nil
+    }
+
+    /// What a mesh requires beyond libcrypto's path validation.
+    private func isSupportedChain(from leaf: Certificate) -> Bool {
+        typealias OID = CertificateExtension.OID
+        let known: Set = [OID.basicConstraints, OID.keyUsage, OID.nameConstraints]
+        guard certificate.version != 1,
+            [leaf, certificate].allSatisfy({ $0.extensions.firstCritical(notIn: known) == nil }),
+            leaf.subject != certificate.subject || !leaf.publicKey.hasPublicKey(of: certificate.publicKey)
+        else { return false }
+        do { return try certificate.extensions.nameConstraints?.contains(.other) != true } catch { return false }
     }
 }
 
 /// Certificates in PEM, one after the other.
 enum PEMCertificates {
-    struct One {
-        let certificate: Certificate
-        let der: [UInt8]
-        let pem: String
-    }
-
     /// Certificates of one file.
     static let countMax = 16
 
-    static func read(_ text: String, what: String) throws(AuthorityError) -> [One] {
+    static func read(_ text: String, what: String) throws(AuthorityError) -> [Certificate] {
         do {
-            let documents = try PEMDocument.parseMultiple(pemString: text)
+            let documents = try PEMDocument.all(in: text)
             guard documents.count <= countMax else { throw Problem.many }
             return try documents.map { document in
-                guard document.discriminator == Certificate.defaultPEMDiscriminator else { throw Problem.kind }
-                return One(
-                    certificate: try Certificate(derEncoded: document.derBytes), der: document.derBytes,
-                    pem: document.pemString + "\n")
+                guard document.label == Certificate.pemLabel else { throw Problem.kind }
+                return try Certificate(der: document.der)
             }
         } catch {
             throw .unreadable(what: what, why: "it holds something else than certificates in PEM")

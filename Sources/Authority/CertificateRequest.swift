@@ -1,7 +1,4 @@
 // A signed request for a certificate (PKCS#10): how a node asks for its next one over a link.
-import Crypto
-import SwiftASN1
-import X509
 
 package struct CertificateRequest: Sendable {
     /// Bytes of a request in DER.
@@ -17,14 +14,9 @@ package struct CertificateRequest: Sendable {
         self.subject = subject
         publicKey = key.publicKey
         do {
-            let names = try Certificate.Extensions { SubjectNames.names(of: subject) }
-            let attribute = try CertificateSigningRequest.Attribute(ExtensionRequest(extensions: names))
-            let request = try CertificateSigningRequest(
-                version: .v1, subject: try CertificateShape.commonName(subject.name), privateKey: key.certificateKey,
-                attributes: CertificateSigningRequest.Attributes([attribute]), signatureAlgorithm: .ed25519)
-            var serializer = DER.Serializer()
-            try serializer.serialize(request)
-            der = serializer.serializedBytes
+            der = try SigningRequest.signed(
+                by: key.certificateKey, subject: DistinguishedName(commonName: subject.name),
+                asking: .alternativeNames(SubjectNames.names(of: subject)))
         } catch { throw .unfit(what: "the request of `\(subject.name)`", why: "it can't be made: \(error)") }
     }
 
@@ -47,21 +39,20 @@ package struct CertificateRequest: Sendable {
         guard der.count <= Self.bytesMax else {
             throw .unreadable(what: what, why: "it is longer than \(Self.bytesMax) bytes")
         }
-        guard let request = try? CertificateSigningRequest(derEncoded: der) else {
+        guard let request = try? SigningRequest(der: der) else {
             throw .unreadable(what: what, why: "it is no PKCS#10 request in DER")
         }
-        guard let key = Curve25519.Signing.PublicKey(request.publicKey), request.signatureAlgorithm == .ed25519 else {
+        guard request.publicKey.kind == .ed25519, request.signatureAlgorithm == .ed25519 else {
             throw .unfit(what: what, why: "its key or signature is not Ed25519")
         }
-        guard request.publicKey.isValidSignature(request.signature, for: request) else {
+        guard request.isSignedByItsKey else {
             throw .unfit(what: what, why: "the owner of its key did not sign it")
         }
-        guard let common = request.subject.onlyCommonName, request.attributes.count == 1,
-            let asked = try? request.attributes.extensionRequest?.extensions, asked.count == 1,
-            let names = try? asked.subjectAlternativeNames
+        guard let common = request.subject.onlyCommonName, let asked = request.extensions, asked.all.count == 1,
+            let names = try? asked.alternativeNames
         else { throw .unfit(what: what, why: "it asks for something else than names") }
         subject = try SubjectNames.subject(of: names, common: common, what: what)
-        publicKey = Array(key.rawRepresentation)
+        publicKey = request.publicKey.publicBytes
         self.der = der
     }
 }

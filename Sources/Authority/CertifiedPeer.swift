@@ -1,7 +1,6 @@
 // Whom a peer's certificate names: the value that rights hang on, read strictly.
-import Crypto
-import SwiftASN1
-import X509
+import Digests
+import Synchronization
 
 /// Says nothing about who signed it: TLS or `AuthorityCertificate` has checked that.
 package struct CertifiedPeer: Hashable, Sendable {
@@ -9,6 +8,10 @@ package struct CertifiedPeer: Hashable, Sendable {
 
     /// Bytes of a certificate in DER.
     package static let bytesMax = 16 << 10
+
+    /// By DER. A node reads the peer's certificate for each request, and libcrypto's parser is slow.
+    private static let cache = Mutex<[[UInt8]: CertifiedPeer]>([:])
+    private static let cacheCountMax = 512
 
     package let subject: CertificateSubject
     /// Unix seconds; the certificate is valid from this one on.
@@ -40,24 +43,32 @@ package struct CertifiedPeer: Hashable, Sendable {
         guard der.count <= Self.bytesMax else {
             throw .unreadable(what: what, why: "it is longer than \(Self.bytesMax) bytes")
         }
+        if let cached = Self.cache.withLock({ $0[der] }) {
+            self = cached
+            return
+        }
         let certificate: Certificate
-        do { certificate = try Certificate(derEncoded: der) } catch {
+        do { certificate = try Certificate(der: der) } catch {
             throw .unreadable(what: what, why: "it is no X.509 certificate in DER")
         }
-        try self.init(certificate, der: der, what: what)
+        let peer = try Self(certificate, what: what)
+        Self.cache.withLock { cache in
+            if cache.count >= Self.cacheCountMax { cache.removeAll() }
+            cache[der] = peer
+        }
+        self = peer
     }
 
-    init(_ certificate: Certificate, der: [UInt8], what: String) throws(AuthorityError) {
-        guard certificate.version == .v3 else { throw .unfit(what: what, why: "it is not of X.509 version 3") }
-        guard let key = Curve25519.Signing.PublicKey(certificate.publicKey),
-            certificate.signatureAlgorithm == .ed25519
-        else { throw .unfit(what: what, why: "its key or signature is not Ed25519") }
+    init(_ certificate: Certificate, what: String) throws(AuthorityError) {
+        guard certificate.version == 3 else { throw .unfit(what: what, why: "it is not of X.509 version 3") }
+        guard certificate.publicKey.kind == .ed25519, certificate.signatureAlgorithm == .ed25519 else {
+            throw .unfit(what: what, why: "its key or signature is not Ed25519")
+        }
         subject = try Self.subject(of: certificate, what: what)
-        let time = CertificateTime(of: certificate)
-        (notBefore, notAfter) = (time.first, time.last)
-        publicKey = Array(key.rawRepresentation)
-        serial = Hexadecimal.text(certificate.serialNumber.bytes)
-        fingerprint = Hexadecimal.text(SHA256.hash(data: der))
+        (notBefore, notAfter) = (certificate.validity.first, certificate.validity.last)
+        publicKey = certificate.publicKey.publicBytes
+        serial = Hexadecimal.text(certificate.serial)
+        fingerprint = certificate.fingerprint
         guard notBefore <= notAfter else { throw .unfit(what: what, why: "it ends before it begins") }
     }
 
@@ -68,7 +79,7 @@ package struct CertifiedPeer: Hashable, Sendable {
             throw .unfit(what: what, why: "its subject is not one common name")
         }
         do {
-            guard let names = try certificate.extensions.subjectAlternativeNames else {
+            guard let names = try certificate.extensions.alternativeNames else {
                 throw AuthorityError.unfit(what: what, why: "it names no node or client")
             }
             let subject = try SubjectNames.subject(of: names, common: common, what: what)
@@ -96,30 +107,4 @@ package struct CertifiedPeer: Hashable, Sendable {
 
     /// Two thirds of its life are over, so that a third is left for tries.
     package func needsRenewal(_ now: Int64) -> Bool { now >= notBefore + (notAfter - notBefore) / 3 * 2 }
-}
-
-extension DistinguishedName {
-    /// Nil unless the name is one common name and nothing else.
-    var onlyCommonName: String? {
-        guard count == 1, let part = first, part.count == 1, let attribute = part.first,
-            attribute.type == .RDNAttributeType.commonName
-        else { return nil }
-        return String(attribute.value)
-    }
-}
-
-enum Hexadecimal {
-    static func text(_ bytes: some Sequence<UInt8>) -> String {
-        let digits = Array("0123456789abcdef".utf8)
-        let text = bytes.flatMap { [digits[Int($0 >> 4)], digits[Int($0 & 15)]] }
-        return String(decoding: text, as: UTF8.self)
-    }
-
-    static func isText(_ text: some StringProtocol) -> Bool {
-        !text.isEmpty && text.utf8.count % 2 == 0
-            && text.utf8.allSatisfy { digit in
-                (UInt8(ascii: "0")...UInt8(ascii: "9")).contains(digit)
-                    || (UInt8(ascii: "a")...UInt8(ascii: "f")).contains(digit)
-            }
-    }
 }

@@ -1,4 +1,5 @@
 // Certificates that are not believed any more, although they are valid: by serial number or by name.
+import Digests
 package import SystemPackage
 
 /// A line each: `serial HEX REASON…` or `name NAME REASON…`; blanks and lines that begin with `#` are passed over.
@@ -38,7 +39,7 @@ package struct DenyList: Equatable, Sendable {
             }
             let reason = words.count == 3 ? Self.reason(words[2]) : "no reason given"
             let subject = words.count > 1 ? String(words[1]) : ""
-            if kind == "serial", Hexadecimal.isText(subject), subject.utf8.count <= Self.serialDigitsMax {
+            if kind == "serial", Hexadecimal.bytes(subject) != nil, (1...Self.serialDigitsMax) ~= subject.utf8.count {
                 serials[CertificateShape.lineage(of: subject)] = reason
             } else if kind == "name", MeshName.problem(subject) == nil {
                 names[subject] = reason
@@ -85,7 +86,7 @@ package struct DenyList: Equatable, Sendable {
     /// The line that denies `subject`, a serial number's 40 digits or a name.
     package static func line(for subject: String, reason: String) throws(AuthorityError) -> String {
         let clean = Self.reason(reason[...])
-        if subject.utf8.count == serialDigitsMax, Hexadecimal.isText(subject) { return "serial \(subject) \(clean)\n" }
+        if Hexadecimal.isText(subject, count: serialDigitsMax) { return "serial \(subject) \(clean)\n" }
         try MeshName.check(subject)
         return "name \(subject) \(clean)\n"
     }

@@ -1,12 +1,9 @@
 // The ledger's own authority: its certificates let etcd's members and their nodes speak to each other, and exist on voters
 // only.
-import Crypto
-import SwiftASN1
 package import SystemPackage
-import X509
 
-/// Apart from the mesh's: a node that is no voter has nothing that etcd believes. P-256, which Go and BoringSSL both take
-/// (BoringSSL refuses Ed25519 in certificates unless it is told otherwise).
+/// Apart from the mesh's: a node that is no voter has nothing that etcd believes. P-256: the etcd client of older
+/// versions of weft refuses Ed25519 in certificates.
 package struct LedgerAuthority: Sendable {
     package static let certificateFileName = "ledger-authority.pem"
     package static let keyFileName = "ledger-authority.key"
@@ -14,7 +11,7 @@ package struct LedgerAuthority: Sendable {
     package static let leafLifetime: Int64 = 365 * MeshAuthority.day
 
     private let certificate: Certificate
-    private let key: P256.Signing.PrivateKey
+    private let key: Key
     package let pem: String
     /// Unix seconds.
     package let notAfter: Int64
@@ -22,41 +19,37 @@ package struct LedgerAuthority: Sendable {
     /// A new authority. `now`: Unix seconds.
     package static func create(name: String, now: Int64) throws(AuthorityError) -> Self {
         try MeshName.check(name)
-        let key = P256.Signing.PrivateKey()
         do {
-            let subject = try CertificateShape.commonName("weft ledger \(name)")
-            let publicKey = Certificate.PublicKey(key.publicKey)
-            let made = try CertificateTime(from: now, seconds: MeshAuthority.lifetime).certificate(
-                serial: CertificateShape.serial(), of: publicKey, subject: subject, issuer: subject,
-                extensions: CertificateShape.authority(publicKey), key: Certificate.PrivateKey(key),
-                algorithm: .ecdsaWithSHA256)
-            return try Self(certificate: made, key: key)
+            let key = try Key.newP256()
+            return Self(
+                certificate: try CertificateShape.authority(named: "weft ledger \(name)", key: key, now: now), key: key)
         } catch { throw Self.failure(error, name) }
     }
 
-    private init(certificate: Certificate, key: P256.Signing.PrivateKey) throws {
+    private init(certificate: Certificate, key: Key) {
         self.certificate = certificate
         self.key = key
-        pem = try certificate.serializeAsPEM().pemString + "\n"
-        notAfter = CertificateTime(of: certificate).last
+        pem = certificate.pem
+        notAfter = certificate.validity.last
     }
 
     /// The authority of `folder`; nil where there is none. Its key must belong to its certificate.
     package init?(folder: FilePath) throws(AuthorityError) {
         let (path, keyPath) = (folder.appending(Self.certificateFileName), folder.appending(Self.keyFileName))
         guard let text = try CertificateFiles.readIfPresent(path) else { return nil }
-        guard let certificate = try PEMCertificates.read(text, what: path.string).first?.certificate else {
+        guard let certificate = try PEMCertificates.read(text, what: path.string).first else {
             throw .unreadable(what: path.string, why: "it holds no certificate")
         }
-        guard let key = try? P256.Signing.PrivateKey(pemRepresentation: CertificateFiles.readKey(keyPath)),
-            certificate.publicKey == Certificate.PublicKey(key.publicKey)
+        guard let key = try? Key.privateKey(pem: CertificateFiles.readKey(keyPath)), key.kind == .p256,
+            certificate.publicKey.hasPublicKey(of: key)
         else { throw .unfit(what: keyPath.string, why: "it is not the key of \(path)") }
-        do { try self.init(certificate: certificate, key: key) } catch { throw Self.failure(error, path.string) }
+        self.init(certificate: certificate, key: key)
     }
 
     package func write(to folder: FilePath, replaces: Bool) throws(AuthorityError) {
-        try CertificateFiles.write(
-            key.pemRepresentation + "\n", to: folder.appending(Self.keyFileName), isSecret: true, replaces: replaces)
+        let keyPEM: String
+        do { keyPEM = try key.privatePEM() } catch { throw .unfit(what: "the key", why: "it can't be written") }
+        try CertificateFiles.write(keyPEM, to: folder.appending(Self.keyFileName), isSecret: true, replaces: replaces)
         try CertificateFiles.write(
             pem, to: folder.appending(Self.certificateFileName), isSecret: false, replaces: replaces)
     }
@@ -67,21 +60,19 @@ package struct LedgerAuthority: Sendable {
         to voter: CertificateSubject, in folder: FilePath, now: Int64
     ) throws(AuthorityError) -> LedgerFile {
         guard now <= notAfter else { throw .authorityEnded(name: "weft ledger") }
-        let key = P256.Signing.PrivateKey()
-        let pem: String
+        let (pem, keyPEM): (String, String)
         do {
-            let owner = Certificate.PublicKey(key.publicKey)
-            let made = try CertificateTime(from: now, seconds: Self.leafLifetime).ending(noLaterThan: notAfter)
-                .certificate(
-                    serial: CertificateShape.serial(), of: owner,
-                    subject: CertificateShape.commonName(voter.name), issuer: certificate.subject,
-                    extensions: CertificateShape.voter(voter.addresses, key: owner, authority: certificate),
-                    key: Certificate.PrivateKey(self.key), algorithm: .ecdsaWithSHA256)
-            pem = try made.serializeAsPEM().pemString + "\n"
+            let owner = try Key.newP256()
+            keyPEM = try owner.privatePEM()
+            pem = try Certificate.signed(
+                by: key, issuer: certificate.subject, subject: DistinguishedName(commonName: voter.name),
+                publicKey: owner, serial: CertificateShape.serial(),
+                validity: CertificateTime(from: now, seconds: Self.leafLifetime).ending(noLaterThan: notAfter),
+                extensions: CertificateShape.voter(voter.addresses, key: owner, authority: certificate)
+            ).pem
         } catch { throw Self.failure(error, voter.name) }
         try CertificateFiles.makeFolder(folder)
-        try CertificateFiles.write(
-            key.pemRepresentation + "\n", to: folder.appending(LedgerFile.keyName), isSecret: true, replaces: true)
+        try CertificateFiles.write(keyPEM, to: folder.appending(LedgerFile.keyName), isSecret: true, replaces: true)
         try CertificateFiles.write(pem, to: folder.appending(LedgerFile.name), isSecret: false, replaces: true)
         try CertificateFiles.write(
             self.pem, to: folder.appending(Self.certificateFileName), isSecret: false, replaces: true)
@@ -105,7 +96,7 @@ package struct LedgerFile: Sendable {
         guard let first = try PEMCertificates.read(pem, what: what).first else {
             throw .unreadable(what: what, why: "it holds no certificate")
         }
-        notAfter = CertificateTime(of: first.certificate).last
+        notAfter = first.validity.last
     }
 
     /// Nil where there is none.

@@ -1,8 +1,5 @@
 // The mesh's authority with its key: makes itself, and issues certificates to nodes and clients.
-import Crypto
-import SwiftASN1
 package import SystemPackage
-import X509
 
 package struct MeshAuthority: Sendable {
     package static let keyFileName = "authority.key"
@@ -19,13 +16,8 @@ package struct MeshAuthority: Sendable {
         try MeshName.check(name)
         let key = NodeKey()
         do {
-            let subject = try CertificateShape.commonName("weft mesh \(name)")
-            let publicKey = key.certificateKey.publicKey
-            let made = try CertificateTime(from: now, seconds: lifetime).certificate(
-                serial: CertificateShape.serial(), of: publicKey, subject: subject, issuer: subject,
-                extensions: CertificateShape.authority(publicKey), key: key.certificateKey)
-            let pem = try made.serializeAsPEM().pemString + "\n"
-            return Self(certificate: try AuthorityCertificate(pem: pem), key: key)
+            let made = try CertificateShape.authority(named: "weft mesh \(name)", key: key.certificateKey, now: now)
+            return Self(certificate: try AuthorityCertificate(pem: made.pem), key: key)
         } catch { throw Self.failure(error, name) }
     }
 
@@ -43,7 +35,7 @@ package struct MeshAuthority: Sendable {
     package init(certificate path: FilePath, key keyPath: FilePath) throws(AuthorityError) {
         certificate = try AuthorityCertificate(file: path)
         key = try NodeKey(file: keyPath)
-        guard certificate.certificate.publicKey == key.certificateKey.publicKey else {
+        guard certificate.certificate.publicKey.hasPublicKey(of: key.certificateKey) else {
             throw .unfit(what: keyPath.string, why: "it is not the key of \(path)")
         }
     }
@@ -75,17 +67,17 @@ package struct MeshAuthority: Sendable {
     ) throws(AuthorityError) -> IssuedCertificate {
         guard now <= certificate.notAfter else { throw .authorityEnded(name: certificate.name) }
         do {
-            let owner = Certificate.PublicKey(try Curve25519.Signing.PublicKey(rawRepresentation: publicKey))
+            let owner = try Key.ed25519(publicBytes: publicKey)
             let issuer = certificate.certificate
-            let made = try CertificateTime(from: now, seconds: seconds).ending(noLaterThan: certificate.notAfter)
-                .certificate(
-                    serial: CertificateShape.serial(after: old?.serial), of: owner,
-                    subject: CertificateShape.commonName(subject.name), issuer: issuer.subject,
-                    extensions: CertificateShape.leaf(subject, key: owner, authority: issuer), key: key.certificateKey)
-            let document = try made.serializeAsPEM()
+            let made = try Certificate.signed(
+                by: key.certificateKey, issuer: issuer.subject, subject: DistinguishedName(commonName: subject.name),
+                publicKey: owner, serial: CertificateShape.serial(after: old?.serial),
+                validity: CertificateTime(from: now, seconds: seconds).ending(noLaterThan: certificate.notAfter),
+                extensions: CertificateShape.leaf(
+                    subject.role, names: SubjectNames.names(of: subject), key: owner, authority: issuer))
             return IssuedCertificate(
-                peer: try CertifiedPeer(made, der: document.derBytes, what: "`\(subject.name)`"),
-                der: document.derBytes, pem: document.pemString + "\n" + certificate.pem)
+                peer: try CertifiedPeer(made, what: "`\(subject.name)`"), der: made.der, pem: made.pem + certificate.pem
+            )
         } catch { throw Self.failure(error, subject.name) }
     }
 

@@ -105,7 +105,7 @@ package struct CertificateFile: Sendable {
     package init(pem: String, what: String) throws(AuthorityError) {
         let all = try PEMCertificates.read(pem, what: what)
         guard let first = all.first else { throw .unreadable(what: what, why: "it holds no certificate") }
-        leaf = try CertifiedPeer(first.certificate, der: first.der, what: what)
+        leaf = try CertifiedPeer(first, what: what)
         leafDER = first.der
         above = all.dropFirst().map(\.pem)
     }

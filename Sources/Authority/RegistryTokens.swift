@@ -1,5 +1,5 @@
 // Tokens of people and programs that use a node's registry without a certificate: made here, kept as hashes.
-import Crypto
+import Digests
 package import SystemPackage
 
 /// A line each: `NAME:sha256:HEX`, the hash of a token. Tokens are always made by weft from 32 random bytes: they can't
@@ -23,7 +23,7 @@ package struct RegistryTokens: Equatable, Sendable {
             guard !text.isEmpty, !text.hasPrefix("#") else { continue }
             let fields = text.split(separator: ":", omittingEmptySubsequences: false).map(String.init)
             guard fields.count == 3, MeshName.problem(fields[0]) == nil, fields[1] == "sha256",
-                fields[2].utf8.count == 64, Hexadecimal.isText(fields[2])
+                Hexadecimal.isText(fields[2], count: 64)
             else {
                 throw .badLine(
                     file: file, line: number, why: "a line is `NAME:sha256:HEX`, as `weft ca token` writes it")
@@ -68,7 +68,7 @@ package struct RegistryTokens: Equatable, Sendable {
             + names.map { "\($0):sha256:\(hashes[$0] ?? "")\n" }.joined()
     }
 
-    private static func hash(_ token: String) -> String { Hexadecimal.text(SHA256.hash(data: Array(token.utf8))) }
+    private static func hash(_ token: String) -> String { BlobDigest(of: Array(token.utf8)).hex }
 }
 
 extension String {

@@ -1,4 +1,5 @@
 // The deny list as the mesh's authority has signed it: anybody may hand it on, and nobody can change it.
+import Digests
 
 /// A deny list whose last line is `# signed NUMBER SIGNATURE`: the authority's Ed25519 signature of the number and of all that
 /// stands before the line. Readers who know nothing of signatures pass over it.
@@ -73,14 +74,5 @@ extension String {
         var text = Substring(self)
         while text.hasSuffix("\n") { text.removeLast() }
         return text.isEmpty ? "" : text + "\n"
-    }
-}
-
-extension Hexadecimal {
-    /// Nil for anything but pairs of lower-case digits.
-    static func bytes(_ text: some StringProtocol) -> [UInt8]? {
-        guard isText(text) else { return nil }
-        let values = text.utf8.map { $0 < UInt8(ascii: "a") ? $0 - UInt8(ascii: "0") : $0 - UInt8(ascii: "a") + 10 }
-        return stride(from: 0, to: values.count, by: 2).map { values[$0] << 4 | values[$0 + 1] }
     }
 }

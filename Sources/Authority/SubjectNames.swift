@@ -1,33 +1,27 @@
 // A subject as alternative names of a certificate, and back: strict, because rights hang on them.
-import SwiftASN1
-import X509
 
 /// `weft:node/NAME` or `weft:client/NAME` exactly once, `weft:class/CLASS` per class, DNS names, IP addresses.
 enum SubjectNames {
     private static let scheme = "weft:"
 
-    static func names(of subject: CertificateSubject) -> SubjectAlternativeNames {
-        let identity = GeneralName.uniformResourceIdentifier("\(scheme)\(subject.role.rawValue)/\(subject.name)")
-        let classes = subject.classes.map { GeneralName.uniformResourceIdentifier("\(scheme)class/\($0)") }
-        return SubjectAlternativeNames([identity] + classes + general(subject.addresses))
+    static func names(of subject: CertificateSubject) -> [AlternativeName] {
+        let identity = AlternativeName.uri("\(scheme)\(subject.role.rawValue)/\(subject.name)")
+        let classes = subject.classes.map { AlternativeName.uri("\(scheme)class/\($0)") }
+        return [identity] + classes + names(of: subject.addresses)
     }
 
-    static func names(of addresses: [HostAddress]) -> SubjectAlternativeNames {
-        SubjectAlternativeNames(general(addresses))
-    }
-
-    private static func general(_ addresses: [HostAddress]) -> [GeneralName] {
+    static func names(of addresses: [HostAddress]) -> [AlternativeName] {
         addresses.map { address in
             switch address {
-            case .dns(let name): .dnsName(name)
-            case .ip(let bytes): .ipAddress(ASN1OctetString(contentBytes: bytes[...]))
+            case .dns(let name): .dns(name)
+            case .ip(let bytes): .ip(bytes)
             }
         }
     }
 
     /// - Parameter what: whose names they are, for errors.
     static func subject(
-        of names: SubjectAlternativeNames, common: String, what: String
+        of names: [AlternativeName], common: String, what: String
     ) throws(AuthorityError) -> CertificateSubject {
         guard names.count <= CertificateSubject.entriesMax + 2 else {
             throw .unfit(what: what, why: "it has more than \(CertificateSubject.entriesMax) alternative names")
@@ -47,22 +41,22 @@ enum SubjectNames {
         var classes: Set<String> = []
         var addresses: Set<HostAddress> = []
 
-        mutating func take(_ name: GeneralName) throws(AuthorityError) {
+        mutating func take(_ name: AlternativeName) throws(AuthorityError) {
             switch name {
-            case .dnsName(let text):
+            case .dns(let text):
                 guard HostAddress.isDNSName(text) else { throw unfit("`\(shown(text))` is no DNS name") }
-                try take(.dns(text))
-            case .ipAddress(let octets):
-                guard octets.bytes.count == 4 || octets.bytes.count == 16 else {
-                    throw unfit("an IP address has \(octets.bytes.count) bytes")
+                try take(address: .dns(text))
+            case .ip(let bytes):
+                guard bytes.count == 4 || bytes.count == 16 else {
+                    throw unfit("an IP address has \(bytes.count) bytes")
                 }
-                try take(.ip(Array(octets.bytes)))
-            case .uniformResourceIdentifier(let text): try takeURI(text)
-            default: throw unfit("it has an alternative name that is no DNS name, IP address or URI")
+                try take(address: .ip(bytes))
+            case .uri(let text): try takeURI(text)
+            case .other: throw unfit("it has an alternative name that is no DNS name, IP address or URI")
             }
         }
 
-        private mutating func take(_ address: HostAddress) throws(AuthorityError) {
+        private mutating func take(address: HostAddress) throws(AuthorityError) {
             guard addresses.insert(address).inserted else { throw unfit("it names `\(address)` twice") }
         }
 

@@ -1,11 +1,11 @@
 // Calls to etcd over gRPC: one connection to each endpoint, made when it is needed, and all on one event loop.
 import NIOCore
 import NIOPosix
-import NIOSSL
+import TLS
 
 final class EtcdExchange: Sendable {
     let hasCertificates: Bool
-    private let tls: NIOSSLContext?
+    private let tls: TLSContext?
     private let timeouts: EtcdTimeouts
     private let answerBytesMax: Int
     private let loop: any EventLoop
@@ -20,19 +20,15 @@ final class EtcdExchange: Sendable {
         links = .makeBoxSendingValue([:], eventLoop: loop)
     }
 
-    private static func context(_ tls: EtcdTLS?) throws(EtcdSetupError) -> NIOSSLContext {
-        var settings = TLSConfiguration.makeClientConfiguration()
-        // etcd asks for it.
-        settings.applicationProtocols = ["h2"]
-        do {
-            if let tls {
-                settings.trustRoots = .certificates(try NIOSSLCertificate.fromPEMBytes(tls.authorities))
-                settings.certificateChain = try NIOSSLCertificate.fromPEMBytes(tls.certificate).map { .certificate($0) }
-                settings.privateKey = .privateKey(try NIOSSLPrivateKey(bytes: tls.key, format: .pem))
-            }
-            return try NIOSSLContext(configuration: settings)
-        } catch {
-            throw EtcdSetupError("the certificates or the key for etcd are no PEM")
+    /// Without certificates of its own, a client trusts the CAs of the host.
+    private static func context(_ tls: EtcdTLS?) throws(EtcdSetupError) -> TLSContext {
+        let identity = tls.map { TLSSettings.Identity(certificates: $0.certificate, key: $0.key) }
+        var settings = TLSSettings(
+            side: .client, protocols: ["h2"], identity: identity, authorities: tls?.authorities ?? [])
+        settings.leastVersion = .tls12
+        settings.trustsSystemCAs = tls == nil
+        do { return try TLSContext(settings) } catch {
+            throw EtcdSetupError("the certificates or the key for etcd can't be used: \(error)")
         }
     }
 

@@ -3,7 +3,7 @@ import HTTP2
 import HTTPTypes
 import NIOCore
 import NIOPosix
-import NIOSSL
+import TLS
 
 /// Confined to its event loop. Calls wait until the member has shown that it speaks HTTP/2, and that it accepts our
 /// certificate: what fails before was certainly not done. It does not connect anew.
@@ -31,7 +31,10 @@ final class EtcdLink: ChannelInboundHandler {
     private let endpoint: EtcdEndpoint
     private let answerBytesMax: Int
     private let loop: any EventLoop
+    /// Frames of HTTP/2; with TLS they wait here for the end of the handshake.
     private let outgoing = Outgoing()
+    private let ciphertext = Outgoing()
+    private var tls: TLSSession?
     private var phase = Phase.connecting
     private var session: HTTP2Session?
     private var context: ChannelHandlerContext?
@@ -64,7 +67,7 @@ final class EtcdLink: ChannelInboundHandler {
     // MARK: Connecting
 
     /// - Parameter limit: until the member has spoken.
-    func connect(_ tls: NIOSSLContext?, limit: Duration) {
+    func connect(_ tls: TLSContext?, limit: Duration) {
         loop.assumeIsolated().scheduleTask(in: TimeAmount(limit)) { [weak self] in
             if let self, phase == .connecting { breakOff("it took too long") }
         }
@@ -77,7 +80,7 @@ final class EtcdLink: ChannelInboundHandler {
                 do {
                     let channel = try result.get()
                     guard phase == .connecting else { return channel.close(promise: nil) }
-                    if endpoint.hasTLS, let tls { try channel.pipeline.syncOperations.addHandler(secure(tls)) }
+                    if endpoint.hasTLS, let tls { try startTLS(tls, on: channel) }
                     try channel.pipeline.syncOperations.addHandler(self)
                 } catch {
                     breakOff(Self.words(error))
@@ -85,10 +88,19 @@ final class EtcdLink: ChannelInboundHandler {
             }
     }
 
-    private func secure(_ tls: NIOSSLContext) throws -> NIOSSLClientHandler {
-        // A certificate names an address as it is, and no server is chosen by one.
+    /// Closes the channel when it throws.
+    private func startTLS(_ context: TLSContext, on channel: any Channel) throws(TLSFailure) {
+        // SNI takes no addresses (RFC 6066, section 3).
         let isAddress = (try? SocketAddress(ipAddress: endpoint.host, port: endpoint.port)) != nil
-        return try NIOSSLClientHandler(context: tls, serverHostname: isAddress ? nil : endpoint.host)
+        let peer = TLSPeerName.server(
+            name: isAddress ? nil : endpoint.host, address: channel.remoteAddress?.ipAddress ?? "")
+        do throws(TLSFailure) {
+            tls = try TLSSession(context, peer: peer) { [ciphertext] in ciphertext.bytes.writeBytes($0) }
+            try tls?.start()
+        } catch {
+            channel.close(promise: nil)
+            throw error
+        }
     }
 
     private static func words(_ error: any Error) -> String {
@@ -163,14 +175,28 @@ final class EtcdLink: ChannelInboundHandler {
 
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {
         let bytes = unwrapInboundIn(data)
+        guard phase != .over else { return }
+        guard let tls else { return receive(bytes.readableBytesSpan) }
+        do throws(TLSFailure) {
+            try tls.receive(bytes.readableBytesSpan, plaintext: { receive($0) })
+        } catch {
+            breakOff("\(error)")
+        }
+    }
+
+    private func receive(_ plaintext: RawSpan) {
+        guard phase != .over else { return }
         do throws(HTTP2Failure) {
-            try session?.receive(bytes.readableBytesSpan, at: Self.now)
+            try session?.receive(plaintext, at: Self.now)
         } catch {
             brokeRules("\(error)")
         }
     }
 
-    func channelReadComplete(context: ChannelHandlerContext) { settle() }
+    func channelReadComplete(context: ChannelHandlerContext) {
+        settle()
+        if tls?.phase == .closedByPeer { breakOff("the other side has closed it") }
+    }
 
     /// Handles what happened and sends what is to be sent.
     private func settle() {
@@ -191,9 +217,20 @@ final class EtcdLink: ChannelInboundHandler {
     }
 
     private func flush() {
-        guard let context, outgoing.bytes.readableBytes > 0 else { return }
-        context.writeAndFlush(wrapOutboundOut(outgoing.bytes), promise: nil)
-        outgoing.bytes = ByteBuffer()
+        guard let tls else { return write(outgoing) }
+        if tls.phase == .open {
+            let frames = outgoing.bytes
+            outgoing.bytes = ByteBuffer()
+            do throws(TLSFailure) { try tls.write(frames.readableBytesSpan) } catch { return breakOff("\(error)") }
+        }
+        write(ciphertext)
+    }
+
+    private func write(_ pending: Outgoing) {
+        guard let context, pending.bytes.readableBytes > 0 else { return }
+        let bytes = pending.bytes
+        pending.bytes = ByteBuffer()
+        context.writeAndFlush(wrapOutboundOut(bytes), promise: nil)
     }
 
     // MARK: Events
@@ -261,6 +298,9 @@ final class EtcdLink: ChannelInboundHandler {
         (waiting, streams) = ([], [:])
         for call in unsent { call.asked.fail(.unreachable, .notApplied, "no connection: \(reason)") }
         for call in sent { call.asked.fail(.lost, .unknown, "the connection was lost: \(reason)") }
+        // `close_notify`, or the alert of a failed handshake.
+        tls?.close()
+        write(ciphertext)
         context?.close(promise: nil)
     }
 }

@@ -1,9 +1,7 @@
 // What is no certificate of a mesh, each with the reason that is given.
 import Authority
-import Crypto
-import SwiftASN1
+import Digests
 import Testing
-import X509
 
 private struct Odd: CustomTestStringConvertible, Sendable {
     let testDescription: String
@@ -14,60 +12,69 @@ private struct Odd: CustomTestStringConvertible, Sendable {
         self.change = change
     }
 
-    static func names(_ reason: String, _ names: GeneralName...) -> Odd { Odd(reason) { $0.names = names } }
+    static func names(_ reason: String, _ names: ForeignCertificate.Name...) -> Odd { Odd(reason) { $0.names = names } }
 
-    static let identity = GeneralName.uniformResourceIdentifier("weft:node/a")
+    static let identity = ForeignCertificate.Name.uri("weft:node/a")
 
     static let all: [Odd] = [
         Odd("it names no node or client") { $0.names = nil },
         .names("it names no node or client"),
-        .names("it names no node or client", .uniformResourceIdentifier("https://example.com/a")),
-        .names("it has two identities", identity, .uniformResourceIdentifier("weft:client/a")),
+        .names("it names no node or client", .uri("https://example.com/a")),
+        .names("it has two identities", identity, .uri("weft:client/a")),
         .names("it has two identities", identity, identity),
-        .names("`weft:admin/a` is no identity", identity, .uniformResourceIdentifier("weft:admin/a")),
-        .names("`weft:` is no identity", identity, .uniformResourceIdentifier("weft:")),
-        .names("`weft:node` is no identity", .uniformResourceIdentifier("weft:node")),
-        .names("`weft:node/` is no identity", .uniformResourceIdentifier("weft:node/")),
-        .names("`weft:node/A` is no identity", .uniformResourceIdentifier("weft:node/A")),
-        .names("`weft:node/../a` is no identity", .uniformResourceIdentifier("weft:node/../a")),
-        .names("`WEFT:node/a` is no identity", .uniformResourceIdentifier("WEFT:node/a")),
-        .names("`weft:class/x/y` is no identity", identity, .uniformResourceIdentifier("weft:class/x/y")),
+        .names("`weft:admin/a` is no identity", identity, .uri("weft:admin/a")),
+        .names("`weft:` is no identity", identity, .uri("weft:")),
+        .names("`weft:node` is no identity", .uri("weft:node")),
+        .names("`weft:node/` is no identity", .uri("weft:node/")),
+        .names("`weft:node/A` is no identity", .uri("weft:node/A")),
+        .names("`weft:node/../a` is no identity", .uri("weft:node/../a")),
+        .names("`WEFT:node/a` is no identity", .uri("WEFT:node/a")),
+        .names("`weft:class/x/y` is no identity", identity, .uri("weft:class/x/y")),
         .names(
-            "it names the class `x` twice", identity, .uniformResourceIdentifier("weft:class/x"),
-            .uniformResourceIdentifier("weft:class/x")),
-        .names("it names `b.example` twice", identity, .dnsName("b.example"), .dnsName("b.example")),
-        .names("`*.example` is no DNS name", identity, .dnsName("*.example")),
-        .names("an IP address has 3 bytes", identity, .ipAddress(ASN1OctetString(contentBytes: [1, 2, 3]))),
-        .names("it has an alternative name that is no DNS name, IP address or URI", identity, .rfc822Name("a@b.c")),
+            "it names the class `x` twice", identity, .uri("weft:class/x"),
+            .uri("weft:class/x")),
+        .names("it names `b.example` twice", identity, .dns("b.example"), .dns("b.example")),
+        .names("`*.example` is no DNS name", identity, .dns("*.example")),
+        .names("an IP address has 3 bytes", identity, .ip([1, 2, 3])),
+        .names("it has an alternative name that is no DNS name, IP address or URI", identity, .email("a@b.c")),
         Odd("it has more than 64 alternative names") {
-            $0.names = [identity] + (0..<70).map { .dnsName("n\($0).example") }
+            $0.names = [identity] + (0..<70).map { .dns("n\($0).example") }
         },
-        Odd("it is `a` by its identity and `b` by its subject") { $0.common = "b" },
+        Odd("it is `a` by its identity and `b` by its subject") { $0.subject = ForeignCertificate.name("b") },
         Odd("its subject is not one common name") {
-            $0.subject = try DistinguishedName {
-                OrganizationName("o")
-                CommonName("a")
-            }
+            $0.subject = asn1(0x30, ForeignCertificate.attribute("o", arc: 10), ForeignCertificate.attribute("a"))
         },
-        Odd("its subject is not one common name") { $0.subject = DistinguishedName() },
+        Odd("its subject is not one common name") { $0.subject = asn1(0x30) },
+        Odd("its subject is not one common name") {
+            $0.subject = asn1(0x30, ForeignCertificate.attribute("a", tag: 0x14))
+        },
+        Odd("it is not of X.509 version 3") { $0.version = [] },
+        Odd("it ends before it begins") { $0.notBefore = asn1(0x18, Array("21000101000000Z".utf8)) },
+        .names("`a?b` is no DNS name", identity, .dns("a\0b")),
         Odd("it may be the certificate of an authority") { $0.constraints = nil },
         Odd("it may be the certificate of an authority") {
-            $0.constraints = .isCertificateAuthority(maxPathLength: nil)
+            $0.constraints = ForeignCertificate.isCA
         },
         Odd("its key may be used for more or other things than signing") { $0.keyUsage = nil },
         Odd("its key may be used for more or other things than signing") {
-            $0.keyUsage = KeyUsage(digitalSignature: true, keyCertSign: true)
+            $0.keyUsage = [3, 2, 2, 0x84]
         },
         Odd("it has other extended key usages than a node has") { $0.usages = nil },
         Odd("it has other extended key usages than a node has") { $0.usages = [.clientAuth] },
         Odd("it has other extended key usages than a client has") {
-            $0.names = [.uniformResourceIdentifier("weft:client/a")]
+            $0.names = [.uri("weft:client/a")]
         },
         Odd("it has a critical extension 1.2.3 that nobody here knows") {
-            $0.other = Certificate.Extension(oid: [1, 2, 3], critical: true, value: [5, 0])
+            $0.other = ForeignCertificate.item([0x2A, 3], [5, 0], isCritical: true)
         },
-        Odd("its key or signature is not Ed25519") { $0.hasEdwardsKey = false },
+        Odd("its key or signature is not Ed25519") { $0.publicKeyInfo = p256 },
     ]
+
+    /// The generator of P-256 as a SubjectPublicKeyInfo.
+    static let p256 = Hexadecimal.bytes(
+        "3059301306072a8648ce3d020106082a8648ce3d03010703420004"
+            + "6b17d1f2e12c4247f8bce6e563a440f277037d812deb33a0f4a13945d898c296"
+            + "4fe342e2fe1a7f9b8ee7eb4a7c0f9e162bce33576b315ececbb6406837bf51f5")
 }
 
 @Suite struct `A peer's certificate` {

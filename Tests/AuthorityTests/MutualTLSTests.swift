@@ -1,11 +1,12 @@
 // TLS 1.3 with certificates on both sides, by openssl's own server and client.
 import Foundation
 import SystemPackage
+import TestSupport
 import Testing
 
 @testable import Authority
 
-@Suite struct `TLS on both sides` {
+@Suite(.tags(.io)) struct `TLS on both sides` {
     /// A server of node `a` that turns one line around.
     private static func answer(
         _ mesh: TestMesh, client: [String], name: [String] = ["-verify_hostname", "a"]

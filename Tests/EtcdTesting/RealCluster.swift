@@ -136,14 +136,14 @@ package final class RealCluster: Sendable {
         guard let process = process(index) else { return }
         _ = Glibc.kill(process, signal)
         // A thread goes on for a moment, and a write takes no longer.
-        for _ in 0..<1_000 where signal == SIGSTOP && !Self.isStopped(process) { usleep(1_000) }
+        while signal == SIGSTOP, !Self.isStopped(process), !Task.isCancelled { usleep(1_000) }
     }
 
     private static func isStopped(_ process: Int32) -> Bool {
         let threads = (try? FileManager.default.contentsOfDirectory(atPath: "/proc/\(process)/task")) ?? []
         return threads.allSatisfy { thread in
             let text = try? String(contentsOfFile: "/proc/\(process)/task/\(thread)/stat", encoding: .utf8)
-            return text?.contains(") T ") ?? true
+            return text.map { $0.contains(") T ") || $0.contains(") Z ") } ?? true
         }
     }
 

@@ -1,9 +1,10 @@
 // The client beside servers that hang up, stay silent or talk nonsense: what became of a write is never guessed.
+import TestSupport
 import Testing
 
 @testable import Etcd
 
-@Suite struct `A client` {
+@Suite(.tags(.io)) struct `A client` {
     private func client(_ endpoints: [String], _ change: (inout EtcdConfiguration) -> Void = { _ in }) throws
         -> EtcdClient
     {
@@ -76,20 +77,27 @@ import Testing
         }
     }
 
+    /// On an open connection a call is sent before its timeout starts, however slow the host is.
+    private func timeOutWrite(_ client: EtcdClient) async throws {
+        try await client.put([1], [2])
+        _ = try await client.transact(Transaction(then: [.put(key: [1], value: [2])]), limit: .milliseconds(1))
+    }
+
     @Test func `does not know what became of a write that nobody answers`() async throws {
-        try await StrangeServer.run(.keepQuiet) { server in
-            let error = try await putError([server.endpoint]) { $0.timeouts.call = .milliseconds(300) }
+        try await StrangeServer.run(.answerOnce(Self.done)) { server in
+            let error = try await error(try client([server.endpoint]), timeOutWrite)
             #expect(error?.kind == .timedOut && error?.outcome == .unknown, "\(String(describing: error))")
         }
     }
 
     @Test func `begins anew with an endpoint that was silent`() async throws {
-        try await StrangeServer.run(.keepQuiet) { server in
-            let error = try await error(try client([server.endpoint]) { $0.timeouts.call = .milliseconds(300) }) {
-                for _ in 0..<2 { _ = try? await $0.get(Get(.one([1]))) }
+        try await StrangeServer.run(.answerOnce(Self.done)) { server in
+            let error = try await error(try client([server.endpoint])) { client in
+                await #expect(throws: EtcdError.self) { try await timeOutWrite(client) }
+                _ = try await client.get(Get(.one([1])))
             }
             // The server takes one connection after the other.
-            #expect(error == nil && server.requests.count == 2)
+            #expect(error == nil && server.requests.count == 3 && server.connectionCount == 2)
         }
     }
 
@@ -163,11 +171,11 @@ import Testing
     @Test func `lets go of a call at once when its task is cancelled`() async throws {
         try await StrangeServer.run(.keepQuiet) { server in
             let client = try client([server.endpoint])
-            await withTaskGroup(of: Void.self) { group in
+            try await withThrowingTaskGroup(of: Void.self) { group in
                 group.addTask {
                     await #expect(throws: CancellationError.self) { _ = try await client.put([1], [2]) }
                 }
-                while server.requests.isEmpty { await Task.yield() }
+                try await waitUntil("the server has the request") { !server.requests.isEmpty }
                 group.cancelAll()
             }
             try await client.shutdown()

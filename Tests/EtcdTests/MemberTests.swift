@@ -4,9 +4,11 @@ import EtcdTesting
 import Foundation
 import Glibc
 import SystemPackage
+import TestSupport
 import Testing
 
-@Suite(.enabled(if: RealCluster.isExpected, Comment(rawValue: RealCluster.missing)), .timeLimit(.minutes(5)))
+@Suite(
+    .tags(.io), .enabled(if: RealCluster.isExpected, Comment(rawValue: RealCluster.missing)), .timeLimit(.minutes(5)))
 struct `A member` {
     @Test func `that is killed is started again, with what it had`() async throws {
         try await RealCluster.run { cluster in
@@ -14,7 +16,7 @@ struct `A member` {
             try await client.put([1], [2])
             let process = try #require(cluster.process(0))
             cluster.send(SIGKILL, to: 0)
-            while cluster.process(0) == process { try await ContinuousClock().sleep(for: .milliseconds(20)) }
+            try await waitUntil("the member has restarted") { cluster.process(0) != process }
             try await cluster.waitUntilReady()
             #expect(try await client.get(Get(.one([1]))).pairs.first?.value == [2])
             #expect(cluster.log.contains { $0.contains("etcd-version") || $0.contains("etcd Version") })
@@ -23,7 +25,9 @@ struct `A member` {
     }
 
     /// etcd keeps 5,000 entries before its last snapshot for those who are behind; who needs older ones is sent the database.
-    @Test func `that missed more than the log has begins from a snapshot, and again from its own`() async throws {
+    @Test(.tags(.slow)) func `that missed more than the log has begins from a snapshot, and again from its own`()
+        async throws
+    {
         try await RealCluster.run(3, change: { $0.snapshotCount = 100 }) { cluster in
             let leader = try #require(try await cluster.leader())
             let behind = (leader + 1) % 3
@@ -38,7 +42,7 @@ struct `A member` {
             for _ in 0..<2 {
                 let process = cluster.process(behind)
                 cluster.send(SIGKILL, to: behind)
-                while cluster.process(behind) == process { try await ContinuousClock().sleep(for: .milliseconds(20)) }
+                try await waitUntil("the member has restarted") { cluster.process(behind) != process }
                 try await cluster.waitUntilReady()
                 let found = try await own.get(Get(.all(startingWith: [1]), isCountOnly: true))
                 #expect(found.count == Int64(writers * each))
@@ -81,8 +85,7 @@ struct `A member` {
         let words = try String(contentsOfFile: file, encoding: .utf8).split(separator: " ")
         let process = try #require(words.first.flatMap { Int32($0) })
         // The kernel's word reaches it at once; who reaps it takes its time.
-        for _ in 0..<600 where isRunning(process) { try await ContinuousClock().sleep(for: .milliseconds(100)) }
-        #expect(!isRunning(process))
+        try await waitUntil("the member has exited") { !isRunning(process) }
         try? FileManager.default.removeItem(atPath: String(words[1]))
     }
 
@@ -92,28 +95,35 @@ struct `A member` {
     }
 }
 
-@Suite(.enabled(if: RealCluster.isExpected, Comment(rawValue: RealCluster.missing)), .timeLimit(.minutes(5)))
+@Suite(
+    .tags(.io), .enabled(if: RealCluster.isExpected, Comment(rawValue: RealCluster.missing)), .timeLimit(.minutes(5)))
 struct `Three members` {
-    @Test func `go on without their leader`() async throws {
+    @Test(.tags(.slow)) func `go on without their leader`() async throws {
         try await RealCluster.run(3) { cluster in
             let client = try cluster.client()
             let before = try await client.put([1], [1])
             // A busy host has elections of its own.
             var known: Int?
-            for _ in 0..<100 where known == nil { known = try await cluster.leader() }
+            try await waitUntil("there is a leader") {
+                known = try await cluster.leader()
+                return known != nil
+            }
             let leader = try #require(known)
             cluster.send(SIGSTOP, to: leader)
             defer { cluster.send(SIGCONT, to: leader) }
             let others = try cluster.client(cluster.configurations.indices.filter { $0 != leader })
             var after: Int64?
-            for _ in 0..<100 where after == nil { after = try? await others.put([1], [2]) }
+            try await waitUntil("the others accept a write", timeout: .seconds(200)) {
+                after = try? await others.put([1], [2])
+                return after != nil
+            }
             #expect(try #require(after) > before)
             try await others.shutdown()
             try await client.shutdown()
         }
     }
 
-    @Test func `agree on nothing when two of them are gone, and say so`() async throws {
+    @Test(.tags(.slow)) func `agree on nothing when two of them are gone, and say so`() async throws {
         var timeouts = EtcdTimeouts()
         timeouts.call = .seconds(20)
         try await RealCluster.run(3) { [timeouts] cluster in
@@ -131,14 +141,14 @@ struct `Three members` {
         }
     }
 
-    @Test func `become four, and three again`() async throws {
+    @Test(.tags(.slow)) func `become four, and three again`() async throws {
         try await RealCluster.run(3) { cluster in
             let client = try cluster.client()
             // etcd takes none before all have been connected for some seconds.
             var added: EtcdPeer?
-            for _ in 0..<600 where added == nil {
+            try await waitUntil("the learner is added", timeout: .seconds(120), interval: .milliseconds(200)) {
                 added = try? await client.addMember(peerURLs: ["http://127.0.0.1:1"], asLearner: true)
-                if added == nil { try await ContinuousClock().sleep(for: .milliseconds(200)) }
+                return added != nil
             }
             let learner = try #require(added)
             #expect(learner.isLearner && learner.peerURLs == ["http://127.0.0.1:1"])

@@ -1,9 +1,11 @@
 // The client beside Debian's etcd: one member, with and without TLS.
 import Etcd
 import EtcdTesting
+import TestSupport
 import Testing
 
-@Suite(.enabled(if: RealCluster.isExpected, Comment(rawValue: RealCluster.missing)), .timeLimit(.minutes(5)))
+@Suite(
+    .tags(.io), .enabled(if: RealCluster.isExpected, Comment(rawValue: RealCluster.missing)), .timeLimit(.minutes(5)))
 struct `With etcd` {
     private static func bytes(_ text: String) -> [UInt8] { Array(text.utf8) }
 

@@ -19,6 +19,8 @@ final class StrangeServer: Sendable {
         case hangUp
         /// Nothing, until the client has gone.
         case keepQuiet
+        /// The message for the first call of each connection, and nothing for later ones.
+        case answerOnce([UInt8])
         /// These bytes at once, then the end: it does not speak HTTP/2.
         case say(String)
     }
@@ -123,6 +125,7 @@ final class StrangeServer: Sendable {
                 1, 5, stream: stream, ok + field("grpc-status", "\(code)") + field("grpc-message", words))
         case .status(let status): return frame(1, 5, stream: stream, field(":status", status))
         case .sayGoodbye: return frame(7, 0, stream: 0, [UInt8](repeating: 0, count: 8))
+        case .answerOnce(let message): return stream == 1 ? answer(.answer(message), stream: id) : []
         case .keepQuiet: return []
         case .hangUp, .say: return nil
         }

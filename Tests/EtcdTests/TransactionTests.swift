@@ -1,5 +1,4 @@
 // Transactions as etcd reads them, and its answers as values: golden bytes, of Google's own protobuf and of etcd 3.4.23.
-import MeshSimulation
 import Testing
 
 @testable import Etcd
@@ -112,5 +111,17 @@ import Testing
         #expect(KeyRange.all(startingWith: [1, 255]).end == [2])
         #expect(KeyRange.all(startingWith: [255, 255]).end == [0])
         #expect(KeyRange.all(startingWith: [1], after: [1, 9]) == KeyRange(key: [1, 9, 0], end: [2]))
+    }
+}
+
+/// SplitMix64. Importing MeshSimulation's would compile all of Mesh for these tests.
+private struct SeededGenerator: RandomNumberGenerator {
+    var seed: UInt64
+
+    mutating func next() -> UInt64 {
+        seed &+= 0x9E37_79B9_7F4A_7C15
+        var mixed = (seed ^ (seed >> 30)) &* 0xBF58_476D_1CE4_E5B9
+        mixed = (mixed ^ (mixed >> 27)) &* 0x94D0_49BB_1331_11EB
+        return mixed ^ (mixed >> 31)
     }
 }

@@ -29,7 +29,6 @@ import Testing
         "Registry/RegistryClient+Referrers.swift": "JSONDecoder",
         "Registry/RegistryClient+Tags.swift": "JSONDecoder",
         "Registry/TokenService.swift": "JSONDecoder",
-        "Authority/CertificateTime.swift": "Date",
         "RegistryServer/Answers/AnswerDocuments.swift": "JSONEncoder",
         "RegistryServer/Contents/ManifestLinks.swift": "JSONDecoder",
         "RegistryServer/Rights/Credentials.swift": "base64",
@@ -76,14 +75,13 @@ import Testing
 
     @Test func `keep libraries behind one door`() {
         let doors: [String: Set<String>] = [
-            "CKeccak": ["Digests"], "COpenSSL": ["Digests", "TLS"], "CArchive": ["Layers"], "CISAL": ["Layers"],
-            "CNghttp2": ["HTTP2"], "CYAML": ["YAML"], "ArgumentParser": ["weft"],
+            "CKeccak": ["Digests"], "COpenSSL": ["Authority", "Digests", "TLS"], "CArchive": ["Layers"],
+            "CISAL": ["Layers"], "CNghttp2": ["HTTP2"], "CYAML": ["YAML"], "ArgumentParser": ["weft"],
             "AsyncHTTPClient": ["Locks", "Registry"],
             "NIOCore": ["Etcd", "Locks", "Registry", "Transport"],
             "NIOHTTP1": ["Locks", "Registry", "Transport"],
-            "NIOSSL": ["Etcd", "Locks", "Registry", "Transport"], "NIOPosix": ["Etcd", "Transport"],
+            "NIOSSL": ["Locks", "Registry", "Transport"], "NIOPosix": ["Etcd", "Transport"],
             "NIOHTTP2": ["Transport"],
-            "X509": ["Authority"], "Crypto": ["Authority"], "SwiftASN1": ["Authority"],
         ]
         for file in SourceTree.sources where file.isSwift {
             for name in file.imports {
