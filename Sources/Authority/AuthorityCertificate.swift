@@ -17,7 +17,7 @@ package struct AuthorityCertificate: Sendable {
     package init(pem: String, what: String = fileName) throws(AuthorityError) {
         let all = try PEMCertificates.read(pem, what: what)
         guard let first = all.first, all.count == 1 else {
-            throw .unfit(what: what, why: "it holds \(all.count) certificates, not one")
+            throw .unfit(what: what, why: "it contains \(all.count) certificates, expected one")
         }
         try self.init(first, what: what)
     }
@@ -33,7 +33,7 @@ package struct AuthorityCertificate: Sendable {
         (notBefore, notAfter) = (certificate.validity.first, certificate.validity.last)
         guard let name = certificate.subject.onlyCommonName, (try? certificate.extensions.isCA) == true,
             certificate.publicKey.kind == .ed25519, certificate.isSigned(by: certificate)
-        else { throw .unfit(what: what, why: "it is not the certificate of a mesh's authority") }
+        else { throw .unfit(what: what, why: "it is not a mesh CA certificate") }
         self.name = name
     }
 
@@ -52,11 +52,11 @@ package struct AuthorityCertificate: Sendable {
         let peer = try CertifiedPeer(der: leaf)
         guard let certificate = try? Certificate(der: leaf) else { return "it can't be read" }
         guard certificate.isSigned(by: self.certificate) else { return "it was not signed by `\(name)`" }
-        guard now <= notAfter else { return "its authority's own certificate has expired" }
-        guard now >= notBefore else { return "its authority's own certificate is not yet valid; is the clock right?" }
+        guard now <= notAfter else { return "its CA certificate has expired" }
+        guard now >= notBefore else { return "its CA certificate is not yet valid; check the clock" }
         switch peer.validity(at: now) {
         case .expired: return "it has expired"
-        case .notYet: return "it is not yet valid; is the clock right?"
+        case .notYet: return "it is not yet valid; check the clock"
         case .valid: break
         }
         guard isSupportedChain(from: certificate) else { return "its chain is not valid" }
@@ -90,7 +90,7 @@ enum PEMCertificates {
                 return try Certificate(der: document.der)
             }
         } catch {
-            throw .unreadable(what: what, why: "it holds something else than certificates in PEM")
+            throw .unreadable(what: what, why: "it contains something other than PEM certificates")
         }
     }
 

@@ -31,22 +31,22 @@ extension AuthorityError: CustomStringConvertible {
         switch self {
         case .file(let action, let path, let code): "can't \(action) \(path): \(Errno(rawValue: code))."
         case .locked(let path):
-            "another process holds \(path) and does not let go of it: it may be stopped. `fuser \(path)` says which one it "
-                + "is: let it go on or end it, and try again."
+            "timed out waiting for the lock on \(path): the process that holds it may be suspended. Find it with "
+                + "`fuser \(path)`, resume or terminate it, and retry."
         case .exists(let path):
-            "\(path) exists already. Nothing was changed. Choose another folder, or say --force to replace it."
+            "\(path) already exists. Nothing was changed. Choose another directory, or use --force to replace it."
         case .missing(let path): "\(path) does not exist."
         case .tooLarge(let path, let bytesMax): "\(path) is longer than \(bytesMax) bytes."
         case .openKey(let path, let mode):
-            "\(path) is a private key, and everybody on this host may open it (mode \(Self.octal(mode))). "
+            "\(path) is a private key, but all users on this host can access it (mode \(Self.octal(mode))). "
                 + "Run `chmod 600 \(path)`; if others may have read it, issue a new one."
         case .unreadable(let what, let why): "\(what) can't be read: \(why)."
         case .unfit(let what, let why): "\(what) is not valid in a mesh: \(why)."
-        case .badName(let name, let why): "`\(name)` is no name for a node, client or class: \(why)."
+        case .badName(let name, let why): "`\(name)` is not a valid node, client or class name: \(why)."
         case .badAddress(let text):
             "`\(text)` is neither an IP address nor a DNS name. Write it as in `10.0.0.1` or `a.example.com`."
         case .authorityEnded(let name):
-            "the certificate of `\(name)` is no longer valid. Make a new mesh authority with `weft ca init`."
+            "the certificate of `\(name)` has expired. Create a new mesh CA with `weft ca init`."
         case .badLine(let file, let line, let why): "\(file):\(line): \(why)."
         }
     }

@@ -40,7 +40,7 @@ package enum CertificateFiles {
         for component in path.components {
             above.append(component)
             let code = unsafe mkdir(above.string, above.components.count == path.components.count ? folderMode : 0o755)
-            guard code == 0 || errno == EEXIST || errno == EISDIR else { throw failure("make the folder", above) }
+            guard code == 0 || errno == EEXIST || errno == EISDIR else { throw failure("create the directory", above) }
         }
     }
 

@@ -17,7 +17,7 @@ package struct CertificateRequest: Sendable {
             der = try SigningRequest.signed(
                 by: key.certificateKey, subject: DistinguishedName(commonName: subject.name),
                 asking: .alternativeNames(SubjectNames.names(of: subject)))
-        } catch { throw .unfit(what: "the request of `\(subject.name)`", why: "it can't be made: \(error)") }
+        } catch { throw .unfit(what: "the request of `\(subject.name)`", why: "it can't be created: \(error)") }
     }
 
     /// Before what is signed: the same key signs results and a node's records, which never begin so.
@@ -40,17 +40,17 @@ package struct CertificateRequest: Sendable {
             throw .unreadable(what: what, why: "it is longer than \(Self.bytesMax) bytes")
         }
         guard let request = try? SigningRequest(der: der) else {
-            throw .unreadable(what: what, why: "it is no PKCS#10 request in DER")
+            throw .unreadable(what: what, why: "it is not a PKCS#10 request in DER")
         }
         guard request.publicKey.kind == .ed25519, request.signatureAlgorithm == .ed25519 else {
             throw .unfit(what: what, why: "its key or signature is not Ed25519")
         }
         guard request.isSignedByItsKey else {
-            throw .unfit(what: what, why: "the owner of its key did not sign it")
+            throw .unfit(what: what, why: "it is not signed with its own key")
         }
         guard let common = request.subject.onlyCommonName, let asked = request.extensions, asked.all.count == 1,
             let names = try? asked.alternativeNames
-        else { throw .unfit(what: what, why: "it asks for something else than names") }
+        else { throw .unfit(what: what, why: "it requests something other than names") }
         subject = try SubjectNames.subject(of: names, common: common, what: what)
         publicKey = request.publicKey.publicBytes
         self.der = der

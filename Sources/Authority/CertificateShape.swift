@@ -64,16 +64,16 @@ enum CertificateShape {
     static func problem(_ extensions: CertificateExtensions, role: PeerRole) throws -> String? {
         let known: Set = [OID.basicConstraints, OID.keyUsage, OID.extendedKeyUsage, OID.subjectAlternativeName]
         if let other = extensions.firstCritical(notIn: known) {
-            return "it has a critical extension \(other) that nobody here knows"
+            return "it has an unsupported critical extension \(other)"
         }
         guard try extensions.isCA == false else {
-            return "it may be the certificate of an authority"
+            return "it could be used as a CA certificate"
         }
         guard try extensions.keyUsage == digitalSignatureOnly else {
-            return "its key may be used for more or other things than signing"
+            return "its key usage is not limited to signing"
         }
         guard let usages = try extensions.extendedKeyUsage, Set(usages) == Set(role.usages) else {
-            return "it has other extended key usages than a \(role) has"
+            return "its extended key usages are not those of a \(role)"
         }
         return nil
     }

@@ -36,7 +36,7 @@ package struct CertificateSubject: Hashable, Sendable {
     /// What differs, for people; nil when both are the same.
     package func difference(from other: Self) -> String? {
         func change(_ what: String, _ old: String, _ new: String) -> String? {
-            old == new ? nil : "\(what) `\(old)` became `\(new)`"
+            old == new ? nil : "\(what) changed from `\(old)` to `\(new)`"
         }
         func list(_ items: [some CustomStringConvertible]) -> String {
             items.map(\.description).joined(separator: ", ")

@@ -49,7 +49,7 @@ package struct CertifiedPeer: Hashable, Sendable {
         }
         let certificate: Certificate
         do { certificate = try Certificate(der: der) } catch {
-            throw .unreadable(what: what, why: "it is no X.509 certificate in DER")
+            throw .unreadable(what: what, why: "it is not an X.509 certificate in DER")
         }
         let peer = try Self(certificate, what: what)
         Self.cache.withLock { cache in
@@ -60,7 +60,7 @@ package struct CertifiedPeer: Hashable, Sendable {
     }
 
     init(_ certificate: Certificate, what: String) throws(AuthorityError) {
-        guard certificate.version == 3 else { throw .unfit(what: what, why: "it is not of X.509 version 3") }
+        guard certificate.version == 3 else { throw .unfit(what: what, why: "it is not X.509 version 3") }
         guard certificate.publicKey.kind == .ed25519, certificate.signatureAlgorithm == .ed25519 else {
             throw .unfit(what: what, why: "its key or signature is not Ed25519")
         }
@@ -69,7 +69,7 @@ package struct CertifiedPeer: Hashable, Sendable {
         publicKey = certificate.publicKey.publicBytes
         serial = Hexadecimal.text(certificate.serial)
         fingerprint = certificate.fingerprint
-        guard notBefore <= notAfter else { throw .unfit(what: what, why: "it ends before it begins") }
+        guard notBefore <= notAfter else { throw .unfit(what: what, why: "it expires before it becomes valid") }
     }
 
     private static func subject(

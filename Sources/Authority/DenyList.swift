@@ -46,7 +46,7 @@ package struct DenyList: Equatable, Sendable {
             } else {
                 throw .badLine(
                     file: file, line: number,
-                    why: "a line is `serial HEX REASON` or `name NAME REASON`, and this is not")
+                    why: "expected `serial HEX REASON` or `name NAME REASON`")
             }
         }
     }

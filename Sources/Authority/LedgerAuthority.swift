@@ -38,7 +38,7 @@ package struct LedgerAuthority: Sendable {
         let (path, keyPath) = (folder.appending(Self.certificateFileName), folder.appending(Self.keyFileName))
         guard let text = try CertificateFiles.readIfPresent(path) else { return nil }
         guard let certificate = try PEMCertificates.read(text, what: path.string).first else {
-            throw .unreadable(what: path.string, why: "it holds no certificate")
+            throw .unreadable(what: path.string, why: "it contains no certificate")
         }
         guard let key = try? Key.privateKey(pem: CertificateFiles.readKey(keyPath)), key.kind == .p256,
             certificate.publicKey.hasPublicKey(of: key)
@@ -80,7 +80,7 @@ package struct LedgerAuthority: Sendable {
     }
 
     private static func failure(_ error: any Error, _ name: String) -> AuthorityError {
-        error as? AuthorityError ?? .unfit(what: "`\(name)`", why: "no certificate can be made for it: \(error)")
+        error as? AuthorityError ?? .unfit(what: "`\(name)`", why: "no certificate can be issued for it: \(error)")
     }
 }
 
@@ -94,7 +94,7 @@ package struct LedgerFile: Sendable {
 
     init(pem: String, what: String) throws(AuthorityError) {
         guard let first = try PEMCertificates.read(pem, what: what).first else {
-            throw .unreadable(what: what, why: "it holds no certificate")
+            throw .unreadable(what: what, why: "it contains no certificate")
         }
         notAfter = first.validity.last
     }

@@ -88,13 +88,13 @@ package struct MeshAuthority: Sendable {
         let file = try CertificateFile(pem: pem, what: "the new certificate")
         guard authority.hasSigned(file.leafDER), file.leaf.publicKey == key.publicKey, file.leaf.subject == subject
         else {
-            throw .unfit(what: "the new certificate", why: "it is not what was asked for")
+            throw .unfit(what: "the new certificate", why: "it does not match the request")
         }
         return IssuedCertificate(peer: file.leaf, der: file.leafDER, pem: pem)
     }
 
     private static func failure(_ error: any Error, _ name: String) -> AuthorityError {
-        error as? AuthorityError ?? .unfit(what: "`\(name)`", why: "no certificate can be made for it: \(error)")
+        error as? AuthorityError ?? .unfit(what: "`\(name)`", why: "no certificate can be issued for it: \(error)")
     }
 }
 

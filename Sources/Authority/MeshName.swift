@@ -13,11 +13,11 @@ package enum MeshName {
         guard let first = bytes.first, let last = bytes.last else { return "it is empty" }
         guard bytes.count <= bytesMax else { return "it is longer than \(bytesMax) bytes" }
         guard bytes.allSatisfy({ isWord($0) || $0 == UInt8(ascii: ".") || $0 == UInt8(ascii: "-") }) else {
-            return "only a-z, 0-9, dots and dashes may stand in it"
+            return "only a-z, 0-9, dots and dashes are allowed"
         }
         guard isWord(first), isWord(last) else { return "it must begin and end with a letter or digit" }
-        guard !name.contains("..") else { return "two dots follow each other" }
-        return taken.contains(name) ? "files of the authority bear it" : nil
+        guard !name.contains("..") else { return "it contains consecutive dots" }
+        return taken.contains(name) ? "it is reserved for the CA's files" : nil
     }
 
     package static func check(_ name: String) throws(AuthorityError) {

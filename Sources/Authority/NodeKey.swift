@@ -20,7 +20,7 @@ package struct NodeKey: Sendable {
     /// - Parameter what: the file's name, for errors; nothing of the key is ever in one.
     package init(pem: String, what: String = "the key") throws(AuthorityError) {
         guard let key = try? Key.privateKey(pem: pem), key.kind == .ed25519 else {
-            throw .unreadable(what: what, why: "it is no Ed25519 key in PEM (PKCS#8)")
+            throw .unreadable(what: what, why: "it is not an Ed25519 key in PEM (PKCS#8)")
         }
         certificateKey = key
     }

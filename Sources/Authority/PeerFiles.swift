@@ -79,7 +79,7 @@ package struct PeerFiles: Sendable {
             CertificateFiles.pause()
         }
         throw .unfit(
-            what: key.string, why: "it is not the key of \(certificate); `weft ca renew` makes a new pair")
+            what: key.string, why: "it is not the key of \(certificate); `weft ca renew` creates a new pair")
     }
 }
 
@@ -104,7 +104,7 @@ package struct CertificateFile: Sendable {
 
     package init(pem: String, what: String) throws(AuthorityError) {
         let all = try PEMCertificates.read(pem, what: what)
-        guard let first = all.first else { throw .unreadable(what: what, why: "it holds no certificate") }
+        guard let first = all.first else { throw .unreadable(what: what, why: "it contains no certificate") }
         leaf = try CertifiedPeer(first, what: what)
         leafDER = first.der
         above = all.dropFirst().map(\.pem)

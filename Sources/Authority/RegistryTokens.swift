@@ -26,7 +26,7 @@ package struct RegistryTokens: Equatable, Sendable {
                 Hexadecimal.isText(fields[2], count: 64)
             else {
                 throw .badLine(
-                    file: file, line: number, why: "a line is `NAME:sha256:HEX`, as `weft ca token` writes it")
+                    file: file, line: number, why: "expected `NAME:sha256:HEX`, as written by `weft ca token`")
             }
             guard hashes.count < Self.entriesMax else {
                 throw .badLine(file: file, line: number, why: "there are more than \(Self.entriesMax) names")

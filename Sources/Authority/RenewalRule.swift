@@ -18,22 +18,22 @@ package enum RenewalRule {
         isListed: Bool = false, now: Int64
     ) -> Decision {
         guard request.isProven(by: proof, of: peer) else {
-            return .refuse("who asks does not have the key of that certificate of `\(peer.name)`")
+            return .refuse("the requester does not have the key of that certificate of `\(peer.name)`")
         }
-        if let reason = denied.isDenied(peer) { return .refuse("`\(peer.name)` is on the deny list: \(reason)") }
+        if let reason = denied.isDenied(peer) { return .refuse("`\(peer.name)` is revoked: \(reason)") }
         switch peer.validity(at: now) {
         case .valid: break
         case .expired: return .refuse("the certificate of `\(peer.name)` has expired; issue one with `weft ca renew`")
-        case .notYet: return .refuse("the certificate of `\(peer.name)` is not yet valid; is a clock wrong?")
+        case .notYet: return .refuse("the certificate of `\(peer.name)` is not yet valid; check the clocks")
         }
         guard peer.role == .node || isListed else {
-            return .refuse("`\(peer.name)` is a client that no `tls.renews` names where the authority's key is")
+            return .refuse("the client `\(peer.name)` is not in `tls.renews` on the node with the CA key")
         }
         if let difference = request.subject.difference(from: peer.subject) {
-            return .refuse("\(difference); only `weft ca issue` changes what a certificate says")
+            return .refuse("\(difference); only `weft ca issue` can change a certificate's contents")
         }
         guard request.publicKey != peer.publicKey else {
-            return .refuse("the key is the old one; a new certificate comes with a new key")
+            return .refuse("the key is unchanged; renewal requires a new key")
         }
         return .grant(peer.subject)
     }

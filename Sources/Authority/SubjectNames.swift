@@ -30,7 +30,7 @@ enum SubjectNames {
         for name in names { try parts.take(name) }
         guard let (role, name) = parts.identity else { throw .unfit(what: what, why: "it names no node or client") }
         guard name == common else {
-            throw .unfit(what: what, why: "it is `\(name)` by its identity and `\(common)` by its subject")
+            throw .unfit(what: what, why: "its identity is `\(name)` but its subject is `\(common)`")
         }
         return CertificateSubject(name: name, role: role, classes: parts.classes, addresses: parts.addresses)
     }
@@ -44,7 +44,7 @@ enum SubjectNames {
         mutating func take(_ name: AlternativeName) throws(AuthorityError) {
             switch name {
             case .dns(let text):
-                guard HostAddress.isDNSName(text) else { throw unfit("`\(shown(text))` is no DNS name") }
+                guard HostAddress.isDNSName(text) else { throw unfit("`\(shown(text))` is not a valid DNS name") }
                 try take(address: .dns(text))
             case .ip(let bytes):
                 guard bytes.count == 4 || bytes.count == 16 else {
@@ -52,7 +52,7 @@ enum SubjectNames {
                 }
                 try take(address: .ip(bytes))
             case .uri(let text): try takeURI(text)
-            case .other: throw unfit("it has an alternative name that is no DNS name, IP address or URI")
+            case .other: throw unfit("it has an alternative name that is not a DNS name, IP address or URI")
             }
         }
 
@@ -66,14 +66,16 @@ enum SubjectNames {
             let rest = text.dropFirst(scheme.count).split(
                 separator: "/", maxSplits: 1, omittingEmptySubsequences: false)
             guard text.hasPrefix(scheme), rest.count == 2, MeshName.problem(String(rest[1])) == nil else {
-                throw unfit("`\(shown(text))` is no identity")
+                throw unfit("`\(shown(text))` is not a valid identity")
             }
             let name = String(rest[1])
             if rest[0] == "class" {
                 guard classes.insert(name).inserted else { throw unfit("it names the class `\(name)` twice") }
                 return
             }
-            guard let role = PeerRole(rawValue: String(rest[0])) else { throw unfit("`\(shown(text))` is no identity") }
+            guard let role = PeerRole(rawValue: String(rest[0])) else {
+                throw unfit("`\(shown(text))` is not a valid identity")
+            }
             guard identity == nil else { throw unfit("it has two identities") }
             identity = (role, name)
         }

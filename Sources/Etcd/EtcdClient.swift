@@ -12,7 +12,7 @@ package final class EtcdClient: Sendable {
 
     /// To be ended with `shutdown`.
     package init(_ configuration: EtcdConfiguration) throws(EtcdSetupError) {
-        guard !configuration.endpoints.isEmpty else { throw EtcdSetupError("no endpoint of etcd is named") }
+        guard !configuration.endpoints.isEmpty else { throw EtcdSetupError("no etcd endpoint is configured") }
         var endpoints: [EtcdEndpoint] = []
         for text in configuration.endpoints {
             endpoints.append(try EtcdEndpoint(text, hasCertificates: configuration.tls != nil))
@@ -109,7 +109,7 @@ package final class EtcdClient: Sendable {
         _ call: EtcdCall, at endpoint: String, _ read: (ArraySlice<UInt8>) -> Value?
     ) async throws -> Value {
         guard let place = try? EtcdEndpoint(endpoint, hasCertificates: exchange.hasCertificates) else {
-            throw call.error(.unreachable, .notApplied, at: endpoint, "it is no endpoint of etcd")
+            throw call.error(.unreachable, .notApplied, at: endpoint, "invalid etcd endpoint")
         }
         return try await ask(call, at: place, read)
     }
@@ -119,7 +119,7 @@ package final class EtcdClient: Sendable {
     ) async throws -> Value {
         let answer = try await exchange.collect(call, at: endpoint)
         guard let value = read(answer) else {
-            throw call.error(.unusable, .unknown, at: endpoint.text, "the answer is not what etcd says")
+            throw call.error(.unusable, .unknown, at: endpoint.text, "malformed etcd response")
         }
         return value
     }

@@ -16,14 +16,14 @@ struct EtcdEndpoint: Hashable, Sendable {
             let (host, port) = Self.parts(rest)
         else {
             throw EtcdSetupError(
-                "\(Refusal.printable(text)) is no endpoint of etcd: write http://HOST:PORT or https://HOST:PORT")
+                "\(Refusal.printable(text)) is not a valid etcd endpoint: use http://HOST:PORT or https://HOST:PORT")
         }
         self.text = text
         self.host = String(host)
         hasTLS = scheme == "https://"
         self.port = port ?? (hasTLS ? 443 : 80)
         guard !hasCertificates || hasTLS else {
-            throw EtcdSetupError("there are certificates for etcd, and its endpoint \(text) is not https")
+            throw EtcdSetupError("etcd certificates are configured, but the endpoint \(text) is not https")
         }
     }
 

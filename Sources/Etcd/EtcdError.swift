@@ -38,7 +38,7 @@ package struct EtcdError: Error, Hashable, CustomStringConvertible, Sendable {
     }
 
     package var description: String {
-        let doubt = outcome == .unknown ? ", and whether it was done is unknown" : ""
+        let doubt = outcome == .unknown ? "; the outcome is unknown" : ""
         return "\(call) at etcd \(endpoint): \(reason)\(doubt)"
     }
 

@@ -69,7 +69,7 @@ final class EtcdLink: ChannelInboundHandler {
     /// - Parameter limit: until the member has spoken.
     func connect(_ tls: TLSContext?, limit: Duration) {
         loop.assumeIsolated().scheduleTask(in: TimeAmount(limit)) { [weak self] in
-            if let self, phase == .connecting { breakOff("it took too long") }
+            if let self, phase == .connecting { breakOff("timed out") }
         }
         ClientBootstrap(group: loop)
             .connectTimeout(TimeAmount(limit))
@@ -147,7 +147,7 @@ final class EtcdLink: ChannelInboundHandler {
             path: "/etcdserverpb.\(call.asked.call.method)",
             headerFields: [.contentType: "application/grpc", .te: "trailers"])
         guard let session, let stream = try? session.request(head, hasBody: true) else {
-            return call.asked.fail(.unreachable, .notApplied, "it takes no more calls")
+            return call.asked.fail(.unreachable, .notApplied, "the connection accepts no more requests")
         }
         session.send(stream, CallAnswer.framed(call.asked.call.body), isLast: true)
         (call.stream, call.sentAt) = (stream, Self.now)
@@ -155,10 +155,10 @@ final class EtcdLink: ChannelInboundHandler {
     }
 
     private func isLate(_ call: CallUnderWay) {
-        guard call.stream != nil else { return call.asked.fail(.unreachable, .notApplied, "no connection in time") }
+        guard call.stream != nil else { return call.asked.fail(.unreachable, .notApplied, "connection timed out") }
         // Nothing at all was heard meanwhile: the host may have gone. Others begin on a new connection.
         if let session, session.heardAt < call.sentAt, phase == .ready { phase = .leaving }
-        call.asked.fail(.timedOut, .unknown, "no answer in time")
+        call.asked.fail(.timedOut, .unknown, "request timed out")
     }
 
     /// Nobody waits for it any more.
@@ -195,7 +195,7 @@ final class EtcdLink: ChannelInboundHandler {
 
     func channelReadComplete(context: ChannelHandlerContext) {
         settle()
-        if tls?.phase == .closedByPeer { breakOff("the other side has closed it") }
+        if tls?.phase == .closedByPeer { breakOff("closed by the server") }
     }
 
     /// Handles what happened and sends what is to be sent.
@@ -213,7 +213,7 @@ final class EtcdLink: ChannelInboundHandler {
             return breakOff("\(error)")
         }
         flush()
-        if phase == .leaving, streams.isEmpty { breakOff("it said goodbye") }
+        if phase == .leaving, streams.isEmpty { breakOff("the server sent GOAWAY") }
     }
 
     private func flush() {
@@ -261,7 +261,7 @@ final class EtcdLink: ChannelInboundHandler {
     private func take(_ piece: [UInt8], _ id: StreamID) {
         guard let call = streams[id] else { return }
         guard call.answer.body.count + piece.count <= answerBytesMax else {
-            return call.asked.fail(.unusable, .unknown, "the answer has more than \(answerBytesMax) bytes")
+            return call.asked.fail(.unusable, .unknown, "the response exceeds \(answerBytesMax) bytes")
         }
         call.answer.take(piece)
     }
@@ -281,14 +281,14 @@ final class EtcdLink: ChannelInboundHandler {
 
     // MARK: The end
 
-    func channelInactive(context: ChannelHandlerContext) { breakOff("the other side has closed it") }
+    func channelInactive(context: ChannelHandlerContext) { breakOff("closed by the server") }
 
     func errorCaught(context: ChannelHandlerContext, error: any Error) { breakOff(Self.words(error)) }
 
     func close() { breakOff("this client was shut down") }
 
     private func brokeRules(_ words: String) {
-        breakOff(phase == .connecting ? "it does not speak HTTP/2 as etcd does" : words)
+        breakOff(phase == .connecting ? "the server does not support gRPC over HTTP/2" : words)
     }
 
     private func breakOff(_ reason: String) {

@@ -16,13 +16,15 @@ package struct MemberFailure: Error, Hashable, CustomStringConvertible {
     package let reason: String
 
     package var description: String {
-        "the voter \(name) of the ledger does not run: \(reason). Its own words are in the node's log"
+        "the ledger voter \(name) is not running: \(reason). See etcd's output in the node's log"
     }
 }
 
 /// The others took it out of the cluster: it can never go on with its data.
-package struct MemberRemoved: Error, Hashable {
+package struct MemberRemoved: Error, Hashable, CustomStringConvertible {
     package init() {}
+
+    package var description: String { "this member was removed from the etcd cluster" }
 }
 
 package struct EtcdMember: Sendable {
@@ -66,7 +68,7 @@ package struct EtcdMember: Sendable {
                 let end = try await runOnce(arguments, isRemoved)
                 if end.isStopped || Task.isCancelled { return }
                 if isRemoved.value.withLock({ $0 }) { throw MemberRemoved() }
-                (reason, code) = ("it ended with code \(end.code)", end.code)
+                (reason, code) = ("it exited with code \(end.code)", end.code)
             } catch is CancellationError {
                 return
             } catch let error as MemberRemoved {

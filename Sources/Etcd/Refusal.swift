@@ -14,11 +14,11 @@ struct Refusal: Error, Hashable {
         self.reason = reason
     }
 
-    static let nonsense = Refusal(.unusable, .unknown, "the answer is not what etcd says")
+    static let nonsense = Refusal(.unusable, .unknown, "malformed etcd response")
 
     /// Of an answer without gRPC's status: a proxy, or no etcd at all. Who knows what it did before.
     init(httpStatus: Int) {
-        self.init(.unusable, .unknown, "it answered with HTTP status \(httpStatus) and not as etcd does")
+        self.init(.unusable, .unknown, "unexpected HTTP status \(httpStatus) instead of an etcd response")
     }
 
     /// `code` is gRPC's.

@@ -44,7 +44,7 @@ import COpenSSL
         var bytes: [UInt8] = []
         for name in protocols {
             guard let count = UInt8(exactly: name.utf8.count), count > 0 else {
-                throw .badSettings("`\(name)` is no ALPN name")
+                throw .badSettings("`\(name)` is not a valid ALPN name")
             }
             bytes.append(count)
             bytes += name.utf8
@@ -94,7 +94,9 @@ import COpenSSL
     private func setVerification() throws(TLSFailure) {
         unsafe SSL_CTX_set_verify(pointer, verifyMode, nil)
         unsafe SSL_CTX_set_verify_depth(pointer, Self.chainLengthMax)
-        guard let store = unsafe SSL_CTX_get_cert_store(pointer) else { throw .badSettings("OpenSSL has no store") }
+        guard let store = unsafe SSL_CTX_get_cert_store(pointer) else {
+            throw .badSettings("OpenSSL has no certificate store")
+        }
         var count = 0
         try unsafe forEachCertificate(inPEM: settings.authorities) { authority throws(TLSFailure) in
             count += 1
@@ -137,12 +139,12 @@ import COpenSSL
             guard used == 1 else { throw .taken() }
             count += 1
         }
-        guard count > 0 else { throw .badSettings("there is no certificate in the certificate's PEM") }
+        guard count > 0 else { throw .badSettings("the certificate's PEM contains no certificate") }
         try unsafe withPrivateKey(inPEM: identity.key) { key throws(TLSFailure) in
             guard unsafe SSL_CTX_use_PrivateKey(pointer, key) == 1, unsafe SSL_CTX_check_private_key(pointer) == 1
             else {
                 ERR_clear_error()
-                throw .badSettings("the private key is not the certificate's")
+                throw .badSettings("the private key does not match the certificate")
             }
         }
     }

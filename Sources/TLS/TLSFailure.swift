@@ -29,16 +29,16 @@ package enum TLSFailure: Error, Hashable, Sendable, CustomStringConvertible {
     package var description: String {
         switch self {
         case .notTLS: "the peer does not speak TLS"
-        case .noCertificate: "the peer showed no certificate"
+        case .noCertificate: "the peer presented no certificate"
         case .expired: "the peer's certificate has expired"
         case .notYetValid: "the peer's certificate is not valid yet: compare the clocks"
-        case .unknownAuthority: "the peer's certificate is signed by an authority that is not trusted here"
+        case .unknownAuthority: "the peer's certificate is signed by an untrusted CA"
         case .wrongName: "the peer's certificate is for another name"
-        case .badCertificate(let reason): "the peer's certificate is refused: \(reason)"
-        case .noCommonVersion: "no version of TLS is common to both sides"
-        case .noCommonProtocol: "no application protocol is common to both sides"
-        case .refusedByPeer(let alert): "the peer refused us: \(alert)"
-        case .truncated: "the connection was cut"
+        case .badCertificate(let reason): "the peer's certificate was rejected: \(reason)"
+        case .noCommonVersion: "no common TLS version"
+        case .noCommonProtocol: "no common application protocol (ALPN)"
+        case .refusedByPeer(let alert): "the peer rejected the connection: \(alert)"
+        case .truncated: "the connection closed unexpectedly"
         case .badSettings(let reason): reason
         case .broken(let reason): "TLS failed: \(reason)"
         }

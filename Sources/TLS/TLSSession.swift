@@ -32,7 +32,7 @@ import COpenSSL
         _ context: TLSContext, peer: TLSPeerName? = nil, output: @escaping (RawSpan) -> Void
     ) throws(TLSFailure) {
         guard peer != nil || context.settings.side == .server else {
-            throw .badSettings("a TLS client must know whom it expects")
+            throw .badSettings("a TLS client needs the expected peer name")
         }
         guard let ssl = unsafe SSL_new(context.pointer) else { throw .taken() }
         self.context = context
@@ -70,7 +70,7 @@ import COpenSSL
             if let name { unsafe weft_SSL_set_tlsext_host_name(ssl, name) }
             isSet = true
         }
-        guard isSet else { throw .badSettings("`\(peer)` can't be expected of a certificate") }
+        guard isSet else { throw .badSettings("`\(peer)` is not a valid name to verify a certificate against") }
     }
 
     /// A client's first message; does nothing at a server.
@@ -149,7 +149,7 @@ import COpenSSL
         guard written == count else {
             try check(written)
             phase = .failed
-            throw .broken("OpenSSL wrote a part only")
+            throw .broken("partial write in OpenSSL")
         }
     }
 

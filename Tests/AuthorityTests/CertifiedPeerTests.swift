@@ -22,25 +22,25 @@ private struct Odd: CustomTestStringConvertible, Sendable {
         .names("it names no node or client", .uri("https://example.com/a")),
         .names("it has two identities", identity, .uri("weft:client/a")),
         .names("it has two identities", identity, identity),
-        .names("`weft:admin/a` is no identity", identity, .uri("weft:admin/a")),
-        .names("`weft:` is no identity", identity, .uri("weft:")),
-        .names("`weft:node` is no identity", .uri("weft:node")),
-        .names("`weft:node/` is no identity", .uri("weft:node/")),
-        .names("`weft:node/A` is no identity", .uri("weft:node/A")),
-        .names("`weft:node/../a` is no identity", .uri("weft:node/../a")),
-        .names("`WEFT:node/a` is no identity", .uri("WEFT:node/a")),
-        .names("`weft:class/x/y` is no identity", identity, .uri("weft:class/x/y")),
+        .names("`weft:admin/a` is not a valid identity", identity, .uri("weft:admin/a")),
+        .names("`weft:` is not a valid identity", identity, .uri("weft:")),
+        .names("`weft:node` is not a valid identity", .uri("weft:node")),
+        .names("`weft:node/` is not a valid identity", .uri("weft:node/")),
+        .names("`weft:node/A` is not a valid identity", .uri("weft:node/A")),
+        .names("`weft:node/../a` is not a valid identity", .uri("weft:node/../a")),
+        .names("`WEFT:node/a` is not a valid identity", .uri("WEFT:node/a")),
+        .names("`weft:class/x/y` is not a valid identity", identity, .uri("weft:class/x/y")),
         .names(
             "it names the class `x` twice", identity, .uri("weft:class/x"),
             .uri("weft:class/x")),
         .names("it names `b.example` twice", identity, .dns("b.example"), .dns("b.example")),
-        .names("`*.example` is no DNS name", identity, .dns("*.example")),
+        .names("`*.example` is not a valid DNS name", identity, .dns("*.example")),
         .names("an IP address has 3 bytes", identity, .ip([1, 2, 3])),
-        .names("it has an alternative name that is no DNS name, IP address or URI", identity, .email("a@b.c")),
+        .names("it has an alternative name that is not a DNS name, IP address or URI", identity, .email("a@b.c")),
         Odd("it has more than 64 alternative names") {
             $0.names = [identity] + (0..<70).map { .dns("n\($0).example") }
         },
-        Odd("it is `a` by its identity and `b` by its subject") { $0.subject = ForeignCertificate.name("b") },
+        Odd("its identity is `a` but its subject is `b`") { $0.subject = ForeignCertificate.name("b") },
         Odd("its subject is not one common name") {
             $0.subject = asn1(0x30, ForeignCertificate.attribute("o", arc: 10), ForeignCertificate.attribute("a"))
         },
@@ -48,23 +48,23 @@ private struct Odd: CustomTestStringConvertible, Sendable {
         Odd("its subject is not one common name") {
             $0.subject = asn1(0x30, ForeignCertificate.attribute("a", tag: 0x14))
         },
-        Odd("it is not of X.509 version 3") { $0.version = [] },
-        Odd("it ends before it begins") { $0.notBefore = asn1(0x18, Array("21000101000000Z".utf8)) },
-        .names("`a?b` is no DNS name", identity, .dns("a\0b")),
-        Odd("it may be the certificate of an authority") { $0.constraints = nil },
-        Odd("it may be the certificate of an authority") {
+        Odd("it is not X.509 version 3") { $0.version = [] },
+        Odd("it expires before it becomes valid") { $0.notBefore = asn1(0x18, Array("21000101000000Z".utf8)) },
+        .names("`a?b` is not a valid DNS name", identity, .dns("a\0b")),
+        Odd("it could be used as a CA certificate") { $0.constraints = nil },
+        Odd("it could be used as a CA certificate") {
             $0.constraints = ForeignCertificate.isCA
         },
-        Odd("its key may be used for more or other things than signing") { $0.keyUsage = nil },
-        Odd("its key may be used for more or other things than signing") {
+        Odd("its key usage is not limited to signing") { $0.keyUsage = nil },
+        Odd("its key usage is not limited to signing") {
             $0.keyUsage = [3, 2, 2, 0x84]
         },
-        Odd("it has other extended key usages than a node has") { $0.usages = nil },
-        Odd("it has other extended key usages than a node has") { $0.usages = [.clientAuth] },
-        Odd("it has other extended key usages than a client has") {
+        Odd("its extended key usages are not those of a node") { $0.usages = nil },
+        Odd("its extended key usages are not those of a node") { $0.usages = [.clientAuth] },
+        Odd("its extended key usages are not those of a client") {
             $0.names = [.uri("weft:client/a")]
         },
-        Odd("it has a critical extension 1.2.3 that nobody here knows") {
+        Odd("it has an unsupported critical extension 1.2.3") {
             $0.other = ForeignCertificate.item([0x2A, 3], [5, 0], isCritical: true)
         },
         Odd("its key or signature is not Ed25519") { $0.publicKeyInfo = p256 },
@@ -106,7 +106,7 @@ private struct Odd: CustomTestStringConvertible, Sendable {
         ]
         for bytes in bad {
             let expected = AuthorityError.unreadable(
-                what: "the peer's certificate", why: "it is no X.509 certificate in DER")
+                what: "the peer's certificate", why: "it is not an X.509 certificate in DER")
             #expect(throws: expected) { try CertifiedPeer(der: bytes) }
         }
         #expect(

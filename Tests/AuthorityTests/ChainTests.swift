@@ -14,7 +14,7 @@ import Testing
         #expect(try await root.problem(leaf, now: testDay + 30 * 86_400 + 1) == "it has expired")
         #expect(
             try await root.problem(leaf, now: testDay - 301)
-                == "its authority's own certificate is not yet valid; is the clock right?")
+                == "its CA certificate is not yet valid; check the clock")
     }
 
     @Test func `that begins later is not believed yet`() async throws {
@@ -22,7 +22,7 @@ import Testing
         let leaf = try mesh.issue("a", .node, now: testDay + 86_400).der
         #expect(
             try await mesh.authority.certificate.problem(leaf, now: testDay)
-                == "it is not yet valid; is the clock right?")
+                == "it is not yet valid; check the clock")
     }
 
     @Test func `of another authority is not believed, whatever that is called`() async throws {
@@ -41,7 +41,7 @@ import Testing
         let leaf = try mesh.issue("a", .node, now: testDay).der
         #expect(
             try await mesh.authority.certificate.problem(leaf, now: testDay + MeshAuthority.lifetime + 1)
-                == "its authority's own certificate has expired")
+                == "its CA certificate has expired")
     }
 
     private typealias Standard = ForeignCertificate.Standard
@@ -91,17 +91,17 @@ import Testing
     @Test func `does not begin at a node's certificate`() throws {
         let mesh = try TestMesh()
         try mesh.issue("a", .node)
-        #expect(throws: AuthorityError.unfit(what: "x", why: "it holds 2 certificates, not one")) {
+        #expect(throws: AuthorityError.unfit(what: "x", why: "it contains 2 certificates, expected one")) {
             try AuthorityCertificate(pem: try CertificateFiles.read(mesh.folder.appending("a.pem")), what: "x")
         }
         let leaf = try CertificateFiles.read(mesh.folder.appending("a.pem")).split(separator: "-----END")[0]
         #expect(
-            throws: AuthorityError.unfit(what: "x", why: "it is not the certificate of a mesh's authority")
+            throws: AuthorityError.unfit(what: "x", why: "it is not a mesh CA certificate")
         ) {
             try AuthorityCertificate(pem: leaf + "-----END CERTIFICATE-----\n", what: "x")
         }
         #expect(
-            throws: AuthorityError.unreadable(what: "x", why: "it holds something else than certificates in PEM")
+            throws: AuthorityError.unreadable(what: "x", why: "it contains something other than PEM certificates")
         ) {
             try AuthorityCertificate(pem: try NodeKey().pem(), what: "x")
         }

@@ -118,7 +118,7 @@ import Testing
         #expect(throws: AuthorityError.locked(path: path.string)) {
             try CertificateFiles.locked(by: path, ownedAs: path, triesMax: 2) { Issue.record("nobody let go of it") }
         }
-        #expect(AuthorityError.locked(path: "a.lock").description.contains("`fuser a.lock` says which one it is"))
+        #expect(AuthorityError.locked(path: "a.lock").description.contains("Find it with `fuser a.lock`"))
     }
 
     @Test func `of two authorities do not fit together`() throws {

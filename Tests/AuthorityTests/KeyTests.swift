@@ -80,7 +80,7 @@ import Testing
             #expect(try OpenSSL(kind + ["-out", path.string]).code == 0)
             #expect(
                 throws: AuthorityError.unreadable(
-                    what: path.string, why: "it is no Ed25519 key in PEM (PKCS#8)")
+                    what: path.string, why: "it is not an Ed25519 key in PEM (PKCS#8)")
             ) { try NodeKey(file: path) }
         }
         for text in [

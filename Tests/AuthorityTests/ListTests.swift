@@ -23,7 +23,7 @@ import Testing
     func `with a line that says nothing clear is refused`(line: String) {
         #expect(
             throws: AuthorityError.badLine(
-                file: "f", line: 2, why: "a line is `serial HEX REASON` or `name NAME REASON`, and this is not")
+                file: "f", line: 2, why: "expected `serial HEX REASON` or `name NAME REASON`")
         ) { try DenyList("name b\n\(line)\n", file: "f") }
     }
 
@@ -85,7 +85,7 @@ import Testing
         for line in ["ann:secret", "ann:$2y$05$abc", "ann:sha256:abc", "Ann:sha256:\(hash)", "ann:md5:\(hash)", ":"] {
             #expect(
                 throws: AuthorityError.badLine(
-                    file: "users", line: 1, why: "a line is `NAME:sha256:HEX`, as `weft ca token` writes it")
+                    file: "users", line: 1, why: "expected `NAME:sha256:HEX`, as written by `weft ca token`")
             ) { try RegistryTokens(line, file: "users") }
         }
         #expect(throws: AuthorityError.badLine(file: "users", line: 3, why: "`ann` has two tokens")) {

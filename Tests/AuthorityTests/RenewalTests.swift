@@ -37,7 +37,7 @@ import Testing
     }
 
     @Test func `that changes anything is refused, with what it is`() throws {
-        let rest = "; only `weft ca issue` changes what a certificate says"
+        let rest = "; only `weft ca issue` can change a certificate's contents"
         func subject(
             _ name: String = "a", _ role: PeerRole = .node, _ classes: [String] = ["ci"],
             _ addresses: [String] = ["10.0.0.1"]
@@ -45,37 +45,37 @@ import Testing
             try CertificateSubject(
                 name: name, role: role, classes: classes, addresses: addresses.map { try HostAddress($0) })
         }
-        #expect(try decide(subject("b")) == .refuse("the name `a` became `b`" + rest))
-        #expect(try decide(subject("a", .client)) == .refuse("the role `node` became `client`" + rest))
+        #expect(try decide(subject("b")) == .refuse("the name changed from `a` to `b`" + rest))
+        #expect(try decide(subject("a", .client)) == .refuse("the role changed from `node` to `client`" + rest))
         #expect(
             try decide(subject("a", .node, ["ci", "release"]))
-                == .refuse("the classes `ci` became `ci, release`" + rest))
-        #expect(try decide(subject("a", .node, [])) == .refuse("the classes `ci` became ``" + rest))
+                == .refuse("the classes changed from `ci` to `ci, release`" + rest))
+        #expect(try decide(subject("a", .node, [])) == .refuse("the classes changed from `ci` to ``" + rest))
         #expect(
             try decide(subject("a", .node, ["ci"], ["10.0.0.2"]))
-                == .refuse("the addresses `10.0.0.1, a` became `10.0.0.2, a`" + rest))
+                == .refuse("the addresses changed from `10.0.0.1, a` to `10.0.0.2, a`" + rest))
     }
 
     @Test func `by who may not is refused`() throws {
         #expect(
-            try decide(peer.subject, denied: "name a stolen") == .refuse("`a` is on the deny list: stolen"))
+            try decide(peer.subject, denied: "name a stolen") == .refuse("`a` is revoked: stolen"))
         #expect(
             try decide(peer.subject, denied: "serial \(peer.serial)")
-                == .refuse("`a` is on the deny list: no reason given"))
+                == .refuse("`a` is revoked: no reason given"))
         #expect(
             try decide(peer.subject, now: peer.notAfter + 1)
                 == .refuse("the certificate of `a` has expired; issue one with `weft ca renew`"))
         #expect(
             try decide(peer.subject, now: peer.notBefore - 1)
-                == .refuse("the certificate of `a` is not yet valid; is a clock wrong?"))
+                == .refuse("the certificate of `a` is not yet valid; check the clocks"))
         let client = try mesh.issue("ci", .client, now: testDay).peer
         #expect(
             try decide(client.subject, from: client)
-                == .refuse("`ci` is a client that no `tls.renews` names where the authority's key is"))
+                == .refuse("the client `ci` is not in `tls.renews` on the node with the CA key"))
         let key = try NodeKey(file: mesh.folder.appending("a.key"))
         #expect(
             try decide(peer.subject, key: key)
-                == .refuse("the key is the old one; a new certificate comes with a new key"))
+                == .refuse("the key is unchanged; renewal requires a new key"))
     }
 
     /// Certificates are known to all: results and records bear them.
@@ -88,7 +88,7 @@ import Testing
         for proof in proofs {
             #expect(
                 RenewalRule.decide(request, from: peer, proof: proof, denied: DenyList(), now: testDay)
-                    == .refuse("who asks does not have the key of that certificate of `a`"))
+                    == .refuse("the requester does not have the key of that certificate of `a`"))
         }
     }
 
@@ -112,7 +112,7 @@ import Testing
         #expect(good.subject == peer.subject)
         #expect(try OpenSSL(base + names + ["-addext", "basicConstraints=CA:TRUE"]).code == 0)
         let expected = AuthorityError.unfit(
-            what: "the certificate request", why: "it asks for something else than names")
+            what: "the certificate request", why: "it requests something other than names")
         #expect(throws: expected) {
             try CertificateRequest(der: [UInt8](Data(contentsOf: URL(fileURLWithPath: path))))
         }

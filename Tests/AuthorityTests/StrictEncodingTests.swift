@@ -72,7 +72,7 @@ private struct Malformed: CustomTestStringConvertible, Sendable {
 
     @Test(arguments: Malformed.certificates)
     fileprivate func `rejects a malformed certificate`(malformed: Malformed) throws {
-        try expectUnreadable(malformed, why: "it is no X.509 certificate in DER")
+        try expectUnreadable(malformed, why: "it is not an X.509 certificate in DER")
     }
 
     @Test(arguments: Malformed.extensions)
@@ -90,7 +90,7 @@ private struct Malformed: CustomTestStringConvertible, Sendable {
         #expect(!mesh.authority.certificate.hasSigned(issued.der + [0]))
         let request = try CertificateRequest(issued.peer.subject, key: NodeKey()).der
         let expected = AuthorityError.unreadable(
-            what: "the certificate request", why: "it is no PKCS#10 request in DER")
+            what: "the certificate request", why: "it is not a PKCS#10 request in DER")
         for bytes in [padded(request), request + [0]] {
             #expect(throws: expected) { try CertificateRequest(der: bytes) }
         }
@@ -110,7 +110,7 @@ private struct Malformed: CustomTestStringConvertible, Sendable {
         }
         #expect(try CertificateRequest(der: request()).publicKey == key.publicKey)
         let expected = AuthorityError.unreadable(
-            what: "the certificate request", why: "it is no PKCS#10 request in DER")
+            what: "the certificate request", why: "it is not a PKCS#10 request in DER")
         for bytes in try [request(version: 1), request(attributesTag: 0x80)] {
             #expect(throws: expected) { try CertificateRequest(der: bytes) }
         }
@@ -126,7 +126,7 @@ private struct Malformed: CustomTestStringConvertible, Sendable {
         let header = [lines[0], "Comment: a", ""] + lines[1...]
         let notBase64 = [lines[0], "!" + lines[1].dropFirst()] + lines[2...]
         let empty = [lines[0], lines[lines.count - 1]]
-        let expected = AuthorityError.unreadable(what: "x", why: "it holds something else than certificates in PEM")
+        let expected = AuthorityError.unreadable(what: "x", why: "it contains something other than PEM certificates")
         for bad in [long, header, notBase64, empty, Array(lines.dropLast())] {
             #expect(throws: expected) { try AuthorityCertificate(pem: bad.joined(separator: "\n"), what: "x") }
         }

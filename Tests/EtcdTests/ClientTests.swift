@@ -60,7 +60,7 @@ import Testing
             try await StrangeServer.run(.answer(Self.done)) { good in
                 let error = try await putError([other.endpoint])
                 #expect(error?.kind == .unreachable && error?.outcome == .notApplied, "\(String(describing: error))")
-                #expect(error?.description.hasSuffix("it does not speak HTTP/2 as etcd does") == true)
+                #expect(error?.description.hasSuffix("the server does not support gRPC over HTTP/2") == true)
                 #expect(try await putError([other.endpoint, good.endpoint]) == nil)
             }
         }
@@ -148,7 +148,7 @@ import Testing
         try await StrangeServer.run(.answer([UInt8](repeating: 0, count: 60_000))) { server in
             let error = try await putError([server.endpoint]) { $0.bounds.answerBytesMax = 50_000 }
             #expect(error?.kind == .unusable && error?.outcome == .unknown, "\(String(describing: error))")
-            #expect(error?.reason == "the answer has more than 50000 bytes")
+            #expect(error?.reason == "the response exceeds 50000 bytes")
         }
     }
 
@@ -164,7 +164,7 @@ import Testing
         try await StrangeServer.run(.status("404")) { server in
             let error = try await putError([server.endpoint])
             #expect(error?.kind == .unusable && error?.outcome == .unknown)
-            #expect(error?.reason == "it answered with HTTP status 404 and not as etcd does")
+            #expect(error?.reason == "unexpected HTTP status 404 instead of an etcd response")
         }
     }
 

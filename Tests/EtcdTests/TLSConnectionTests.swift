@@ -35,7 +35,7 @@ struct `TLS to etcd` {
                 // Without certificates the host's CAs are trusted, and the cluster's is none of them.
                 for tls in [try Self.tls(trusting: other, as: cluster), nil] {
                     let reason = try await Self.rejection(at: cluster.endpoints, tls)
-                    #expect(reason.hasSuffix("signed by an authority that is not trusted here"))
+                    #expect(reason.hasSuffix("signed by an untrusted CA"))
                 }
                 // In TLS 1.3 this rejection comes after the client's handshake has ended.
                 _ = try await Self.rejection(at: cluster.endpoints, Self.tls(trusting: cluster, as: other))

@@ -147,7 +147,7 @@ import Testing
             certificates: certificates.bytes(of: "node-1.pem"), key: certificates.bytes(of: "node-2.key"))
         #expect(
             failure(.peers(.server, identity: other, authorities: mesh))
-                == .badSettings("the private key is not the certificate's"))
+                == .badSettings("the private key does not match the certificate"))
         #expect(
             failure(.peers(.server, identity: nil, authorities: mesh))
                 == .badSettings("a TLS server needs a certificate"))

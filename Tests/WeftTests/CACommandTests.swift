@@ -164,14 +164,17 @@ private final class CAFolder: Sendable {
     @Test func `refuses what can be no mesh`() async throws {
         let folder = try CAFolder()
         let mistakes = [
-            (["--node", "A=10.0.0.1"], "`A` is no name for a node, client or class: only a-z, 0-9, dots and dashes"),
+            (
+                ["--node", "A=10.0.0.1"],
+                "`A` is not a valid node, client or class name: only a-z, 0-9, dots and dashes"
+            ),
             (["--node", "a=10.0.0.300"], "`10.0.0.300` is neither an IP address nor a DNS name."),
             (["--node", "a=10.0.0.1,"], "`` is neither an IP address nor a DNS name."),
             (["--node", "a=10.0.0.1", "--node", "a=10.0.0.2"], "duplicate name `a`:"),
             (["--node", "a=10.0.0.1", "--node", "b=10.0.0.1"], "two nodes have the same address 10.0.0.1."),
             (["--node", "a=10.0.0.1", "--client", "a"], "duplicate name `a`:"),
-            (["--client", "ci=x y"], "`x y` is no name for a node, client or class"),
-            (["--name", "Mesh"], "`Mesh` is no name for a node, client or class"),
+            (["--client", "ci=x y"], "`x y` is not a valid node, client or class name"),
+            (["--name", "Mesh"], "`Mesh` is not a valid node, client or class name"),
         ]
         for (words, message) in mistakes {
             let command = try CAInitCommand.parse(words + ["--dir", folder.mesh])

@@ -108,7 +108,7 @@ import Testing
         let old = try folder.issue("b", ago: 4_000).der
         #expect(refusal(node.answer(try folder.query("b", after: old), from: b)).contains("has expired"))
         let noise = CertificateQuery(request: [1, 2, 3], certificate: mine, signature: [])
-        #expect(refusal(node.answer(noise, from: b)).contains("no PKCS#10 request"))
+        #expect(refusal(node.answer(noise, from: b)).contains("not a PKCS#10 request"))
         #expect(refusal(node.answer(CertificateQuery(request: [], certificate: [], signature: []), from: b)) != "")
     }
 
@@ -174,7 +174,7 @@ import Testing
         }
         for renews in [[], [Principal.node("ci"), Principal.client("ann")]] {
             let node = try folder.certificates(of: "a", withKey: true, renews: renews)
-            #expect(refusal(node.answer(query, from: ci)).contains("no `tls.renews` names"))
+            #expect(refusal(node.answer(query, from: ci)).contains("is not in `tls.renews`"))
         }
     }
 
@@ -283,7 +283,7 @@ import Testing
         #expect(
             throws: AuthorityError.unfit(
                 what: files.key.string,
-                why: "it is not the key of \(files.certificate); `weft ca renew` makes a new pair")
+                why: "it is not the key of \(files.certificate); `weft ca renew` creates a new pair")
         ) { try files.readPair() }
         withExtendedLifetime(folder) {}
     }
