@@ -156,7 +156,7 @@ let modules: [Target] = [
         of: "Registry",
         with: ["Digests", "Images", .http, .logging, .nioCore, .nioHTTP1, .nioPosix, .subprocess, .system]),
     .target(
-        name: "EtcdTesting", dependencies: ["Etcd", .system], path: "Tests/EtcdTesting",
+        name: "EtcdTesting", dependencies: ["Etcd", "TestSupport", .system], path: "Tests/EtcdTesting",
         swiftSettings: .house),
     tests(of: "Etcd", with: ["EtcdTesting", .system]),
     .target(

@@ -4,6 +4,7 @@ import Foundation
 import Glibc
 import Synchronization
 import SystemPackage
+import TestSupport
 
 package final class RealCluster: Sendable {
     package let configurations: [MemberConfiguration]
@@ -106,10 +107,8 @@ package final class RealCluster: Sendable {
     package func waitUntilReady() async throws {
         for index in configurations.indices {
             let client = try client([index])
-            for attempt in 0... {
-                if try await client.isHealthy(limit: .seconds(2)) { break }
-                guard attempt < 600 else { throw NotReady(words: lastWords) }
-                try await ContinuousClock().sleep(for: .milliseconds(100))
+            try await waitUntil("m\(index) is healthy; last log lines: \(lastWords)", interval: .milliseconds(20)) {
+                try await client.isHealthy(limit: .seconds(2))
             }
             try await client.shutdown()
         }
