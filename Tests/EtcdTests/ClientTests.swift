@@ -28,7 +28,7 @@ import Testing
     }
 
     /// Nobody listens there.
-    private static let nobody = "http://127.0.0.1:1"
+    private static let nobody = "http://127.0.0.1:\(ClosedPort.number)"
     /// A header with the revision 5.
     private static let done: [UInt8] = [0x0A, 2, 0x18, 5]
 

@@ -147,11 +147,12 @@ struct `Three members` {
             // etcd takes none before all have been connected for some seconds.
             var added: EtcdPeer?
             try await waitUntil("the learner is added", timeout: .seconds(120), interval: .milliseconds(200)) {
-                added = try? await client.addMember(peerURLs: ["http://127.0.0.1:1"], asLearner: true)
+                added = try? await client.addMember(
+                    peerURLs: ["http://127.0.0.1:\(ClosedPort.number)"], asLearner: true)
                 return added != nil
             }
             let learner = try #require(added)
-            #expect(learner.isLearner && learner.peerURLs == ["http://127.0.0.1:1"])
+            #expect(learner.isLearner && learner.peerURLs == ["http://127.0.0.1:\(ClosedPort.number)"])
             #expect(try await client.members().count == 4)
             // It has no data.
             await #expect(throws: EtcdError.self) { try await client.promoteMember(learner.id) }

@@ -281,7 +281,8 @@ import Transport
         let bytes = Self.blob.part(1)
         #expect(try arriving.put(bytes, as: 1, expecting: BlobDigest(of: bytes)))
         let fetch = PartsFetch(
-            arriving, claimer: .init(name: "maker", address: PeerAddress(host: "127.0.0.1", port: 1)), name: "a")
+            arriving, claimer: .init(name: "maker", address: PeerAddress(host: "127.0.0.1", port: ClosedPort.number)),
+            name: "a")
         func part(_ range: Range<Int64>) -> FilePart? { node.layers.arriving.part(Self.blob.digest, { _ in range })?.0 }
         #expect(part(parts.bytes(of: 1)) == nil, "nobody fetches it")
         node.layers.arriving.begin(fetch)

@@ -20,7 +20,9 @@ import Testing
         })
         let desk = NodeDesk.open(script, on: far.links.system)
         // Nobody listens there.
-        let near = (0..<20).map { NodePlace(name: "n\($0)", address: PeerAddress(host: "127.0.0.1", port: 1)) }
+        let near = (0..<20).map {
+            NodePlace(name: "n\($0)", address: PeerAddress(host: "127.0.0.1", port: ClosedPort.number))
+        }
         let places = near + [NodePlace(name: far.name, address: far.address)]
         let contexts = PeerContexts(store: node.store, links: node.links) { places }
         try await nodes.running {
