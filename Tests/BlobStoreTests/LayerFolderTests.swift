@@ -6,6 +6,7 @@ import Glibc
 import Layers
 import Synchronization
 import SystemPackage
+import TestSupport
 import Testing
 
 @testable import BlobStore
@@ -304,7 +305,7 @@ import Testing
         #expect(try layers.overlayLowerPaths([above, below]).count == 2)
     }
 
-    @Test func `longer than the kernel takes are flattened in blocks`() throws {
+    @Test(.tags(.slow)) func `longer than the kernel takes are flattened in blocks`() throws {
         let scratch = try Scratch()
         let layers = scratch.store.layers
         let diffIDs = try (0..<401).map { try scratch.adopt(["f\($0)": "\($0)", "same": "\($0)"]).diffID }

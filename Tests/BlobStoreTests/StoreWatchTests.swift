@@ -72,11 +72,14 @@ import Testing
         #expect(try watch.news().held == [.step(gone)])
         let text = try String(contentsOfFile: "/proc/sys/fs/inotify/max_queued_events", encoding: .utf8)
         let kept = Int(text.trimmingCharacters(in: .whitespacesAndNewlines)) ?? 16_384
-        for number in 0...kept {
-            let name = BlobDigest(of: Array("\(number)".utf8)).hex
-            let path = scratch.store.root.appending("blobs/sha256").appending(name)
-            try FileDescriptor.open(path, .writeOnly, options: [.create], permissions: [.ownerRead]).close()
+        // Each rename queues two events, and is much cheaper than a new file.
+        let paths = [UInt8(0), 1].map {
+            scratch.store.root.appending("blobs/sha256").appending(BlobDigest(of: [$0]).hex)
         }
+        try FileDescriptor.open(paths[0], .writeOnly, options: [.create], permissions: [.ownerRead]).close()
+        let names = paths.map(\.string)
+        let failures = (0...kept).count { unsafe rename(names[$0 % 2], names[1 - $0 % 2]) != 0 }
+        #expect(failures == 0)
         try scratch.store.steps.remove(gone)
         let step = StageDigest(of: ["last"])
         try scratch.store.steps.write(step, [1])

@@ -235,9 +235,7 @@ import Testing
 
     @Test func `a sparse map without end is not read to memory`() throws {
         let scratch = try Scratch()
-        let map =
-            [UInt8](repeating: 0, count: 0) + Array("4000000\n".utf8)
-            + Array(repeating: Array("0\n0\n".utf8), count: 4_000_000).joined()
+        let map = Array(("4000000\n" + String(repeating: "0\n0\n", count: 4_000_000)).utf8)
         let attack = TarBytes.of {
             $0.addPax([
                 ("GNU.sparse.major", "1"), ("GNU.sparse.minor", "0"), ("GNU.sparse.name", "s"),

@@ -2,6 +2,7 @@
 import Foundation
 import Layers
 import SystemPackage
+import TestSupport
 import Testing
 
 @Suite(.serialized, Privilege.trait) struct `Mutated layers` {
@@ -64,7 +65,7 @@ import Testing
         }
     }
 
-    @Test(arguments: try Self.seeds())
+    @Test(.tags(.slow), arguments: try Self.seeds())
     func `never touch anything outside`(_ name: String) throws {
         let bytes = Array(try Data(contentsOf: Self.inputs.appending(path: name)))
         let scratch = try Scratch()
@@ -84,7 +85,7 @@ import Testing
         }
     }
 
-    @Test(arguments: try Self.seeds())
+    @Test(.tags(.slow), arguments: try Self.seeds())
     func `compressed never crash the inflater`(_ name: String) throws {
         let bytes = Array(try Data(contentsOf: Self.inputs.appending(path: name)))
         let scratch = try Scratch()

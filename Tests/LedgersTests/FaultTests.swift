@@ -134,7 +134,7 @@ struct Proposers: Sendable {
 @Suite(
     .tags(.io), .enabled(if: RealCluster.isExpected, Comment(rawValue: RealCluster.missing)), .timeLimit(.minutes(5)))
 struct `Proposers of three voters` {
-    @Test func `publish each thing once while leaders are killed`() async throws {
+    @Test(.tags(.slow)) func `publish each thing once while leaders are killed`() async throws {
         var timeouts = EtcdTimeouts()
         timeouts.call = .seconds(3)
         timeouts.connect = .seconds(1)

@@ -110,7 +110,7 @@ struct `Leases of a mesh` {
         }
     }
 
-    @Test func `wait for a quorum, and lose nothing meanwhile`() async throws {
+    @Test(.tags(.slow)) func `wait for a quorum, and lose nothing meanwhile`() async throws {
         try await Self.withLeases { leases, _, cluster in
             let (held, released) = (try Self.lock(1), try Self.lock(2))
             let first = try await leases.acquire(held, LockWish())
@@ -142,7 +142,7 @@ struct `Leases of a mesh` {
         }
     }
 
-    @Test func `are known for longer than what etcd remembers at once`() async throws {
+    @Test(.tags(.slow)) func `are known for longer than what etcd remembers at once`() async throws {
         try await Self.withLeases { _, client, _ in
             // etcd keeps it for twice as long, 10 s: as long as the lock's own lease, and not as long as it is held here.
             let leases = Self.leases(client, heldMemory: .seconds(5))

@@ -15,7 +15,7 @@ import Testing
         }
     }
 
-    @Test func `form from one address`() {
+    @Test(.tags(.slow)) func `form from one address`() {
         Seeds.check(Seeds.first(8)) { seed in
             var mesh = SimulatedMesh(count: 2 + Int(seed * 5 % 80), seed: seed, knowsAll: false)
             let seconds = mesh.seconds(atMost: 60) { $0.agree() }
@@ -23,7 +23,7 @@ import Testing
         }
     }
 
-    @Test func `know in bounded time that a node is dead`() {
+    @Test(.tags(.slow)) func `know in bounded time that a node is dead`() {
         Seeds.check(Seeds.first(8)) { seed in
             let count = 3 + Int(seed * 27 % 200)
             var mesh = SimulatedMesh(count: count, seed: seed)
@@ -41,7 +41,7 @@ import Testing
         }
     }
 
-    @Test func `of healed partitions become one`() {
+    @Test(.tags(.slow)) func `of healed partitions become one`() {
         Seeds.check(Seeds.first(6)) { seed in
             let count = 6 + Int(seed * 7 % 60)
             var mesh = SimulatedMesh(count: count, seed: seed)
@@ -104,7 +104,7 @@ import Testing
         }
     }
 
-    @Test func `send few bytes, however many they are`() {
+    @Test(.tags(.slow)) func `send few bytes, however many they are`() {
         var rates: [Int] = []
         for count in [10, 100, 300] {
             var mesh = SimulatedMesh(count: count, seed: 7)
@@ -128,7 +128,7 @@ import Testing
     }
 
     /// Each false suspicion is news for all: when they are many, thousands of nodes have no room for refutations.
-    @Test func `that lose one packet in five suspect few`() {
+    @Test(.tags(.slow)) func `that lose one packet in five suspect few`() {
         Seeds.check(Seeds.first(3)) { seed in
             var mesh = SimulatedMesh(count: 300, seed: seed)
             mesh.usesBytes = false

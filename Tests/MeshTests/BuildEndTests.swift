@@ -7,6 +7,7 @@ import Projects
 import Reports
 import Scheduling
 import Stages
+import TestSupport
 import Testing
 
 @Suite struct `Dependencies between images` {
@@ -170,7 +171,7 @@ import Testing
 }
 
 @Suite struct `Large builds` {
-    @Test func `a chain of 10,000 stages, and reuse of it`() {
+    @Test(.tags(.slow)) func `a chain of 10,000 stages, and reuse of it`() {
         var project = DrawnProject(.staged("app", .base("alpine")))
         project.images[0].stages += (1...10_000).map { .run("\($0)") }
         var story = Teller(project)

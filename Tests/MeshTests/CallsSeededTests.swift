@@ -6,7 +6,7 @@ import TestSupport
 import Testing
 
 @Suite struct `Seeded calls` {
-    @Test func `end, whatever happens to the link`() {
+    @Test(.tags(.slow)) func `end, whatever happens to the link`() {
         let ends = Mutex<[String: Int]>([:])
         Seeds.check { seed in
             do {

@@ -26,12 +26,12 @@ import Testing
     }
 
     /// Also while homes die and move.
-    @Test func `build each stage once where live nodes agree`() {
+    @Test(.tags(.slow)) func `build each stage once where live nodes agree`() {
         let ends = Self.tell(.agreeing)
         if Seeds.all.count >= 100 { #expect(Set(ends.keys).isSuperset(of: ["made", "failed", "taken", "cancelled"])) }
     }
 
-    @Test func `end, whatever happens`() {
+    @Test(.tags(.slow)) func `end, whatever happens`() {
         let ends = Self.tell(.wild)
         if Seeds.all.count >= 100 { #expect(Set(ends.keys).isSuperset(of: ["made", "failed", "taken", "cancelled"])) }
     }

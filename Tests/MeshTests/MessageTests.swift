@@ -1,6 +1,7 @@
 // Messages come back as they were sent, take what newer versions add, and refuse everything else with a reason.
 import Mesh
 import MeshSimulation
+import TestSupport
 import Testing
 
 @Suite struct `Messages` {
@@ -107,7 +108,7 @@ import Testing
         #expect(Self.error(DrainReason.self, reason.encoded).hasPrefix("text has 1048577 bytes"))
     }
 
-    @Test func `change in any byte and never trap`() throws {
+    @Test(.tags(.slow)) func `change in any byte and never trap`() throws {
         for seed in UInt64(0)..<40 {
             var drawing = MessageDrawing(seed: seed)
             for message in drawing.all() { Self.mutate(message, &drawing.random) }

@@ -11,7 +11,7 @@ import Testing
         Self.check(.builtTwice)
     }
 
-    @Test func `broken publications, other builders and lost steps cost work and never a build`() {
+    @Test(.tags(.slow)) func `broken publications, other builders and lost steps cost work and never a build`() {
         Self.check(.harmlessHistory)
     }
 
@@ -23,13 +23,13 @@ import Testing
 
     @Test func `a build that is stopped ends, and nothing goes on`() { Self.check(.stoppedBuild) }
 
-    @Test func `two builders of one project agree on every image`() { Self.check(.twoBuilders) }
+    @Test(.tags(.slow)) func `two builders of one project agree on every image`() { Self.check(.twoBuilders) }
 
     @Test func `nodes die and come back, and the build is done all the same`() { Self.check(.dyingNodes) }
 
     @Test func `checks build nothing`() { Self.check(.checks) }
 
-    @Test func `the same seed gives the same trace`() throws {
+    @Test(.tags(.slow)) func `the same seed gives the same trace`() throws {
         for seed in Seeds.first(50) {
             let traces = try (0..<2).map { _ in try SeededStory.wildHistory.tell(seed).lines }
             #expect(traces[0] == traces[1])

@@ -3,6 +3,7 @@ import Foundation
 import Mesh
 import MeshSimulation
 import Synchronization
+import TestSupport
 import Testing
 
 @Suite struct `The story of a seed` {
@@ -24,7 +25,7 @@ import Testing
         }
     }
 
-    @Test func `is the same in another process`() throws {
+    @Test(.tags(.slow)) func `is the same in another process`() throws {
         let lines = try Self.told()
         if let path = ProcessInfo.processInfo.environment[Self.variable] {
             return try lines.joined(separator: "\n").write(toFile: path, atomically: true, encoding: .utf8)

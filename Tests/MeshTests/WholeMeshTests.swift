@@ -12,13 +12,15 @@ import Testing
 
     @Test func `build for several people, and each step once`() { Self.check(.calmMesh) }
 
-    @Test func `get over whatever happens to nodes, links and disks`() { Self.check(.wildMesh) }
+    @Test(.tags(.slow)) func `get over whatever happens to nodes, links and disks`() { Self.check(.wildMesh) }
 
-    @Test func `lose a node at any moment`() { Self.check(.killedNode) }
+    @Test(.tags(.slow)) func `lose a node at any moment`() { Self.check(.killedNode) }
 
-    @Test func `build on for a client whose network was away`() { Self.check(.awayClient) }
+    @Test(.tags(.slow)) func `build on for a client whose network was away`() { Self.check(.awayClient) }
 
-    @Test func `of fifty nodes build for several people, and each step once`() { Self.check(.greatMesh, 1) }
+    @Test(.tags(.slow)) func `of fifty nodes build for several people, and each step once`() {
+        Self.check(.greatMesh, 1)
+    }
 
     /// The rules find what they are for.
     @Test func `are seen to build twice where homes forget who builds`() {

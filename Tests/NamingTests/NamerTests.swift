@@ -2,6 +2,7 @@
 import Digests
 import Naming
 import Stages
+import TestSupport
 import Testing
 
 @Suite struct `Naming step by step` {
@@ -82,7 +83,7 @@ import Testing
         #expect(namer.waiting.isEmpty)
     }
 
-    @Test func `a chain of 10,000 instructions is named from one end to the other`() throws {
+    @Test(.tags(.slow)) func `a chain of 10,000 instructions is named from one end to the other`() throws {
         let text = "FROM alpine\n" + (0..<10_000).map { "LABEL number=\($0)\n" }.joined()
         let image = try lower(recipe(text, staged: true))
         let named = NamedStages(image)

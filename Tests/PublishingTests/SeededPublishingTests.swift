@@ -32,7 +32,7 @@ import Testing
     }
 
     /// A story takes seconds here: Tests/Simulation/run tells thousands.
-    @Test func `of a mesh in which everything fails keeps the same rules`() {
+    @Test(.tags(.slow)) func `of a mesh in which everything fails keeps the same rules`() {
         Seeds.check(Seeds.first(3)) { SeededStory.publishingInWildMesh.trouble(seed: $0) }
     }
 

@@ -40,6 +40,7 @@ import Testing
     }
 
     @Test(
+        .tags(.slow),
         .enabled(
             if: Programs.areExpected("docker", "dockerd", "skopeo") && geteuid() == 0, "docker or root is missing"))
     func `pull and push with a login: docker`() async throws {

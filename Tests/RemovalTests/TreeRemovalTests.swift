@@ -3,6 +3,7 @@ import CLinux
 import Glibc
 import Removal
 import SystemPackage
+import TestSupport
 import Testing
 
 @Suite struct `Removals` {
@@ -50,7 +51,9 @@ import Testing
     private static let movedCount = 20
 
     /// What is moved bears a name of the tree where it comes to: who goes up from it by `..` alone takes the canaries.
-    @Test func `stay in the tree when its folders are moved away and links take their names`() async throws {
+    @Test(.tags(.slow)) func `stay in the tree when its folders are moved away and links take their names`()
+        async throws
+    {
         let (scratch, numbers) = (try Scratch(), 0..<Self.movedCount)
         for number in numbers { try scratch.write("outside/\(number)/canary") }
         for _ in 0..<20 {

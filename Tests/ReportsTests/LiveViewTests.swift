@@ -1,5 +1,6 @@
 // The live view, drawn: its bytes go to a small terminal, and the terminal's screen is what counts.
 import Stages
+import TestSupport
 import Testing
 
 @testable import Reports
@@ -121,7 +122,7 @@ import Testing
         #expect(next.hasPrefix("\r\u{1B}[1ABuilding"))
     }
 
-    @Test(arguments: 1...40)
+    @Test(.tags(.slow), arguments: 1...40)
     func `never breaks the screen, whatever happens`(seed: Int) throws {
         var random = SeededNumbers(seed: UInt64(seed))
         let columns = [20, 33, 80, 140][seed % 4]

@@ -9,7 +9,7 @@ import Testing
 
 extension `A network of its own` {
     @Suite(.serialized) struct `from a pool` {
-        @Test(.timeLimit(.minutes(5)), arguments: Ground.runtimes)
+        @Test(.tags(.slow), .timeLimit(.minutes(5)), arguments: Ground.runtimes)
         func `is there for one step after another`(_ name: String) async throws {
             let world = try await NodeWorld()
             let pool = try world.pool()

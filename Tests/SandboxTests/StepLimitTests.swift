@@ -46,7 +46,7 @@ private let controllers = Set(Cgroup.controllers()).union(LegacyGroups.controlle
         try expectNothing(step)
     }
 
-    @Test(.enabled(if: controllers.contains("memory")), .timeLimit(.minutes(5)), arguments: Ground.ways)
+    @Test(.tags(.slow), .enabled(if: controllers.contains("memory")), .timeLimit(.minutes(5)), arguments: Ground.ways)
     func `of memory that steps share holds for all of them, and is told from their own`(_ name: String) async throws {
         let step = try StepWorld(name)
         let stateRoot = step.stateRoot + step.world.path.suffix(6)
@@ -85,7 +85,7 @@ private let controllers = Set(Cgroup.controllers()).union(LegacyGroups.controlle
         #expect(LegacyGroups.remaining(id: group.name) == [])
     }
 
-    @Test(.enabled(if: controllers.contains("cpu")), arguments: Ground.ways)
+    @Test(.tags(.slow), .enabled(if: controllers.contains("cpu")), arguments: Ground.ways)
     func `of processors is set where the step runs`(_ name: String) async throws {
         let step = try StepWorld(name)
         let result = try await step.run("i=0; while [ $i -lt 300000 ]; do i=$((i+1)); done; echo end") {

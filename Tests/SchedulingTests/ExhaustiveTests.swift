@@ -1,11 +1,12 @@
 // Every small case: all graphs of up to four stages, all slot counts, all sets of failing stages, all orders of reports.
 
+import TestSupport
 import Testing
 
 @testable import Scheduling
 
 @Suite struct `All small graphs` {
-    @Test(arguments: [true, false], [true, false])
+    @Test(.tags(.slow), arguments: [true, false], [true, false])
     func `every order of reports ends right`(keepGoing: Bool, chainable: Bool) {
         var ends = 0
         for count in 1...4 {

@@ -22,7 +22,7 @@ import Testing
         }
     }
 
-    @Test func `without keepGoing every stage of a failed build is done, failed or skipped`() {
+    @Test(.tags(.slow)) func `without keepGoing every stage of a failed build is done, failed or skipped`() {
         Seeds.check { seed in
             var story = Story(seed: seed &+ 20_000_000, faults: .stages(keepGoing: false))
             story.run()
