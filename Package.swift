@@ -11,6 +11,7 @@ let modules: [Target] = [
     library("CYAML", pkgConfig: "yaml-0.1", apt: "libyaml-dev"),
     .target(name: "CLinux"),
     .target(name: "CKeccak"),
+    .target(name: "CCurl"),
 
     // Values: what a build is. No clock, disk, network, actor or lock.
     module("Digests", uses: ["CKeccak", "COpenSSL"]),
@@ -49,18 +50,17 @@ let modules: [Target] = [
     module("Layers", uses: ["CArchive", "CISAL", "CLinux", "Digests", "Removal", "Threads", .system]),
     module("BlobStore", uses: ["CLinux", "Cleaning", "Digests", "Flocks", "Layers", "Removal", .system]),
     module("Sandbox", uses: ["CLinux", "Digests", "Flocks", "Removal", .system]),
+    module("TLS", uses: ["COpenSSL"]),
+    module("HTTPClient", uses: ["CCurl", "HTTPMessages", "TLS", "Threads", .httpTypes]),
     module(
         "Registry",
-        uses: [
-            "Digests", "HTTPMessages", "Images", .http, .logging, .nioCore, .nioHTTP1, .nioSSL, .subprocess, .system,
-        ]),
-    module("TLS", uses: ["COpenSSL"]),
+        uses: ["Digests", "HTTPClient", "HTTPMessages", "Images", "TLS", .httpTypes, .logging, .subprocess, .system]),
     module("HTTP2", uses: ["CNghttp2", .httpTypes]),
     // Before whoever keeps agreed records: it knows of etcd, and nothing of stages.
     module("Etcd", uses: ["CLinux", "HTTP2", "TLS", .httpTypes, .nioCore, .nioPosix, .system]),
     // Before Publishing: voters keep the records of repos that they publish nothing to.
     module("Ledgers", uses: ["Digests", "Etcd", "Flocks", "Settings", .system]),
-    module("Locks", uses: ["Digests", "Flocks", "YAML", .http, .nioCore, .nioHTTP1, .nioSSL, .subprocess, .system]),
+    module("Locks", uses: ["Digests", "Flocks", "HTTPClient", "TLS", "YAML", .httpTypes, .subprocess, .system]),
     module(
         "Building",
         uses: [
@@ -152,9 +152,10 @@ let modules: [Target] = [
     tests(of: "Layers", with: ["CISAL", "CLinux", "Digests", .system], inputs: true),
     tests(of: "BlobStore", with: ["CLinux", "Cleaning", "Digests", "Flocks", "Layers", .system]),
     tests(of: "Sandbox", with: ["CLinux", "Digests", "Layers", .system]),
+    tests(of: "HTTPClient", with: ["LinkTesting", "TLS", .httpTypes], inputs: true),
     tests(
         of: "Registry",
-        with: ["Digests", "Images", .http, .logging, .nioCore, .nioHTTP1, .nioPosix, .subprocess, .system]),
+        with: ["Digests", "HTTPClient", "Images", .httpTypes, .logging, .nioCore, .nioPosix, .subprocess, .system]),
     .target(
         name: "EtcdTesting", dependencies: ["Etcd", "TestSupport", .system], path: "Tests/EtcdTesting",
         swiftSettings: .house),
@@ -324,9 +325,7 @@ for target in modules where opened.contains(target.name) {
 let package = Package(
     name: "weft",
     dependencies: [
-        .package(url: "https://github.com/swift-server/async-http-client", exact: "1.37.0"),
         .package(url: "https://github.com/apple/swift-nio", exact: "2.101.2"),
-        .package(url: "https://github.com/apple/swift-nio-ssl", exact: "2.37.6"),
         .package(url: "https://github.com/apple/swift-argument-parser", exact: "1.8.2"),
         .package(url: "https://github.com/apple/swift-http-types", exact: "1.8.0", traits: []),
         .package(url: "https://github.com/apple/swift-log", exact: "1.16.2"),
@@ -346,7 +345,7 @@ func withoutStories(_ modules: [Target]) -> [Target] { modules.filter { $0.name 
 /// `targets`, each with everything below it as a dependency: values hold values of lower modules, so their layout
 /// changes with those, and a build that only looks at direct uses would link modules that do not fit together.
 func recompiled(_ targets: [Target]) -> [Target] {
-    let shims: Set = ["CKeccak", "CLinux"]
+    let shims: Set = ["CCurl", "CKeccak", "CLinux"]
     let swift = Set(targets.filter { $0.type != .system && !shims.contains($0.name) }.map(\.name))
     var below: [String: Set<String>] = [:]
     for target in targets {
@@ -382,13 +381,11 @@ extension Target {
 extension Target.Dependency {
     static var arguments: Self { .product(name: "ArgumentParser", package: "swift-argument-parser") }
     static var benchmark: Self { .product(name: "Benchmark", package: "benchmark") }
-    static var http: Self { .product(name: "AsyncHTTPClient", package: "async-http-client") }
     static var httpTypes: Self { .product(name: "HTTPTypes", package: "swift-http-types") }
     static var logging: Self { .product(name: "Logging", package: "swift-log") }
     static var nioCore: Self { .product(name: "NIOCore", package: "swift-nio") }
     static var nioHTTP1: Self { .product(name: "NIOHTTP1", package: "swift-nio") }
     static var nioPosix: Self { .product(name: "NIOPosix", package: "swift-nio") }
-    static var nioSSL: Self { .product(name: "NIOSSL", package: "swift-nio-ssl") }
     static var subprocess: Self { .product(name: "Subprocess", package: "swift-subprocess") }
     static var system: Self { .product(name: "SystemPackage", package: "swift-system") }
 }

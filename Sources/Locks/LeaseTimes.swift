@@ -18,6 +18,8 @@ package struct LeaseTimes: Sendable {
     package var patienceWhenStopped = Duration.seconds(4)
     /// Between the own client id and the look at which one is the oldest (werf.md 8.5).
     package var clientIDPause = Duration.seconds(2)
+    /// The clock that `patience` is measured by.
+    var now: @Sendable () -> ContinuousClock.Instant = { .now }
 
     package init() {}
 }

@@ -61,12 +61,14 @@ extension LeasedLocks {
                 guard !error.isLasting else { throw failure(name, error) }
                 trouble = error
             }
-            let now = start.duration(to: clock.now) - excused
+            let now = start.duration(to: times.now()) - excused
             guard let next = tries.next(after: trouble == nil ? .heldByOther : .silence, at: now) else {
                 throw failure(name, trouble ?? LockTrouble("no answer"))
             }
             if next.isNew { report(news(name, trouble)) }
-            excused += try await clock.measure { try await waitForKeeper() }
+            let waitStart = times.now()
+            try await waitForKeeper()
+            excused += waitStart.duration(to: times.now())
             try await clock.sleep(for: next.pause)
         }
     }

@@ -1,34 +1,23 @@
-// Requests to whoever keeps leases, over async-http-client: bounded, asked once.
-import AsyncHTTPClient
-import NIOCore
-import NIOHTTP1
-import NIOSSL
+// Requests to whoever keeps leases: bounded, asked once.
+import HTTPClient
+import HTTPTypes
+import TLS
 
 final class LockExchange: Sendable {
-    private let client: HTTPClient
+    private let pool: ConnectionPool
 
     /// Bytes of one answer; a ConfigMap has at most 1 MiB, and its JSON some more.
     private static let answerBytesMax = 4 << 20
-    private static let connectTime = TimeAmount.seconds(5)
+    private static let connectTime = Duration.seconds(5)
     /// Without any byte: the deadline of a request ends with the head of its answer. Longer than any answer is waited for.
-    private static let silenceTime = TimeAmount.seconds(15)
+    private static let silenceTime = Duration.seconds(15)
+    private static let connectionsMax = 8
     /// Bytes of a stranger's text in a message.
     private static let shownMax = 200
 
-    init(tls: TLSConfiguration? = nil) {
-        var settings = HTTPClient.Configuration()
-        settings.httpVersion = .http1Only
-        settings.redirectConfiguration = .disallow
-        settings.decompression = .disabled
-        settings.timeout.connect = Self.connectTime
-        settings.timeout.read = Self.silenceTime
-        settings.connectionPool.retryConnectionEstablishment = false
-        settings.tlsConfiguration = tls
-        client = HTTPClient(eventLoopGroupProvider: .singleton, configuration: settings)
+    init(tls: ClientTLS = ClientTLS()) {
+        pool = ConnectionPool(connectTimeout: Self.connectTime, connectionsPerHostMax: Self.connectionsMax) { _ in tls }
     }
-
-    // The HTTP client ends the whole program when it goes without this.
-    deinit { client.shutdown { _ in } }
 
     struct Answer: Sendable {
         let status: Int
@@ -45,23 +34,25 @@ final class LockExchange: Sendable {
 
     /// Any status is an answer. Throws `LockTrouble` and `CancellationError`.
     func ask(
-        _ method: HTTPMethod, _ address: String, _ headers: [(String, String)] = [], body: [UInt8]?,
+        _ method: HTTPRequest.Method, _ address: String, _ headers: HTTPFields = [:], body: [UInt8]?,
         within limit: Duration
     ) async throws -> Answer {
-        var request = HTTPClientRequest(url: address)
-        request.method = method
-        request.headers = HTTPHeaders(headers)
+        var request = ClientRequest(method, address, headTimeout: limit, idleTimeout: Self.silenceTime)
+        request.headers = headers
         if let body {
-            request.headers.add(name: "Content-Type", value: "application/json")
-            request.body = .bytes(ByteBuffer(bytes: body))
+            request.headers[.contentType] = "application/json"
+            request.content = .bytes(body)
         }
         do {
-            let response = try await client.execute(request, deadline: .now() + .milliseconds(limit.milliseconds))
-            let bytes = try await response.body.collect(upTo: Self.answerBytesMax)
-            return Answer(status: Int(response.status.code), body: Array(bytes.readableBytesView))
-        } catch {
-            if error is CancellationError || Task.isCancelled { throw CancellationError() }
-            throw LockTrouble(Self.shown(Array(String(describing: error).utf8)))
+            let response = try await pool.send(request)
+            guard let bytes = try await response.body.collect(bytesMax: Self.answerBytesMax) else {
+                throw LockTrouble("its response has more than \(Self.answerBytesMax) bytes")
+            }
+            return Answer(status: response.status, body: bytes)
+        } catch let failure as ClientFailure {
+            try Task.checkCancellation()
+            if case .noLibrary = failure { throw LockTrouble("\(failure)", isLasting: true) }
+            throw LockTrouble(Self.shown(Array("\(failure)".utf8)))
         }
     }
 
@@ -70,12 +61,5 @@ final class LockExchange: Sendable {
             $0.value < 0x20 || (0x7F...0x9F).contains($0.value) ? " " : $0
         }
         return String(String.UnicodeScalarView(visible)) + (text.count > shownMax ? "…" : "")
-    }
-}
-
-extension Duration {
-    fileprivate var milliseconds: Int64 {
-        let (seconds, attoseconds) = components
-        return seconds * 1_000 + attoseconds / 1_000_000_000_000_000
     }
 }

@@ -1,6 +1,6 @@
 // A client of werf's lock API (werf.md 8.1): of `werf synchronization`, of weft's own, or of a mesh's voters.
 import FoundationEssentials
-import NIOHTTP1
+import HTTPTypes
 
 package struct LockServer: Sendable {
     /// As the subject of a sentence.
@@ -99,7 +99,7 @@ package struct LockServer: Sendable {
     private func ask<Written: Decodable>(
         _ type: Written.Type, at address: String, _ sent: [UInt8], _ limit: Duration
     ) async throws -> Written {
-        let answer = try await exchange.ask(.POST, address, body: sent, within: limit)
+        let answer = try await exchange.ask(.post, address, body: sent, within: limit)
         guard answer.status == 200 else { throw answer.trouble }
         do {
             return try JSONDecoder().decode(type, from: Data(answer.body))

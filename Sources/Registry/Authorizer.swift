@@ -1,6 +1,5 @@
 // Knows how each registry wants to be asked, and keeps the tokens that it was given.
 import Images
-import NIOHTTP1
 
 /// Makes the Authorization header of requests to registries.
 actor Authorizer {

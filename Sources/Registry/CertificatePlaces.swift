@@ -1,7 +1,7 @@
 // Where certificates of authorities lie beside the system's: named by the environment, and Docker's for one registry.
 import Logging
-import NIOSSL
 import SystemPackage
+import TLS
 
 /// As Go's programs have it: SSL_CERT_FILE stands for the system's file, and SSL_CERT_DIR names more folders.
 package struct CertificatePlaces: Sendable {
@@ -19,23 +19,28 @@ package struct CertificatePlaces: Sendable {
         folders = (environment["SSL_CERT_DIR"] ?? "").split(separator: ":").map { FilePath(String($0)) }
     }
 
-    /// Nil: the system's are trusted. None when the file can't be read.
-    func ofFile(_ logger: Logger) -> [NIOSSLCertificate]? { file.map { Self.read($0, logger) } }
+    /// None when there is no file, or it can't be read.
+    func ofFile(_ logger: Logger) -> [ParsedCertificate] { file.map { Self.read($0, logger) } ?? [] }
 
-    /// What isn't a certificate is left out, and each is there once: in the system's folders they have two names.
-    func ofFolders() -> [NIOSSLCertificate] {
-        var found: Set<NIOSSLCertificate> = []
+    /// What isn't a certificate is left out, and each file is parsed once: in the system's folders they have two names.
+    func ofFolders() -> [ParsedCertificate] {
+        var seen: Set<[UInt8]> = []
+        var found: [ParsedCertificate] = []
         for folder in folders {
             for name in FileSystemCall.names(in: folder, countMax: Self.namesMax) {
-                found.formUnion((try? Self.read(folder.appending(name))) ?? [])
+                guard let pem = try? BoundedFile.read(folder.appending(name), bytesMax: Self.bytesMax),
+                    let certificates = seen.contains(pem) ? nil : try? ParsedCertificate.all(inPEM: pem)
+                else { continue }
+                seen.insert(pem)
+                found += certificates
             }
         }
-        return Array(found)
+        return found
     }
 
     /// Docker's for the registry at `address`.
-    func ofDocker(_ address: WebAddress, _ logger: Logger) -> [NIOSSLCertificate] {
-        var found: [NIOSSLCertificate] = []
+    func ofDocker(_ address: WebAddress, _ logger: Logger) -> [ParsedCertificate] {
+        var found: [ParsedCertificate] = []
         for place in Set([address.hostAndPort, "\(address.host):\(address.port)"]) {
             let folder = dockerFolder.appending(place)
             for name in FileSystemCall.names(in: folder, countMax: Self.namesMax) where name.hasSuffix(".crt") {
@@ -45,16 +50,12 @@ package struct CertificatePlaces: Sendable {
         return found
     }
 
-    private static func read(_ path: FilePath, _ logger: Logger) -> [NIOSSLCertificate] {
+    private static func read(_ path: FilePath, _ logger: Logger) -> [ParsedCertificate] {
         do {
-            return try read(path)
+            return try ParsedCertificate.all(inPEM: BoundedFile.read(path, bytesMax: bytesMax))
         } catch {
             logger.error("can't read certificates", metadata: ["file": "\(path)", "reason": "\(error)"])
             return []
         }
-    }
-
-    private static func read(_ path: FilePath) throws -> [NIOSSLCertificate] {
-        try NIOSSLCertificate.fromPEMBytes(BoundedFile.read(path, bytesMax: bytesMax))
     }
 }

@@ -1,5 +1,4 @@
 // WWW-Authenticate, as registries use it (RFC 9110 §11.6.1; the distribution project's token authentication).
-import NIOHTTP1
 
 /// One way in which a registry wants to know us.
 enum Challenge: Hashable, Sendable {

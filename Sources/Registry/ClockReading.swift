@@ -1,6 +1,6 @@
 // How far this host's clock is from a registry's, read off the `Date` of its answers.
 import HTTPMessages
-import NIOHTTP1
+import HTTPTypes
 import Synchronization
 
 /// The offset of our clock from another's is somewhere in between, in milliseconds; positive: ours is ahead.
@@ -16,8 +16,8 @@ package struct ClockReading: Hashable, Sendable {
     }
 
     /// Nil for an answer without a date, and for one that lay in a cache (RFC 9111 §5.1), since its date is old.
-    init?(sent: Int64, received: Int64, _ headers: HTTPHeaders) {
-        guard !headers.contains(name: "Age"), let date = headers.first(name: "Date").flatMap(HTTPDate.seconds) else {
+    init?(sent: Int64, received: Int64, _ headers: HTTPFields) {
+        guard !headers.contains(.age), let date = headers[values: .date].first.flatMap(HTTPDate.seconds) else {
             return nil
         }
         self.init(sent: sent, received: received, date: date)

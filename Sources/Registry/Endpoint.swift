@@ -1,6 +1,6 @@
 // Where a registry is reached: its name in image references, and its address.
+import HTTPTypes
 import Images
-import NIOHTTP1
 
 struct Endpoint: Hashable, Sendable {
     /// `docker.io`, `localhost:5000`: the name under which credentials are kept.
@@ -73,7 +73,7 @@ actor EndpointFinder {
 
     /// True for any answer of a registry; servers for TLS answer 400 to plain HTTP.
     private func answers(_ endpoint: Endpoint, _ asked: Asked) async throws -> Bool {
-        let answer = try await exchange.send(Request(.GET, endpoint.api("")), asked)
+        let answer = try await exchange.send(Request(.get, endpoint.api("")), asked)
         await exchange.discard(answer)
         return answer.status != 400
     }

@@ -1,15 +1,14 @@
-// One HTTP request and its answer over async-http-client, redirects followed by hand.
-import AsyncHTTPClient
+// One HTTP request and its answer, with its redirects followed.
+import HTTPClient
+import HTTPTypes
 import Images
 import Logging
-import NIOCore
-import NIOHTTP1
 
 /// What is sent.
 struct Request: Sendable {
-    var method: HTTPMethod
+    var method: HTTPRequest.Method
     var address: WebAddress
-    var headers = HTTPHeaders()
+    var headers = HTTPFields()
     var body = RequestBody.none
     /// Only for bytes whose digest is checked afterwards.
     var mayLeaveTLS = false
@@ -18,22 +17,24 @@ struct Request: Sendable {
     /// The registry may be busy for long before it answers: it puts together what was uploaded.
     var endsUpload = false
 
-    init(_ method: HTTPMethod, _ address: WebAddress) { (self.method, self.address) = (method, address) }
+    init(_ method: HTTPRequest.Method, _ address: WebAddress) { (self.method, self.address) = (method, address) }
 }
 
 /// What is received: the head, and the body as it comes.
 struct Answer: Sendable {
     let status: Int
-    let headers: HTTPHeaders
-    let body: HTTPClientResponse.Body
+    let headers: HTTPFields
+    let body: ResponseBody
     /// Where it came from, after redirects.
     let address: WebAddress
 
-    func header(_ name: String) -> String? { headers.first(name: name) }
+    func header(_ name: String) -> String? { values(name).first }
+
+    func values(_ name: String) -> [String] { HTTPField.Name(name).map { headers[values: $0] } ?? [] }
 
     /// RFC 9110 §8.6; nil when absent or not one number.
     var contentLength: Int64? {
-        let values = headers[canonicalForm: "content-length"]
+        let values = headers[values: .contentLength]
         return values.count == 1 ? Int64(values[0]) : nil
     }
 }
@@ -60,7 +61,7 @@ final class HTTPExchange: Sendable {
         logger = configuration.logger
     }
 
-    func shutdown() async throws { try await routes.shutdown() }
+    func shutdown() async { await routes.pool.shutdown() }
 
     /// The answer, whatever its status. Throws `LinkFailure`, `RegistryError` and `CancellationError`.
     func send(_ request: Request, _ asked: Asked) async throws -> Answer {
@@ -76,25 +77,28 @@ final class HTTPExchange: Sendable {
     }
 
     private func sendOnce(_ request: Request, _ asked: Asked) async throws -> Answer {
-        var prepared = HTTPClientRequest(url: request.address.text)
-        prepared.method = request.method
-        prepared.headers = request.headers
-        prepared.headers.replaceOrAdd(name: "User-Agent", value: userAgent)
-        prepared.body = request.body.streamed
-        let client = try routes.client(for: request, &prepared, asked)
         let answering = request.endsUpload ? timeouts.commit : timeouts.document
-        let longest = answering + request.body.duration(slowest: bytesPerSecondMin)
+        var prepared = ClientRequest(
+            request.method, request.address.text,
+            headTimeout: answering + request.body.duration(slowest: bytesPerSecondMin),
+            idleTimeout: request.endsUpload ? timeouts.commit : timeouts.idle)
+        prepared.headers = request.headers
+        prepared.headers[.userAgent] = userAgent
+        prepared.content = request.body.content
+        prepared.proxy = try routes.proxy(for: request.address, asked)
         logger.debug(
             "asking a registry",
             metadata: ["method": "\(request.method)", "address": "\(request.address)"])
         do {
             let sent = now()
-            let response = try await client.execute(prepared, deadline: .now() + TimeAmount(longest))
+            let response = try await routes.pool.send(prepared)
             clocks[request.address] = ClockReading(sent: sent, received: now(), response.headers)
-            let status = Int(response.status.code)
+            let status = response.status
             logger.debug(
                 "a registry answered", metadata: ["address": "\(request.address)", "status": "\(status)"])
             return Answer(status: status, headers: response.headers, body: response.body, address: request.address)
+        } catch let failure as ClientFailure where failure.isPermanent {
+            throw RegistryError(.unusable, asked, reason: "\(failure)")
         } catch {
             throw try LinkFailure.from(error)
         }
@@ -108,17 +112,13 @@ final class HTTPExchange: Sendable {
         return try await Deadline.within(
             timeouts.document, otherwise: LinkFailure(reason: "the answer didn't end within \(timeouts.document)")
         ) {
-            var bytes: [UInt8] = []
+            let bytes: [UInt8]?
             do {
-                for try await buffer in answer.body {
-                    guard bytes.count + buffer.readableBytes <= bytesMax else { throw tooLarge }
-                    bytes.append(contentsOf: buffer.readableBytesView)
-                }
-            } catch let error as RegistryError {
-                throw error
+                bytes = try await answer.body.collect(bytesMax: bytesMax)
             } catch {
                 throw try LinkFailure.from(error)
             }
+            guard let bytes else { throw tooLarge }
             return bytes
         }
     }
@@ -126,12 +126,5 @@ final class HTTPExchange: Sendable {
     /// Reads a short rest, so that the connection can be used again; a long one is cut.
     func discard(_ answer: Answer) async {
         _ = try? await collect(answer, bytesMax: Refusal.bytesMax, Asked(what: "read the rest of an answer", host: ""))
-    }
-}
-
-extension TimeAmount {
-    init(_ duration: Duration) {
-        let (seconds, attoseconds) = duration.components
-        self = .nanoseconds(seconds * 1_000_000_000 + attoseconds / 1_000_000_000)
     }
 }

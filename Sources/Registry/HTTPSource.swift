@@ -1,11 +1,10 @@
 // Files from the web, for a Dockerfile's ADD: http and https only, bounded, checked when a checksum is given.
-import AsyncHTTPClient
 package import Digests
+import HTTPClient
 import HTTPMessages
+import HTTPTypes
 import Images
 import Logging
-import NIOCore
-import NIOHTTP1
 package import SystemPackage
 
 /// Fetches single files over the connections of a registry client, without its credentials: only with those that an
@@ -43,10 +42,10 @@ package struct HTTPSource: Sendable {
         }
         let address = source.address
         let asked = Asked(what: "fetch \(address)", host: address.hostAndPort)
-        var request = Request(.GET, address)
+        var request = Request(.get, address)
         request.mayLeaveTLS = checksum != nil
         if let authorization = source.authorization {
-            request.headers.add(name: "Authorization", value: authorization)
+            request.headers[.authorization] = authorization
         }
         let target = try DownloadedFile(path, bytesMax: bytesMax)
         do {
@@ -83,19 +82,17 @@ package struct HTTPSource: Sendable {
     private func copy(_ answer: Answer, _ target: DownloadedFile, _ asked: Asked) async throws -> (BlobDigest, Int64) {
         try target.begin()
         var hasher = Hasher()
-        var iterator = answer.body.makeAsyncIterator()
         var rate = RateWatch(client.configuration.bounds)
         while true {
-            let next: ByteBuffer?
+            let next: [UInt8]?
             do {
                 let asking = client.configuration.timing.now()
-                next = try await iterator.next()
-                if let next { try rate.take(next.readableBytes, after: client.configuration.timing.now() - asking) }
+                next = try await answer.body.next()
+                if let next { try rate.take(next.count, after: client.configuration.timing.now() - asking) }
             } catch {
                 throw try LinkFailure.from(error)
             }
-            guard let buffer = next else { return (BlobDigest(finishing: hasher), target.size) }
-            let chunk = Array(buffer.readableBytesView)
+            guard let chunk = next else { return (BlobDigest(finishing: hasher), target.size) }
             hasher.update(chunk)
             try target.append(chunk, asked)
         }

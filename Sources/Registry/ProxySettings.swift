@@ -4,7 +4,7 @@
 struct Proxy: Sendable, CustomStringConvertible, CustomReflectable {
     enum Kind: Sendable {
         case http, socks
-        /// Nothing that async-http-client speaks with: TLS, a password for SOCKS, or no address at all.
+        /// Not supported: TLS, a password for SOCKS, or no address at all.
         case unusable
     }
 
@@ -55,13 +55,10 @@ package struct ProxySettings: Sendable {
         exceptions = (value("NO_PROXY") ?? "").split(separator: ",").compactMap { ProxyException($0) }
     }
 
-    /// For addresses of `scheme` that aren't excepted.
-    func proxy(of scheme: WebAddress.Scheme) -> Proxy? { scheme == .https ? https : http }
-
     /// Nil: without one.
     func proxy(for address: WebAddress) -> Proxy? {
         guard !address.isLoopback, !exceptions.contains(where: { $0.covers(address) }) else { return nil }
-        return proxy(of: address.scheme)
+        return address.scheme == .https ? https : http
     }
 }
 

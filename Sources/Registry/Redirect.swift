@@ -1,6 +1,6 @@
 // Which redirects are followed, and what goes along.
+import HTTPTypes
 import Images
-import NIOHTTP1
 
 /// The rules, because registries redirect blobs to object stores, and attackers redirect clients (CVE-2020-15157):
 /// - Authorization goes only to the origin (scheme, host, port) that it was made for; once dropped it stays dropped;
@@ -12,7 +12,7 @@ struct Redirect {
 
     /// Nil when `answer` isn't a redirect that can be followed.
     init?(of request: Request, answered answer: Answer, _ asked: Asked) throws(RegistryError) {
-        let isReading = request.method == .GET || request.method == .HEAD
+        let isReading = request.method == .get || request.method == .head
         guard [307, 308].contains(answer.status) || (isReading && [301, 302, 303].contains(answer.status)) else {
             return nil
         }
@@ -27,7 +27,7 @@ struct Redirect {
         }
         var next = request
         next.address = target
-        if !target.isSameOrigin(as: request.address) { next.headers.remove(name: "Authorization") }
+        if !target.isSameOrigin(as: request.address) { next.headers[.authorization] = nil }
         self.request = next
     }
 }

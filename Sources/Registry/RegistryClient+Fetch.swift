@@ -1,10 +1,9 @@
 // Fetches blobs: streamed as the receiver takes them, resumed where a connection broke, verified at the end.
-import AsyncHTTPClient
 package import Digests
+import HTTPClient
+import HTTPTypes
 package import Images
 import Logging
-import NIOCore
-import NIOHTTP1
 
 /// What has arrived of one blob.
 private struct BlobReceipt: ~Copyable {
@@ -56,7 +55,7 @@ extension RegistryClient {
         let asked = Asked(what: "ask for the size of the blob \(digest) of \(repository)", host: repository.registry)
         return try await reading(repository, asked) { endpoint in
             let answer = try await perform(
-                blobRequest(.HEAD, digest, repository, endpoint), endpoint, Scope(repository.path, .pull), asked,
+                Self.blobRequest(.head, digest, repository, endpoint), endpoint, Scope(repository.path, .pull), asked,
                 accepting: [404])
             await exchange.discard(answer)
             guard answer.status != 404 else { return nil }
@@ -67,8 +66,8 @@ extension RegistryClient {
         }
     }
 
-    func blobRequest(
-        _ method: HTTPMethod, _ digest: BlobDigest, _ repository: RepositoryName, _ endpoint: Endpoint
+    static func blobRequest(
+        _ method: HTTPRequest.Method, _ digest: BlobDigest, _ repository: RepositoryName, _ endpoint: Endpoint
     ) -> Request {
         var request = Request(method, endpoint.api("\(repository.path)/blobs/\(digest)"))
         request.mayLeaveTLS = true
@@ -78,7 +77,7 @@ extension RegistryClient {
     func hasBlob(
         _ digest: BlobDigest, _ repository: RepositoryName, _ endpoint: Endpoint, _ scope: Scope, _ asked: Asked
     ) async throws -> Bool {
-        let request = blobRequest(.HEAD, digest, repository, endpoint)
+        let request = Self.blobRequest(.head, digest, repository, endpoint)
         let answer = try await perform(request, endpoint, scope, asked, accepting: [404])
         await exchange.discard(answer)
         return answer.status != 404
@@ -125,8 +124,8 @@ extension RegistryClient {
         var plan = LossPlan(configuration.bounds)
         var cleanEnds = 0
         while receipt.received < receipt.size {
-            var request = blobRequest(.GET, receipt.digest, repository, endpoint)
-            if receipt.received > 0 { request.headers.add(name: "Range", value: "bytes=\(receipt.received)-") }
+            var request = Self.blobRequest(.get, receipt.digest, repository, endpoint)
+            if receipt.received > 0 { request.headers[.range] = "bytes=\(receipt.received)-" }
             let answer = try await perform(request, endpoint, Scope(repository.path, .pull), asked)
             let before = receipt.received
             guard let loss = try await receive(answer, &receipt, asked, sink) else { break }
@@ -153,26 +152,24 @@ extension RegistryClient {
         _ sink: (_ chunk: [UInt8]) async throws -> Void
     ) async throws -> BlobLoss? {
         var skipped = try start(answer, receipt, asked)
-        var iterator = answer.body.makeAsyncIterator()
         var rate = RateWatch(configuration.bounds)
         while true {
-            let next: ByteBuffer?
+            let next: [UInt8]?
             do {
                 let asking = configuration.timing.now()
-                next = try await iterator.next()
-                if let next { try rate.take(next.readableBytes, after: configuration.timing.now() - asking) }
+                next = try await answer.body.next()
+                if let next { try rate.take(next.count, after: configuration.timing.now() - asking) }
             } catch {
                 return BlobLoss(failure: try LinkFailure.from(error), isCleanEnd: false)
             }
-            guard var buffer = next else { break }
-            let drop = Int(min(skipped, Int64(buffer.readableBytes)))
-            buffer.moveReaderIndex(forwardBy: drop)
+            guard let piece = next else { break }
+            let drop = Int(min(skipped, Int64(piece.count)))
+            let chunk = drop == 0 ? piece : Array(piece[drop...])
             skipped -= Int64(drop)
-            guard receipt.received + Int64(buffer.readableBytes) <= receipt.size else {
+            guard receipt.received + Int64(chunk.count) <= receipt.size else {
                 throw RegistryError(.broken, asked, reason: "it has more than its \(receipt.size) bytes")
             }
-            guard buffer.readableBytes > 0 else { continue }
-            let chunk = Array(buffer.readableBytesView)
+            guard !chunk.isEmpty else { continue }
             receipt.take(chunk)
             try await sink(chunk)
         }

@@ -1,8 +1,8 @@
 // Manifests: get, ask for the digest, put, delete. Bytes are believed by their digest, never by a header.
 package import Digests
+import HTTPTypes
 package import Images
 import Logging
-import NIOHTTP1
 
 /// A manifest's name in a repository.
 package enum ManifestTarget: Hashable, Sendable, CustomStringConvertible {
@@ -43,7 +43,7 @@ extension RegistryClient {
         try check(target, asked)
         return try await reading(repository, asked) { endpoint in
             let (answer, bytes) = try await performWhole(
-                request(.GET, target, repository, endpoint, types), endpoint, Scope(repository.path, .pull), asked,
+                request(.get, target, repository, endpoint, types), endpoint, Scope(repository.path, .pull), asked,
                 bytesMax: Manifest.bytesMax)
             let digest = BlobDigest(of: bytes)
             if case .digest(let wanted) = target, wanted != digest {
@@ -68,7 +68,7 @@ extension RegistryClient {
         try check(target, asked)
         let endpoint = try await endpoint(repository.registry, asked)
         let answer = try await perform(
-            request(.HEAD, target, repository, endpoint, MediaType.manifests), endpoint,
+            request(.head, target, repository, endpoint, MediaType.manifests), endpoint,
             Scope(repository.path, .pull), asked)
         await exchange.discard(answer)
         guard let digest = answer.header("Docker-Content-Digest").flatMap({ BlobDigest($0) }) else {
@@ -92,8 +92,8 @@ extension RegistryClient {
             throw RegistryError(.unusable, asked, reason: "the bytes have the digest \(document.digest)")
         }
         let endpoint = try await endpoint(repository.registry, asked)
-        var request = Request(.PUT, endpoint.api("\(repository.path)/manifests/\(target)"))
-        request.headers.add(name: "Content-Type", value: document.mediaType.name)
+        var request = Request(.put, endpoint.api("\(repository.path)/manifests/\(target)"))
+        request.headers[.contentType] = document.mediaType.name
         request.body = .bytes(document.bytes)
         let answer = try await perform(request, endpoint, Scope(repository.path, .push), asked)
         await exchange.discard(answer)
@@ -135,7 +135,7 @@ extension RegistryClient {
     package func deleteManifest(_ digest: BlobDigest, of repository: RepositoryName) async throws {
         let asked = Asked(what: "delete the manifest \(digest) of \(repository)", host: repository.registry)
         let endpoint = try await endpoint(repository.registry, asked)
-        let request = Request(.DELETE, endpoint.api("\(repository.path)/manifests/\(digest)"))
+        let request = Request(.delete, endpoint.api("\(repository.path)/manifests/\(digest)"))
         await exchange.discard(
             try await perform(request, endpoint, Scope(repository.path, .delete), asked))
     }
@@ -147,11 +147,11 @@ extension RegistryClient {
     }
 
     private func request(
-        _ method: HTTPMethod, _ target: ManifestTarget, _ repository: RepositoryName, _ endpoint: Endpoint,
+        _ method: HTTPRequest.Method, _ target: ManifestTarget, _ repository: RepositoryName, _ endpoint: Endpoint,
         _ types: [MediaType]
     ) -> Request {
         var request = Request(method, endpoint.api("\(repository.path)/manifests/\(target)"))
-        for type in types { request.headers.add(name: "Accept", value: type.name) }
+        for type in types { request.headers.append(HTTPField(name: .accept, value: type.name)) }
         return request
     }
 }

@@ -1,8 +1,8 @@
 // Pushes blobs: not at all when they are there, by mount, in one request, or in a session that survives lost connections.
 package import Digests
+import HTTPTypes
 package import Images
 import Logging
-import NIOHTTP1
 import Synchronization
 
 /// How a blob got into the repository.
@@ -125,7 +125,7 @@ extension RegistryClient {
         let address = uploads(upload).adding("mount", upload.digest.description).adding("from", origin)
         let scope = Scope(upload.repository.path, .push, reading: origin)
         do {
-            let answer = try await perform(Request(.POST, address), upload.endpoint, scope, upload.asked)
+            let answer = try await perform(Request(.post, address), upload.endpoint, scope, upload.asked)
             await exchange.discard(answer)
             guard answer.status != 201 else { return nil }
             return UploadSession(location: try location(answer, upload))
@@ -138,7 +138,7 @@ extension RegistryClient {
 
     private func begin(_ upload: BlobUpload) async throws -> UploadSession {
         let answer = try await perform(
-            Request(.POST, uploads(upload)), upload.endpoint, upload.scope, upload.asked)
+            Request(.post, uploads(upload)), upload.endpoint, upload.scope, upload.asked)
         await exchange.discard(answer)
         return UploadSession(location: try location(answer, upload))
     }
@@ -152,10 +152,10 @@ extension RegistryClient {
     private func complete(_ upload: BlobUpload, _ session: inout UploadSession) async throws {
         let isSingle = session.offset == 0 && upload.size <= configuration.bounds.singleUploadBytesMax
         if !isSingle, session.offset < upload.size {
-            var patch = Request(.PATCH, session.location)
-            patch.headers.add(name: "Content-Type", value: "application/octet-stream")
+            var patch = Request(.patch, session.location)
+            patch.headers[.contentType] = "application/octet-stream"
             if session.offset > 0 {
-                patch.headers.add(name: "Content-Range", value: "\(session.offset)-\(upload.size - 1)")
+                patch.headers[.contentRange] = "\(session.offset)-\(upload.size - 1)"
             }
             patch.body = upload.range(from: session.offset)
             let answer = try await sendOnce(patch, upload)
@@ -165,8 +165,8 @@ extension RegistryClient {
                 throw LinkFailure(reason: "the registry took \(session.offset) of \(upload.size) bytes")
             }
         }
-        var put = Request(.PUT, session.location.adding("digest", upload.digest.description))
-        put.headers.add(name: "Content-Type", value: "application/octet-stream")
+        var put = Request(.put, session.location.adding("digest", upload.digest.description))
+        put.headers[.contentType] = "application/octet-stream"
         put.body = isSingle && upload.size > 0 ? upload.range(from: 0) : .bytes([])
         put.endsUpload = !isSingle
         _ = try await sendOnce(put, upload)
@@ -176,7 +176,7 @@ extension RegistryClient {
     /// forgets every session whose PATCH was cut.
     private func resumed(_ upload: BlobUpload, _ session: UploadSession) async throws -> UploadSession {
         let answer = try await perform(
-            Request(.GET, session.location), upload.endpoint, upload.scope, upload.asked,
+            Request(.get, session.location), upload.endpoint, upload.scope, upload.asked,
             accepting: [400, 404, 405, 416])
         await exchange.discard(answer)
         guard answer.status == 204 || answer.status == 202, let end = Self.end(answer), end <= upload.size else {

@@ -1,8 +1,8 @@
 // What refers to a manifest: the registry's own list, or the one that clients keep where it has none.
 package import Digests
 import FoundationEssentials
+import HTTPTypes
 package import Images
-import NIOHTTP1
 
 extension RegistryClient {
     /// All that refers to `subject` in `repository`, in the registry's order and each as it came; what no manifest can be is
@@ -20,8 +20,8 @@ extension RegistryClient {
         of subject: BlobDigest, _ repository: RepositoryName, _ asked: Asked
     ) async throws -> [Referrer] {
         let endpoint = try await endpoint(repository.registry, asked)
-        var request = Request(.GET, endpoint.api("\(repository.path)/referrers/\(subject)"))
-        request.headers.add(name: "Accept", value: MediaType.ociIndex.name)
+        var request = Request(.get, endpoint.api("\(repository.path)/referrers/\(subject)"))
+        request.headers[.accept] = MediaType.ociIndex.name
         var seen: Set<WebAddress> = []
         var found: [Referrer] = []
         var byteCount = 0

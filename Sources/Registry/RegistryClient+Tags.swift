@@ -1,7 +1,7 @@
 // All tags of a repository, page by page.
 import FoundationEssentials
+import HTTPTypes
 package import Images
-import NIOHTTP1
 
 extension RegistryClient {
     /// Tags asked for at once.
@@ -21,7 +21,7 @@ extension RegistryClient {
         while true {
             seen.insert(page)
             let (answer, bytes) = try await performWhole(
-                Request(.GET, page), endpoint, Scope(repository.path, .pull), asked,
+                Request(.get, page), endpoint, Scope(repository.path, .pull), asked,
                 bytesMax: configuration.bounds.tagPageBytesMax)
             // No tag holds a quote. Counted first: a value for each of millions of strings takes gigabytes.
             let stringCount = bytes.count { $0 == UInt8(ascii: "\"") } / 2

@@ -1,7 +1,7 @@
 // The client of OCI registries: finds the endpoint, authorizes, repeats, and turns refusals into errors.
+import HTTPTypes
 package import Images
 import Logging
-import NIOHTTP1
 
 /// Talks to any number of registries over one pool of connections. Call `shutdown` at the end.
 package final class RegistryClient: Sendable {
@@ -21,13 +21,13 @@ package final class RegistryClient: Sendable {
     }
 
     /// Closes the idle connections and fails the requests that run.
-    package func shutdown() async throws { try await exchange.shutdown() }
+    package func shutdown() async throws { await exchange.shutdown() }
 
     /// Checks that `host` (`docker.io`, `localhost:5000`) is a registry that answers us.
     package func ping(_ host: String) async throws {
         let asked = Asked(what: "reach the registry", host: host)
         let endpoint = try await endpoint(host, asked)
-        let answer = try await perform(Request(.GET, endpoint.api("")), endpoint, .registry, asked)
+        let answer = try await perform(Request(.get, endpoint.api("")), endpoint, .registry, asked)
         await exchange.discard(answer)
     }
 
@@ -127,12 +127,12 @@ package final class RegistryClient: Sendable {
         var header = try await authorizer.header(endpoint, scope, rejected: nil, asked)
         var round = 1
         while true {
-            if let header { request.headers.replaceOrAdd(name: "Authorization", value: header) }
+            if let header { request.headers[.authorization] = header }
             let answer = try await exchange.send(request, asked)
             // A 401 from where a redirect led to is no question of the registry's.
             guard answer.status == 401, answer.address.isSameOrigin(as: endpoint.address),
                 round < configuration.bounds.authorizationRoundsMax,
-                await authorizer.learn(Challenge.parse(answer.headers["WWW-Authenticate"]), from: endpoint),
+                await authorizer.learn(Challenge.parse(answer.headers[values: .wwwAuthenticate]), from: endpoint),
                 let next = try await authorizer.header(endpoint, scope, rejected: header, asked), next != header
             else { return answer }
             await exchange.discard(answer)

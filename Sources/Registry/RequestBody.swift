@@ -1,6 +1,5 @@
 // What goes up with a request; always from memory or a source that can start anywhere, so that it can be repeated.
-import AsyncHTTPClient
-import NIOCore
+import HTTPClient
 
 /// Bytes of a blob that is to be pushed.
 ///
@@ -13,11 +12,11 @@ enum RequestBody: Sendable {
     case bytes([UInt8])
     case blob(BlobRange)
 
-    var streamed: HTTPClientRequest.Body? {
+    var content: ClientRequest.Content {
         switch self {
-        case .none: nil
-        case .bytes(let bytes): .bytes(ByteBuffer(bytes: bytes))
-        case .blob(let range): .stream(range, length: .known(range.end - range.start))
+        case .none: .none
+        case .bytes(let bytes): .bytes(bytes)
+        case .blob(let range): .stream(count: range.end - range.start) { try await range.read(at: range.start + $0) }
         }
     }
 
@@ -29,7 +28,7 @@ enum RequestBody: Sendable {
 }
 
 /// A part of a blob, read as the connection takes it.
-struct BlobRange: AsyncSequence, Sendable {
+struct BlobRange: Sendable {
     let source: BlobSource
     let start: Int64
     let end: Int64
@@ -39,26 +38,18 @@ struct BlobRange: AsyncSequence, Sendable {
     /// Bytes read from the source at once.
     static let chunkBytes = 256 << 10
 
-    func makeAsyncIterator() -> Iterator { Iterator(range: self, offset: start) }
-
-    struct Iterator: AsyncIteratorProtocol {
-        let range: BlobRange
-        var offset: Int64
-
-        mutating func next() async throws -> ByteBuffer? {
-            guard offset < range.end else { return nil }
-            let countMax = Int(Swift.min(Int64(BlobRange.chunkBytes), range.end - offset))
-            let bytes: [UInt8]
-            do {
-                bytes = try await range.source(offset, countMax)
-            } catch {
-                throw SourceFailure(error: error)
-            }
-            guard (1...countMax).contains(bytes.count) else { throw SourceFailure(error: ShortSource(offset: offset)) }
-            offset += Int64(bytes.count)
-            range.progress(offset)
-            return ByteBuffer(bytes: bytes)
+    /// `offset` is in the blob, and before `end`.
+    func read(at offset: Int64) async throws -> [UInt8] {
+        let countMax = Int(min(Int64(Self.chunkBytes), end - offset))
+        let bytes: [UInt8]
+        do {
+            bytes = try await source(offset, countMax)
+        } catch {
+            throw SourceFailure(error: error)
         }
+        guard (1...countMax).contains(bytes.count) else { throw SourceFailure(error: ShortSource(offset: offset)) }
+        progress(offset + Int64(bytes.count))
+        return bytes
     }
 }
 

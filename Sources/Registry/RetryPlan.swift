@@ -1,5 +1,5 @@
 // How long to wait before a request or a transfer is repeated, and when to stop: values without a clock.
-import NIOHTTP1
+import HTTPTypes
 
 struct RetryPlan {
     enum Outcome {
@@ -9,7 +9,7 @@ struct RetryPlan {
         case failed
 
         /// Nil for a status that says the same however often one asks.
-        init?(status: Int, _ headers: HTTPHeaders) {
+        init?(status: Int, _ headers: HTTPFields) {
             switch status {
             case 429, 503: self = .toldToWait(retryAfter: RetryAfter.duration(headers))
             case 500, 502, 504: self = .failed

@@ -1,8 +1,8 @@
 // Fetches tokens for registries from the servers that they name: the distribution project's token authentication.
 import FoundationEssentials
+import HTTPTypes
 import Images
 import Logging
-import NIOHTTP1
 
 struct TokenQuestion: Sendable {
     let endpoint: Endpoint
@@ -47,12 +47,12 @@ struct TokenService: Sendable {
         let realm = try Self.realm(question, hasCredential: credential != nil, asked)
         let asking = Asked(what: "log in for \(question.endpoint.name)", host: realm.hostAndPort)
         var prepared = Self.request(realm, question, credential)
-        prepared.headers.add(name: "Accept", value: "application/json")
+        prepared.headers[.accept] = "application/json"
         let request = prepared
         let patient = configuration.patience(with: question.endpoint)
         return try await patient.repeating("a token server answered with a passing error", asking) {
             let answer = try await exchange.send(request, asking)
-            if request.method == .POST, (300..<400).contains(answer.status) {
+            if request.method == .post, (300..<400).contains(answer.status) {
                 throw RegistryError(
                     .unusable, asking, status: answer.status, reason: "it redirects the login elsewhere")
             }
@@ -91,9 +91,9 @@ struct TokenService: Sendable {
         var address = realm
         if let service = question.service { address = address.adding("service", service) }
         for scope in question.scopes { address = address.adding("scope", scope) }
-        guard case .password(let user, let password)? = credential else { return Request(.GET, address) }
-        var request = Request(.GET, address.adding("account", user))
-        request.headers.add(name: "Authorization", value: BasicHeader.value(user: user, password: password))
+        guard case .password(let user, let password)? = credential else { return Request(.get, address) }
+        var request = Request(.get, address.adding("account", user))
+        request.headers[.authorization] = BasicHeader.value(user: user, password: password)
         return request
     }
 
@@ -102,8 +102,8 @@ struct TokenService: Sendable {
         var fields = [("grant_type", "refresh_token"), ("client_id", "weft"), ("refresh_token", token)]
         if let service = question.service { fields.append(("service", service)) }
         if !question.scopes.isEmpty { fields.append(("scope", question.scopes.joined(separator: " "))) }
-        var request = Request(.POST, realm)
-        request.headers.add(name: "Content-Type", value: "application/x-www-form-urlencoded")
+        var request = Request(.post, realm)
+        request.headers[.contentType] = "application/x-www-form-urlencoded"
         let form = fields.map { "\($0)=\(WebAddress.encodedItem($1))" }.joined(separator: "&")
         request.body = .bytes(Array(form.utf8))
         request.followsRedirects = false

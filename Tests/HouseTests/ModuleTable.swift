@@ -18,7 +18,7 @@ enum ModuleTable {
         return declarations(in: text[start.upperBound..<end.lowerBound]).compactMap(row)
     }()
 
-    /// `.http` → `AsyncHTTPClient`
+    /// `.logging` → `Logging`
     static let products: [String: String] = {
         var products: [String: String] = [:]
         for line in SourceTree.manifest.components(separatedBy: "\n") {

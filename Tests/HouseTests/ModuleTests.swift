@@ -77,10 +77,8 @@ import Testing
         let doors: [String: Set<String>] = [
             "CKeccak": ["Digests"], "COpenSSL": ["Authority", "Digests", "TLS"], "CArchive": ["Layers"],
             "CISAL": ["Layers"], "CNghttp2": ["HTTP2"], "CYAML": ["YAML"], "ArgumentParser": ["weft"],
-            "AsyncHTTPClient": ["Locks", "Registry"],
-            "NIOCore": ["Etcd", "Locks", "Registry", "Transport"],
-            "NIOHTTP1": ["Locks", "Registry", "Transport"],
-            "NIOSSL": ["Locks", "Registry", "Transport"], "NIOPosix": ["Etcd", "Transport"],
+            "CCurl": ["HTTPClient"],
+            "NIOCore": ["Etcd", "Transport"], "NIOHTTP1": ["Transport"], "NIOPosix": ["Etcd", "Transport"],
             "NIOHTTP2": ["Transport"],
         ]
         for file in SourceTree.sources where file.isSwift {

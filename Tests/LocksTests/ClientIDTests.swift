@@ -1,5 +1,6 @@
 // Which space of locks belongs to a repo.
 import Synchronization
+import TestSupport
 import Testing
 
 @testable import Locks
@@ -22,7 +23,7 @@ import Testing
     }
 
     private func choice(_ tags: SharedTags, now: Int64, _ name: String, _ made: Counter = Counter()) -> ClientIDChoice {
-        ClientIDChoice(tags, pause: .milliseconds(50), now: { now }) {
+        ClientIDChoice(tags, pause: .zero, now: { now }) {
             made.count.withLock { $0 += 1 }
             return name
         }
@@ -38,11 +39,34 @@ import Testing
 
     /// Both find none, and both go on with the older one.
     @Test func `is the same for two builds that begin at once`() async throws {
+        let tags = RacingTags()
+        async let first = ClientIDChoice(tags, pause: .zero, now: { 2_000 }, make: { "first" }).id()
+        async let second = ClientIDChoice(tags, pause: .zero, now: { 1_000 }, make: { "second" }).id()
+        #expect(try await [first, second] == ["second", "second"])
+    }
+
+    /// Neither of two writes begins before both builds have read, and neither returns before both are stored.
+    private struct RacingTags: ClientIDTags {
+        let shared = SharedTags()
+        let writers = Counter()
+
+        func tags() async throws -> [String] { try await shared.tags() }
+
+        func put(_ tag: String) async throws {
+            writers.count.withLock { $0 += 1 }
+            try await waitUntil("both builds write") { writers.count.withLock { $0 == 2 } }
+            try await shared.put(tag)
+            try await waitUntil("both ids are stored") { try await tags().count == 2 }
+        }
+    }
+
+    /// The pause in which others write is what makes them agree.
+    @Test func `is not chosen before the pause after its write has ended`() async throws {
         let tags = SharedTags()
-        async let first = choice(tags, now: 2_000, "first").id()
-        async let second = choice(tags, now: 1_000, "second").id()
-        let ids = try await [first, second]
-        #expect(Set(ids).count == 1)
+        let task = Task { try await ClientIDChoice(tags, pause: .seconds(600), now: { 1 }, make: { "own" }).id() }
+        try await waitUntil("the id is stored") { try await !tags.tags().isEmpty }
+        task.cancel()
+        await #expect(throws: CancellationError.self) { try await task.value }
     }
 
     @Test func `is made once for all stages of a build`() async throws {

@@ -2,11 +2,12 @@
 import Digests
 import Foundation
 import Synchronization
+import TestSupport
 import Testing
 
 @testable import Locks
 
-@Suite struct `Locks in Kubernetes` {
+@Suite(.tags(.io)) struct `Locks in Kubernetes` {
     static let digest = StageDigest(of: ["stage"])
 
     /// Seconds that tests move.
@@ -67,7 +68,7 @@ import Testing
             #expect(record.ExpireAtTimestamp == 1_800_000_010)
 
             async let second = Self.locks(port, time, news).take(project: "shop", digest: Self.digest)
-            #expect(try await eventually { !news.all.isEmpty })
+            try await news.waitForAny()
             await held.release()
             try await second.release()
             let left = cluster.state.withLock { $0.maps["werf-synchronization/werf-shop"] }

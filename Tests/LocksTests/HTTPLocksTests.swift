@@ -2,11 +2,12 @@
 import Digests
 import HTTPMessages
 import Synchronization
+import TestSupport
 import Testing
 
 @testable import Locks
 
-@Suite struct `Locks of a server` {
+@Suite(.tags(.io)) struct `Locks of a server` {
     static let digest = StageDigest(of: ["stage"])
 
     /// A thousand times as fast as usual.
@@ -39,7 +40,7 @@ import Testing
             let held = try await Self.locks(port, tags).take(project: "shop", digest: Self.digest)
             let other = try await Self.locks(port, tags).take(project: "shop", digest: StageDigest(of: ["other"]))
             async let second = Self.locks(port, tags, news).take(project: "shop", digest: Self.digest)
-            #expect(try await eventually { !news.all.isEmpty })
+            try await news.waitForAny()
             #expect(news.all == [.detail("Waiting for locked \"shop.\(Self.digest.hex)\"")])
             await held.release()
             await other.release()
@@ -54,14 +55,24 @@ import Testing
         let keeper = LockKeeper()
         try await SmallServer.run(keeper.answer) { port in
             try await Self.locks(port).holding(project: "shop", digest: Self.digest) { held in
-                let isRenewed = try await eventually { keeper.count("renew-lease") > 2 }
-                #expect(isRenewed)
+                try await keeper.waitFor(3, "renew-lease")
                 #expect(await held.isHeld())
             }
             #expect(keeper.state.withLock { $0.records.isEmpty })
+            // A renewal that was cancelled on its way may still arrive.
+            try await Self.waitForRenewalsOfAnotherLock()
             let renewals = keeper.count("renew-lease")
-            try await ContinuousClock().sleep(for: .milliseconds(50))
+            try await Self.waitForRenewalsOfAnotherLock()
             #expect(keeper.count("renew-lease") == renewals)
+        }
+    }
+
+    private static func waitForRenewalsOfAnotherLock() async throws {
+        let keeper = LockKeeper()
+        try await SmallServer.run(keeper.answer) { port in
+            try await locks(port).holding(project: "shop", digest: digest) { _ in
+                try await keeper.waitFor(5, "renew-lease")
+            }
         }
     }
 
@@ -79,8 +90,7 @@ import Testing
                     try await ContinuousClock().sleep(for: .seconds(600))
                 }
             }
-            let isTaken = try await eventually { keeper.state.withLock { !$0.records.isEmpty } }
-            #expect(isTaken)
+            try await waitUntil("the lock is taken") { keeper.state.withLock { !$0.records.isEmpty } }
             work.cancel()
             await #expect(throws: CancellationError.self) { try await work.value }
             #expect(keeper.state.withLock { $0.records.isEmpty })
@@ -142,7 +152,7 @@ import Testing
             keeper.state.withLock { $0.status = 503 }
             async let held = Self.locks(port, SharedTags(["client-id-x-1"]), news).take(
                 project: "a", digest: Self.digest)
-            #expect(try await eventually { keeper.count("acquire") > 2 })
+            try await keeper.waitFor(3, "acquire")
             keeper.state.withLock { $0.status = nil }
             try await held.release()
             #expect(news.all.contains { if case .warning(let text) = $0 { text.contains("503") } else { false } })
@@ -168,7 +178,7 @@ import Testing
         }
         try await SmallServer.run(waits) { alone in
             try await SmallServer.run(keeper.answer) { port in
-                let voters = [1, alone, port].map { "http://127.0.0.1:\($0)" }
+                let voters = [ClosedPort.number, alone, port].map { "http://127.0.0.1:\($0)" }
                 let locks = Self.locks(LockServer(ofMesh: { voters }), SharedTags(["client-id-x-1"]))
                 let held = try await locks.take(project: "shop", digest: Self.digest)
                 #expect(await held.isHeld())
@@ -199,7 +209,9 @@ import Testing
         let keeper = LockKeeper()
         let asked = Mutex(0)
         var times = Self.quick
-        times.patience = .seconds(5)
+        let now = Mutex(ContinuousClock.now)
+        times.now = { now.withLock { $0 } }
+        let longWait = times.patience * 2
         try await SmallServer.run({ request, body in
             let count = asked.withLock { asked in
                 asked += 1
@@ -210,7 +222,7 @@ import Testing
             let locks = HTTPLocks(
                 LockServer(ofMesh: { ["http://127.0.0.1:\(port)"] }), tags: SharedTags(["client-id-x-1"]), times: times,
                 now: { 0 }, report: { _ in },
-                readiness: { if asked.withLock({ $0 }) == 1 { try await Task.sleep(for: .seconds(6)) } })
+                readiness: { if asked.withLock({ $0 }) == 1 { now.withLock { $0 += longWait } } })
             await (try await locks.take(project: "shop", digest: Self.digest)).release()
         }
     }

@@ -2,6 +2,7 @@
 import Foundation
 import HTTPMessages
 import Synchronization
+import TestSupport
 
 @testable import Locks
 
@@ -16,6 +17,10 @@ final class LockKeeper: Sendable {
     }
 
     let state = Mutex(State())
+
+    func waitFor(_ number: Int, _ verb: String) async throws {
+        try await waitUntil("\(number) requests to \(verb) have arrived") { count(verb) >= number }
+    }
 
     func count(_ end: String) -> Int { state.withLock { $0.asked.count { $0.hasSuffix(end) } } }
 
@@ -75,5 +80,6 @@ final class SharedTags: ClientIDTags {
 final class HeardNews: Sendable {
     private let heard = Mutex<[LockNews]>([])
     var all: [LockNews] { heard.withLock { $0 } }
+    func waitForAny() async throws { try await waitUntil("something is reported") { !all.isEmpty } }
     func hear(_ news: LockNews) { heard.withLock { $0.append(news) } }
 }

@@ -31,13 +31,3 @@ struct SmallServer: HTTPService {
         }
     }
 }
-
-/// Waits for what comes soon.
-func eventually(_ condition: () async throws -> Bool) async throws -> Bool {
-    let end = ContinuousClock.now + .seconds(30)
-    while ContinuousClock.now < end {
-        if try await condition() { return true }
-        try await ContinuousClock().sleep(for: .milliseconds(5))
-    }
-    return false
-}

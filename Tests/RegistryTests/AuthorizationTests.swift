@@ -2,6 +2,7 @@
 import Digests
 import Images
 import Synchronization
+import TestSupport
 import Testing
 
 @testable import Registry
@@ -37,7 +38,7 @@ private final class CountingCredentials: CredentialSource {
     }
 }
 
-@Suite struct `Authorization` {
+@Suite(.tags(.io)) struct `Authorization` {
     @Test func `ends when a registry always says 401`() async throws {
         try await ScriptedServer.run({ _, _ in .answer(401, ["WWW-Authenticate": "Basic realm=x"]) }) { server in
             try await withClient(configuration(server.host)) { client in

@@ -1,14 +1,15 @@
 // What a registry's date says about our clock: never more than it can say.
+import HTTPTypes
 import Images
-import NIOHTTP1
+import TestSupport
 import Testing
 
 @testable import Registry
 
-@Suite struct `Readings of a registry's clock` {
+@Suite(.tags(.io)) struct `Readings of a registry's clock` {
     /// Sat, 21 Nov 2026 23:59:30 GMT.
     private static let date: Int64 = 1_795_305_570_000
-    private static let headers: HTTPHeaders = ["Date": "Sat, 21 Nov 2026 23:59:30 GMT"]
+    private static let headers: HTTPFields = [.date: "Sat, 21 Nov 2026 23:59:30 GMT"]
 
     private func offset(sent: Int64, received: Int64) throws -> Int64 {
         try #require(ClockReading(sent: Self.date + sent, received: Self.date + received, Self.headers)).certainOffset
@@ -27,9 +28,9 @@ import Testing
 
     @Test func `are not made of answers without a date or out of a cache`() {
         #expect(ClockReading(sent: 0, received: 0, [:]) == nil)
-        #expect(ClockReading(sent: 0, received: 0, ["Date": "yesterday"]) == nil)
+        #expect(ClockReading(sent: 0, received: 0, [.date: "yesterday"]) == nil)
         var cached = Self.headers
-        cached.add(name: "Age", value: "3")
+        cached[.age] = "3"
         #expect(ClockReading(sent: 0, received: 0, cached) == nil)
     }
 

@@ -2,6 +2,7 @@
 import Foundation
 import Logging
 import SystemPackage
+import TestSupport
 import Testing
 
 @testable import Registry
@@ -71,7 +72,7 @@ private func words(_ credential: Credential?) -> String? {
 }
 
 /// Helper programs are looked up in PATH, so that these tests share one.
-@Suite(.serialized) struct `Credential helpers` {
+@Suite(.tags(.io), .serialized) struct `Credential helpers` {
     private func ask(_ script: String, timeout: Duration = .seconds(60)) async throws -> String? {
         try await withFolder { folder in
             let name = "weft-test-\(UUID().uuidString)"

@@ -2,11 +2,12 @@
 import Digests
 import Foundation
 import SystemPackage
+import TestSupport
 import Testing
 
 @testable import Registry
 
-@Suite struct `Files from the web` {
+@Suite(.tags(.io)) struct `Files from the web` {
     private func fetch(
         _ path: String, user: String = "", checksum: BlobDigest? = nil, bytesMax: Int64 = 1 << 20,
         _ configuration: RegistryConfiguration = .test(), _ script: @escaping ScriptedServer.Script
@@ -146,14 +147,17 @@ import Testing
         #expect(result.error?.isNotFound == true)
     }
 
-    @Test(arguments: ["file:///etc/passwd", "ftp://name:secret@a.example/x", "x"])
-    func `come by http and https only`(url: String) async throws {
-        try await withClient { client in
-            let error = try await registryError {
-                _ = try await HTTPSource(sharing: client).fetch(url, into: FilePath("/nonexistent/x"))
+    @Test(arguments: ["file://HOST/x", "ftp://name:secret@HOST/x", "HOST/x"])
+    func `come by http and https only`(template: String) async throws {
+        try await ScriptedServer.run({ _, _ in .answer(200) }) { server in
+            try await withClient { client in
+                let url = template.replacing("HOST", with: server.host)
+                let error = try await registryError {
+                    _ = try await HTTPSource(sharing: client).fetch(url, into: FilePath("/nonexistent/x"))
+                }
+                #expect(error?.kind == .unusable)
+                #expect(error?.description.contains("secret") == false)
             }
-            #expect(error?.kind == .unusable)
-            #expect(error?.description.contains("secret") == false)
         }
     }
 

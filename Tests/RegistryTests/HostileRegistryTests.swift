@@ -1,6 +1,7 @@
 // Registries that lie, flood, stall and turn in circles: a clear error each time.
 import Digests
 import Images
+import TestSupport
 import Testing
 
 @testable import Registry
@@ -35,7 +36,7 @@ private func part(_ range: Range<Int>, of status: Int = 206) -> Reply {
     .answer(status, ["Content-Range": "bytes \(range.lowerBound)-\(range.upperBound - 1)/200000"], Array(blob[range]))
 }
 
-@Suite struct `Blobs from a hostile registry` {
+@Suite(.tags(.io)) struct `Blobs from a hostile registry` {
     @Test func `that dies in the middle are resumed`() async throws {
         // The first two answers lose their connection after 60,000 bytes, of which some may be lost, too.
         let result = try await fetch { request, number in
@@ -135,7 +136,7 @@ private func part(_ range: Range<Int>, of status: Int = 206) -> Reply {
     }
 }
 
-@Suite struct `Uploads to a registry with sessions` {
+@Suite(.tags(.io)) struct `Uploads to a registry with sessions` {
     @Test func `go on where the registry stands`() async throws {
         let bytes = noise(300_000)
         let uploaded = BlobDigest(of: bytes)
@@ -207,7 +208,7 @@ private func part(_ range: Range<Int>, of status: Int = 206) -> Reply {
     }
 }
 
-@Suite struct `Manifests from a hostile registry` {
+@Suite(.tags(.io)) struct `Manifests from a hostile registry` {
     private let type = "application/vnd.oci.image.manifest.v1+json"
 
     private func get(
@@ -281,11 +282,8 @@ private func part(_ range: Range<Int>, of status: Int = 206) -> Reply {
     }
 
     @Test func `can't be asked for with a tag that leads elsewhere`() async throws {
-        try await withClient { client in
-            let repository = try RepositoryName("127.0.0.1:1/app")
-            let error = try await registryError { _ = try await client.manifest(.tag("../../x"), of: repository) }
-            #expect(error?.reason == #""../../x" isn't a tag"#)
-        }
+        let error = try await get(.tag("../../x"), .answer(404))
+        #expect(error?.reason == #""../../x" isn't a tag"#)
     }
 
     @Test func `are errors with the registry's words, made safe`() async throws {
@@ -302,7 +300,7 @@ private func part(_ range: Range<Int>, of status: Int = 206) -> Reply {
     }
 }
 
-@Suite struct `Listings from a hostile registry` {
+@Suite(.tags(.io)) struct `Listings from a hostile registry` {
     private func list(
         _ configuration: RegistryConfiguration = .test(), _ script: @escaping ScriptedServer.Script
     ) async throws -> (tags: [String], error: RegistryError?) {
@@ -352,10 +350,13 @@ private func part(_ range: Range<Int>, of status: Int = 206) -> Reply {
     }
 
     @Test func `that lead to another host are refused`() async throws {
-        let result = try await list { _, _ in
-            .json(200, #"{"tags":["a"]}"#, ["Link": #"<http://169.254.169.254/latest>; rel="next""#])
+        try await ScriptedServer.run({ _, _ in .json(200, #"{"tags":[]}"#) }) { other in
+            let result = try await list { _, _ in
+                .json(200, #"{"tags":["a"]}"#, ["Link": #"<http://localhost:\#(other.port)/next>; rel="next""#])
+            }
+            #expect(result.error?.reason == "its next page is at another host")
+            #expect(other.requests.isEmpty)
         }
-        #expect(result.error?.reason == "its next page is at another host")
     }
 
     @Test func `of too many tags are refused, also on the last page`() async throws {

@@ -1,10 +1,11 @@
 // Proxies: who is reached by which, and how they are spoken with.
 import Images
+import TestSupport
 import Testing
 
 @testable import Registry
 
-@Suite struct `Proxies` {
+@Suite(.tags(.io)) struct `Proxies` {
     private static let both = ["HTTP_PROXY": "http://plain:3128", "https_proxy": "safe:8080"]
 
     private func proxy(_ address: String, _ exceptions: String = "") throws -> String? {
@@ -62,13 +63,15 @@ import Testing
 
     @Test func `that can't be used are an error at once`() async throws {
         let clock = JumpingClock()
-        var configuration = RegistryConfiguration.test(clock)
-        configuration.proxies = ProxySettings(["HTTPS_PROXY": "https://proxy.example"])
-        try await withClient(configuration) { client in
-            let error = try await registryError { try await client.ping("registry.example") }
-            #expect(error?.kind == .unusable)
-            #expect(error?.reason == "the proxy that HTTPS_PROXY names can't be used")
-            #expect(clock.sleeps.isEmpty)
+        try await ScriptedServer.run({ _, _ in .answer(200) }) { server in
+            var configuration = RegistryConfiguration.test(clock)
+            configuration.proxies = ProxySettings(["HTTPS_PROXY": "https://\(server.host)"])
+            try await withClient(configuration) { client in
+                let error = try await registryError { try await client.ping(server.proxiedHost) }
+                #expect(error?.kind == .unusable)
+                #expect(error?.reason == "the proxy that HTTPS_PROXY names can't be used")
+                #expect(clock.sleeps.isEmpty)
+            }
         }
     }
 
@@ -82,17 +85,17 @@ import Testing
             let address = "http://me:secret@\(proxy.host)"
             configuration.proxies = ProxySettings(["HTTP_PROXY": address, "HTTPS_PROXY": address])
             try await withClient(configuration) { client in
-                let tags = try await client.tags(of: RepositoryName("registry.example:5000/app"))
+                let tags = try await client.tags(of: RepositoryName("\(proxy.proxiedHost)/app"))
                 #expect(tags == ["v1"])
             }
             #expect(
                 proxy.requests.map { "\($0.method) \($0.path)" } == [
-                    "CONNECT registry.example:5000", "GET http://registry.example:5000/v2/",
-                    "GET http://registry.example:5000/v2/app/tags/list",
+                    "CONNECT \(proxy.proxiedHost)", "GET http://\(proxy.proxiedHost)/v2/",
+                    "GET http://\(proxy.proxiedHost)/v2/app/tags/list",
                 ])
             let authorization = BasicHeader.value(user: "me", password: "secret")
             #expect(proxy.requests.allSatisfy { $0.headers["proxy-authorization"] == authorization })
-            #expect(proxy.requests.last?.headers["host"] == "registry.example:5000")
+            #expect(proxy.requests.last?.headers["host"] == proxy.proxiedHost)
         }
     }
 }

@@ -4,6 +4,7 @@ import Foundation
 import Images
 import Subprocess
 import SystemPackage
+import TestSupport
 import Testing
 
 @testable import Registry
@@ -49,7 +50,7 @@ func pushImage(
     return manifest
 }
 
-@Suite(.enabled(if: DockerRegistry.isExpected, Comment(rawValue: DockerRegistry.missing)))
+@Suite(.tags(.io), .enabled(if: DockerRegistry.isExpected, Comment(rawValue: DockerRegistry.missing)))
 struct `A real registry` {
     @Test func `takes an image and gives it back`() async throws {
         try await DockerRegistry.run { registry in
@@ -275,7 +276,7 @@ struct `A real registry` {
     }
 }
 
-@Suite(.enabled(if: DockerRegistry.isExpected, Comment(rawValue: DockerRegistry.missing)))
+@Suite(.tags(.io), .enabled(if: DockerRegistry.isExpected, Comment(rawValue: DockerRegistry.missing)))
 struct `Lost connections` {
     private let bytes = noise(12 << 20)
 

@@ -1,6 +1,7 @@
 // What refers to a manifest in registries that list it, in those that do not, and in those that lie.
 import Digests
 import Images
+import TestSupport
 import Testing
 
 @testable import Registry
@@ -20,7 +21,7 @@ private func index(_ entries: [String]) -> String {
     #"{"schemaVersion":2,"mediaType":"\#(MediaType.ociIndex.name)","manifests":[\#(entries.joined(separator: ","))]}"#
 }
 
-@Suite struct `What refers to a manifest` {
+@Suite(.tags(.io)) struct `What refers to a manifest` {
     /// The sizes of what is found, which are the numbers of `entry`.
     private func found(
         bounds: RegistryBounds = RegistryBounds(), _ script: @escaping @Sendable (ServedRequest) -> Reply
@@ -92,10 +93,13 @@ private func index(_ entries: [String]) -> String {
             .json(200, index([]), ["Link": "<\(listPath)>; rel=\"next\""])
         }
         #expect(circle.error?.kind == .unusable && circle.targets.count == 1)
-        let elsewhere = try await found { _ in
-            .json(200, index([]), ["Link": "<http://other.example\(listPath)>; rel=\"next\""])
+        try await ScriptedServer.run({ _, _ in .json(200, index([])) }) { other in
+            let elsewhere = try await found { _ in
+                .json(200, index([]), ["Link": "<http://localhost:\(other.port)\(listPath)>; rel=\"next\""])
+            }
+            #expect(elsewhere.error?.kind == .unusable)
+            #expect(other.requests.isEmpty)
         }
-        #expect(elsewhere.error?.kind == .unusable)
         var bounds = RegistryBounds()
         bounds.referrerPagesMax = 3
         let many = try await found(bounds: bounds) { request in

@@ -1,9 +1,10 @@
 // Habits of honest registries: refused mounts, odd ranges, slow commits, plain types.
-import AsyncHTTPClient
 import Digests
+import HTTPClient
+import HTTPTypes
 import Images
-import NIOHTTP1
 import Synchronization
+import TestSupport
 import Testing
 
 @testable import Registry
@@ -39,7 +40,15 @@ private func upload(_ request: ServedRequest, _ number: Int) -> Reply {
     }
 }
 
-@Suite struct `Registries` {
+private final class Counter: Sendable {
+    private let count = Mutex(0)
+
+    var value: Int { count.withLock { $0 } }
+
+    func add() { count.withLock { $0 += 1 } }
+}
+
+@Suite(.tags(.io)) struct `Registries` {
     @Test(arguments: [400, 401, 403, 404, 405])
     func `that refuse a mount take an upload`(status: Int) async throws {
         let requests = try await push(mounting: true) { request, number in
@@ -81,17 +90,20 @@ private func upload(_ request: ServedRequest, _ number: Int) -> Reply {
 
     @Test func `get a blob once from all who push it at a time`() async throws {
         let isThere = Mutex(false)
+        let started = Counter()
         try await ScriptedServer.run({ request, number in
             if request.method == "PUT" { isThere.withLock { $0 = true } }
             if request.method == "HEAD", isThere.withLock({ $0 }) { return .answer(200) }
-            return .late(.milliseconds(100), upload(request, number))
+            return .when({ started.value == 4 }, upload(request, number))
         }) { server in
             try await withClient { client in
                 let repository = try RepositoryName("\(server.host)/app")
                 try await withThrowingTaskGroup(of: BlobPush.self) { group in
                     for _ in 0..<4 {
                         group.addTask {
-                            try await client.pushBlob(digest, size: 300_000, to: repository, source: source(blob))
+                            started.add()
+                            return try await client.pushBlob(
+                                digest, size: 300_000, to: repository, source: source(blob))
                         }
                     }
                     var ways: [BlobPush] = []
@@ -138,23 +150,41 @@ private func upload(_ request: ServedRequest, _ number: Int) -> Reply {
     }
 
     /// Longer than any other answer may take.
-    @Test func `may take their time to end an upload`() async throws {
+    @Test(.tags(.slow)) func `may take their time to end an upload`() async throws {
         var configuration = RegistryConfiguration.test()
         configuration.timeouts.idle = .seconds(4)
         configuration.timeouts.document = .seconds(4)
-        let requests = try await push(configuration) { request, number in
-            request.method == "PUT" ? .late(.seconds(6), .answer(201)) : upload(request, number)
+        configuration.bounds.singleUploadBytesMax = 1_000
+        let timeouts = Counter()
+        try await ScriptedServer.run({ request, number in
+            if request.path == "/silent" { return .silence }
+            return request.method == "PUT" ? .when({ timeouts.value > 0 }, .answer(201)) : upload(request, number)
+        }) { server in
+            try await withClient(configuration) { client in
+                let repository = try RepositoryName("\(server.host)/app")
+                async let way = client.pushBlob(digest, size: 300_000, to: repository, source: source(blob))
+                try await server.waitForRequest("PUT")
+                let later = Request(.get, try #require(WebAddress("http://\(server.host)/silent")))
+                let failure = await #expect(throws: LinkFailure.self) {
+                    try await client.exchange.send(later, Asked(what: "x", host: "x"))
+                }
+                #expect(failure?.reason == "no answer in time")
+                timeouts.add()
+                #expect(try await way == .uploaded)
+                #expect(server.requests.count { $0.method == "PUT" } == 1)
+            }
         }
-        #expect(requests.count { $0.method == "PUT" } == 1)
     }
 
     /// Each has a connection of its own: none waits for another, which would count as a failure to connect.
     @Test func `are asked many things at a time`() async throws {
         var configuration = RegistryConfiguration.test()
-        configuration.timeouts.connect = .seconds(2)
         configuration.bounds.attemptsMax = 1
+        let arrived = Counter()
         try await ScriptedServer.run({ request, _ in
-            request.path == "/v2/" ? .answer(200) : .late(.seconds(3), .json(200, #"{"tags":[]}"#))
+            guard request.path != "/v2/" else { return .answer(200) }
+            arrived.add()
+            return .when({ arrived.value == 40 }, .json(200, #"{"tags":[]}"#))
         }) { server in
             try await withClient(configuration) { client in
                 let repository = try RepositoryName("\(server.host)/app")
@@ -191,15 +221,12 @@ private func upload(_ request: ServedRequest, _ number: Int) -> Reply {
     @Test func `may send blobs from plain HTTP, and nothing else`() async throws {
         let endpoint = try #require(Endpoint(name: "registry.example", scheme: .https))
         let repository = try RepositoryName("registry.example/app")
-        try await withClient { client in
-            for request in [client.blobRequest(.GET, digest, repository, endpoint), Request(.GET, endpoint.api("x"))] {
-                let answer = Answer(
-                    status: 307, headers: ["Location": "http://store.example/x"], body: .init(),
-                    address: request.address)
-                let asked = Asked(what: "x", host: "x")
-                let next = try? Redirect(of: request, answered: answer, asked)
-                #expect((next != nil) == request.mayLeaveTLS)
-            }
+        let forBlob = RegistryClient.blobRequest(.get, digest, repository, endpoint)
+        for request in [forBlob, Request(.get, endpoint.api("x"))] {
+            let answer = Answer(
+                status: 307, headers: [.location: "http://store.example/x"], body: .init(), address: request.address)
+            let next = try? Redirect(of: request, answered: answer, Asked(what: "x", host: "x"))
+            #expect((next != nil) == request.mayLeaveTLS)
         }
     }
 }

@@ -1,7 +1,8 @@
 // Waiting and repeating, without waiting.
 import Digests
+import HTTPTypes
 import Images
-import NIOHTTP1
+import TestSupport
 import Testing
 
 @testable import Registry
@@ -20,7 +21,7 @@ private func tags(
     }
 }
 
-@Suite struct `Passing errors` {
+@Suite(.tags(.io)) struct `Passing errors` {
     @Test(arguments: [429, 503])
     func `that say how long to wait are waited for`(status: Int) async throws {
         let clock = JumpingClock()
@@ -104,7 +105,7 @@ private func tags(
     }
 
     @Test func `of a closed port say so`() async throws {
-        let port = try await ScriptedServer.run({ _, _ in .answer(200) }) { $0.port }
+        let port = ClosedPort.number
         try await withClient { client in
             let error = try await registryError { try await client.ping("127.0.0.1:\(port)") }
             #expect(error?.kind == .unreachable)
@@ -145,14 +146,22 @@ private func tags(
     }
 }
 
-@Suite struct `Mirrors` {
+extension RegistryConfiguration {
+    /// It is the proxy, too, and forwards nothing: a request for Docker Hub itself ends there.
+    fileprivate mutating func useAsOnlyMirror(_ mirror: ScriptedServer) {
+        dockerHubMirrors = [mirror.host]
+        proxies = ProxySettings(["HTTPS_PROXY": mirror.host, "HTTP_PROXY": mirror.host])
+    }
+}
+
+@Suite(.tags(.io)) struct `Mirrors` {
     @Test func `with wrong bytes are passed over, and the blob begins anew`() async throws {
         let blob = noise(3_000)
         let digest = BlobDigest(of: blob)
         let wrong = [UInt8](repeating: 7, count: 3_000)
         try await ScriptedServer.run({ _, _ in .answer(200, [:], wrong) }) { mirror in
             var configuration = RegistryConfiguration.test()
-            configuration.dockerHubMirrors = [mirror.host]
+            configuration.useAsOnlyMirror(mirror)
             try await withClient(configuration) { client in
                 let repository = try RepositoryName("nginx")
                 var received: [UInt8] = []
@@ -180,7 +189,7 @@ private func tags(
             request.path == "/v2/" ? .answer(200) : .answer(401, ["WWW-Authenticate": "Basic realm=x"])
         }) { mirror in
             var configuration = RegistryConfiguration.test()
-            configuration.dockerHubMirrors = [mirror.host]
+            configuration.useAsOnlyMirror(mirror)
             configuration.credentials = FixedCredentials([
                 "docker.io": .password(user: "name", password: "secret")
             ])
@@ -191,7 +200,7 @@ private func tags(
                 #expect(endpoints.map(\.name) == [mirror.host, "docker.io"])
                 #expect(endpoints.last?.address.host == "registry-1.docker.io")
                 let answer = try await client.authorized(
-                    Request(.GET, endpoints[0].api("library/nginx/manifests/latest")), endpoints[0],
+                    Request(.get, endpoints[0].api("library/nginx/manifests/latest")), endpoints[0],
                     Scope("library/nginx", .pull), asked)
                 #expect(answer.status == 401)
                 #expect(mirror.requests.allSatisfy { $0.headers["authorization"] == nil })
@@ -205,14 +214,14 @@ private func tags(
             request.path == "/v2/" ? .answer(200) : .answer(503, ["Retry-After": "1"])
         }) { mirror in
             var configuration = RegistryConfiguration.test(clock)
-            configuration.dockerHubMirrors = [mirror.host]
+            configuration.useAsOnlyMirror(mirror)
             try await withClient(configuration) { client in
                 let asked = Asked(what: "x", host: "docker.io")
                 let repository = try RepositoryName("nginx")
                 let endpoints = try await client.endpointsForReading(repository, asked)
                 let endpoint = try #require(endpoints.first)
                 let error = try await registryError {
-                    _ = try await client.perform(Request(.GET, endpoint.api("x")), endpoint, .registry, asked)
+                    _ = try await client.perform(Request(.get, endpoint.api("x")), endpoint, .registry, asked)
                 }
                 #expect(mirror.requests.count { $0.path == "/v2/x" } == 1)
                 #expect(clock.sleeps.isEmpty)
@@ -230,7 +239,7 @@ private func tags(
         let body = #"{"schemaVersion":2}"#
         try await ScriptedServer.run({ request, _ in .json(200, body) }) { mirror in
             var configuration = RegistryConfiguration.test()
-            configuration.dockerHubMirrors = [mirror.host]
+            configuration.useAsOnlyMirror(mirror)
             try await withClient(configuration) { client in
                 let fetched = try await client.manifest(.tag("1"), of: RepositoryName("nginx"))
                 #expect(fetched.bytes == Array(body.utf8))

@@ -3,6 +3,7 @@ import Foundation
 import NIOCore
 import NIOPosix
 import Synchronization
+import TestSupport
 
 /// One request as it arrived.
 struct ServedRequest: Sendable {
@@ -26,8 +27,8 @@ enum Reply: Sendable {
     case trickle(String)
     /// Nothing, with the connection open.
     case silence
-    /// The same answer, after so long.
-    indirect case late(Duration, Reply)
+    /// The same answer, once the condition holds.
+    indirect case when(@Sendable () -> Bool, Reply)
 
     static func json(_ status: Int, _ text: String, _ headers: [String: String] = [:]) -> Reply {
         .answer(status, headers.merging(["Content-Type": "application/json"]) { $1 }, Array(text.utf8))
@@ -41,8 +42,14 @@ struct ScriptedServer: Sendable {
     private let log: Log
 
     var host: String { "127.0.0.1:\(port)" }
+    /// Linux routes it to this server, but it is no loopback address to the rules for proxies.
+    var proxiedHost: String { "0.0.0.0:\(port)" }
     /// All requests so far.
     var requests: [ServedRequest] { log.requests.withLock { $0 } }
+
+    func waitForRequest(_ method: String) async throws {
+        try await waitUntil("a \(method) has arrived") { requests.contains { $0.method == method } }
+    }
 
     private final class Log: Sendable {
         let requests = Mutex<[ServedRequest]>([])
@@ -110,8 +117,8 @@ struct ScriptedServer: Sendable {
         case .silence:
             try await ContinuousClock().sleep(for: .seconds(600))
             return false
-        case .late(let delay, let reply):
-            try await ContinuousClock().sleep(for: delay)
+        case .when(let condition, let reply):
+            try await waitUntil("the reply is due", condition)
             return try await answer(reply, to: request, channel)
         }
     }

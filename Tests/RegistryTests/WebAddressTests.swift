@@ -1,6 +1,6 @@
 // Addresses: one reading only, and no way around the comparison of hosts.
-import AsyncHTTPClient
-import NIOHTTP1
+import HTTPClient
+import HTTPTypes
 import Testing
 
 @testable import Registry
@@ -56,11 +56,11 @@ import Testing
 
 @Suite struct `Redirects` {
     private func next(_ from: String, _ to: String, leavesTLS: Bool = false) throws -> Request? {
-        var request = Request(.GET, try #require(WebAddress(from)))
-        request.headers.add(name: "Authorization", value: "Basic x")
+        var request = Request(.get, try #require(WebAddress(from)))
+        request.headers[.authorization] = "Basic x"
         request.mayLeaveTLS = leavesTLS
         let answer = Answer(
-            status: 302, headers: ["Location": to], body: .init(), address: request.address)
+            status: 302, headers: [.location: to], body: .init(), address: request.address)
         return try Redirect(of: request, answered: answer, Asked(what: "x", host: "x"))?.request
     }
 
@@ -70,7 +70,7 @@ import Testing
         ("http://a.example/", "https://a.example/", false),
     ])
     func `take credentials only to the same origin`(from: String, to: String, keeps: Bool) throws {
-        #expect(try next(from, to)?.headers.contains(name: "Authorization") == keeps)
+        #expect(try next(from, to)?.headers.contains(.authorization) == keeps)
     }
 
     @Test func `never leave TLS, unless the bytes are checked`() throws {

@@ -1,6 +1,6 @@
 // ConfigMaps of one namespace: read whole, and written back only where nobody else did meanwhile.
 import FoundationEssentials
-import NIOHTTP1
+import HTTPTypes
 
 struct ConfigMaps: Sendable {
     let server: String
@@ -22,11 +22,11 @@ struct ConfigMaps: Sendable {
     func map(_ name: String) async throws -> AnyJSON {
         if let map = try await read(name) { return map }
         let own = Self.object("ConfigMap", name)
-        var made = try await ask(.POST, path, own)
+        var made = try await ask(.post, path, own)
         if made.status == 404 {
-            let space = try await ask(.POST, "/api/v1/namespaces", Self.object("Namespace", namespace))
+            let space = try await ask(.post, "/api/v1/namespaces", Self.object("Namespace", namespace))
             guard Self.isMade(space) else { throw trouble(space, "make the namespace \(namespace)") }
-            made = try await ask(.POST, path, own)
+            made = try await ask(.post, path, own)
         }
         guard Self.isMade(made) else { throw trouble(made, "make the ConfigMap \(name)") }
         guard let map = try await read(name) else { throw LockTrouble("the ConfigMap \(name) went away") }
@@ -35,7 +35,7 @@ struct ConfigMaps: Sendable {
 
     /// False when it was changed since it was read: the API compares `resourceVersion`.
     func write(_ map: AnyJSON, as name: String) async throws -> Bool {
-        let answer = try await ask(.PUT, path + "/" + name, map)
+        let answer = try await ask(.put, path + "/" + name, map)
         switch answer.status {
         case 200, 201: return true
         case 404, 409: return false
@@ -46,7 +46,7 @@ struct ConfigMaps: Sendable {
     private var path: String { "/api/v1/namespaces/\(namespace)/configmaps" }
 
     private func read(_ name: String) async throws -> AnyJSON? {
-        let answer = try await ask(.GET, path + "/" + name, nil)
+        let answer = try await ask(.get, path + "/" + name, nil)
         if answer.status == 404 { return nil }
         guard answer.status == 200 else { throw trouble(answer, "read the ConfigMap \(name)") }
         do {
@@ -67,9 +67,10 @@ struct ConfigMaps: Sendable {
         return LockTrouble("it did not let this build \(what): \(trouble.reason)", isLasting: trouble.isLasting)
     }
 
-    private func ask(_ method: HTTPMethod, _ path: String, _ body: AnyJSON?) async throws -> LockExchange.Answer {
-        var headers = [("Accept", "application/json")]
-        if let token = try await token.text() { headers.append(("Authorization", "Bearer " + token)) }
+    private func ask(_ method: HTTPRequest.Method, _ path: String, _ body: AnyJSON?) async throws -> LockExchange.Answer
+    {
+        var headers: HTTPFields = [.accept: "application/json"]
+        if let token = try await token.text() { headers[.authorization] = "Bearer " + token }
         let bytes = try body.map { Array(try JSONEncoder().encode($0)) }
         return try await exchange.ask(method, server + path, headers, body: bytes, within: Self.answerTime)
     }

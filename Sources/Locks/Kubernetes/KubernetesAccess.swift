@@ -1,10 +1,10 @@
 // Where a cluster's API is, and as who it is asked: from a kubeconfig, or from the pod that weft runs in.
 import FoundationEssentials
-import NIOSSL
+import TLS
 
 struct KubernetesAccess: Sendable {
     let server: String
-    let tls: TLSConfiguration
+    let tls: ClientTLS
     let token: KubernetesToken
 
     typealias Reading = @Sendable (String) throws -> [UInt8]
@@ -15,12 +15,11 @@ struct KubernetesAccess: Sendable {
             throw LockError("its `\(key)` is not supported by this version; a token or a client certificate is")
         }
         let parts = Parts(read: read)
-        var tls = try parts.tls(cluster.authority)
-        if cluster.skipsVerification { tls.certificateVerification = .none }
+        var identity: ClientTLS.Identity?
         if let certificate = user.certificate, let key = user.key {
-            tls.certificateChain = try parts.certificates(certificate).map { .certificate($0) }
-            tls.privateKey = .privateKey(try parts.key(key))
+            identity = try ClientTLS.Identity(chain: parts.certificates(certificate), key: parts.key(key))
         }
+        let tls = try parts.tls(cluster.authority, verifies: !cluster.skipsVerification, identity: identity)
         try self.init(server: cluster.server, tls: tls, token: KubernetesToken(Self.token(of: user), read: read))
     }
 
@@ -43,7 +42,7 @@ struct KubernetesAccess: Sendable {
             token: KubernetesToken(.file(account + "token"), read: read))
     }
 
-    private init(server: String, tls: TLSConfiguration, token: KubernetesToken) throws(LockError) {
+    private init(server: String, tls: ClientTLS, token: KubernetesToken) throws(LockError) {
         guard server.hasPrefix("https://") || server.hasPrefix("http://") else {
             throw LockError("the server \"\(server)\" of its cluster is no http or https address")
         }
@@ -57,22 +56,24 @@ private struct Parts {
     let read: KubernetesAccess.Reading
 
     /// - Parameter authority: nil: the system's are trusted.
-    func tls(_ authority: Kubeconfig.Bytes?) throws -> TLSConfiguration {
-        var tls = TLSConfiguration.makeClientConfiguration()
-        if let authority { tls.trustRoots = .certificates(try certificates(authority)) }
-        return tls
+    func tls(
+        _ authority: Kubeconfig.Bytes?, verifies: Bool = true, identity: ClientTLS.Identity? = nil
+    ) throws -> ClientTLS {
+        guard let authority else { return ClientTLS(verifies: verifies, identity: identity) }
+        let authorities = try certificates(authority)
+        return ClientTLS(verifies: verifies, system: nil, identity: identity) { authorities }
     }
 
-    func certificates(_ bytes: Kubeconfig.Bytes) throws -> [NIOSSLCertificate] {
+    func certificates(_ bytes: Kubeconfig.Bytes) throws -> [ParsedCertificate] {
         let pem = try contents(bytes)
-        do { return try NIOSSLCertificate.fromPEMBytes(pem) } catch {
+        do { return try ParsedCertificate.all(inPEM: pem) } catch {
             throw LockError("\(name(bytes)) is no certificate")
         }
     }
 
-    func key(_ bytes: Kubeconfig.Bytes) throws -> NIOSSLPrivateKey {
+    func key(_ bytes: Kubeconfig.Bytes) throws -> ParsedKey {
         let pem = try contents(bytes)
-        do { return try NIOSSLPrivateKey(bytes: pem, format: .pem) } catch {
+        do { return try ParsedKey(pem: pem) } catch {
             throw LockError("\(name(bytes)) is no key")
         }
     }

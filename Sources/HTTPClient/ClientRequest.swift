@@ -1,0 +1,39 @@
+// One HTTP request: where it goes, by which proxy, and how long it may take.
+package import HTTPTypes
+
+package struct ClientRequest: Sendable {
+    package enum Content: Sendable {
+        case none
+        case bytes([UInt8])
+        /// `read` gets the offset of the next bytes and returns at least one. It is first called when there is a connection,
+        /// and its errors are thrown as they are.
+        case stream(count: Int64, read: @Sendable (_ offset: Int64) async throws -> [UInt8])
+    }
+
+    /// An IPv6 address has brackets.
+    package enum Proxy: Sendable {
+        /// Forwards http, and opens a tunnel with CONNECT for https. `authorization` is Proxy-Authorization's value.
+        case http(host: String, port: Int, authorization: String?)
+        /// SOCKS 5; the proxy resolves names.
+        case socks(host: String, port: Int)
+    }
+
+    package var method: HTTPRequest.Method
+    /// http or https, in printable ASCII. Its path and query are sent byte for byte.
+    package var url: String
+    /// Only Host and Content-Length are added.
+    package var headers = HTTPFields()
+    package var content = Content.none
+    package var proxy: Proxy?
+    /// From the start to the end of the response's head.
+    package var headTimeout: Duration
+    /// Without a byte sent or received. Time in which the response's reader is behind does not count.
+    package var idleTimeout: Duration
+
+    package init(_ method: HTTPRequest.Method, _ url: String, headTimeout: Duration, idleTimeout: Duration) {
+        self.method = method
+        self.url = url
+        self.headTimeout = headTimeout
+        self.idleTimeout = idleTimeout
+    }
+}
