@@ -1,4 +1,4 @@
-// One lock's record as werf's servers and its ConfigMaps keep it, and the rules by which it changes (werf.md 8.3).
+// One lock's record as werf's servers and its ConfigMaps keep it, and the rules by which it changes (Locks.md#leases).
 
 /// Times are seconds since 1970, by the clock of whoever keeps the record.
 package struct LeaseRecord: Hashable, Codable, Sendable {

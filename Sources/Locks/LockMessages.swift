@@ -1,4 +1,4 @@
-// What clients and servers of werf's lock API tell each other: JSON bodies (werf.md 8.1).
+// What clients and servers of werf's lock API tell each other: JSON bodies (Locks.md#http-api).
 
 /// A lock that somebody holds: the uuid is his proof.
 package struct LockHandle: Hashable, Codable, Sendable {

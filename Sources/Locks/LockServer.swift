@@ -1,4 +1,4 @@
-// A client of werf's lock API (werf.md 8.1): of `werf synchronization`, of weft's own, or of a mesh's voters.
+// A client of werf's lock API (Locks.md#http-api): of `werf synchronization`, of weft's own, or of a mesh's voters.
 import FoundationEssentials
 import HTTPTypes
 

@@ -1,4 +1,4 @@
-// The value of --synchronization: as werf writes it (werf.md 8.6), or `mesh`.
+// The value of --synchronization: as werf writes it (Werf.md#sharing-a-repo), or `mesh`.
 
 package enum SynchronizationAddress: Hashable, Sendable {
     case local

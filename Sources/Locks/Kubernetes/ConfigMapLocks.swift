@@ -1,4 +1,4 @@
-// Locks in the annotations of a ConfigMap, as werf keeps them in Kubernetes (werf.md 8.7).
+// Locks in the annotations of a ConfigMap, as werf keeps them in Kubernetes (Locks.md#kubernetes).
 package import Digests
 import FoundationEssentials
 
