@@ -7,7 +7,7 @@ import SystemPackage
 enum Disk {
     static func makeDirectory(_ path: FilePath) throws(StoreError) {
         let code = unsafe path.withPlatformString { unsafe mkdir($0, 0o700) }
-        guard code == 0 || errno == EEXIST else { throw failure("make directory", path) }
+        guard code == 0 || errno == EEXIST else { throw failure("create directory", path) }
     }
 
     /// Nil when there is no file; an error when it has more than `bytesMax` bytes. `interval`: the time of the file
@@ -49,7 +49,7 @@ enum Disk {
             return try FileDescriptor.open(
                 path, .readWrite, options: [.create, .exclusiveCreate, .closeOnExec, .noFollow],
                 permissions: [.ownerRead, .ownerWrite])
-        } catch { throw .init(error, "make file", path) }
+        } catch { throw .init(error, "create file", path) }
     }
 
     static func write(_ bytes: [UInt8], to path: FilePath) throws(StoreError) {
@@ -119,7 +119,7 @@ enum Disk {
 
     static func status(_ file: FileDescriptor, _ path: FilePath) throws(StoreError) -> stat {
         var status = stat()
-        guard unsafe fstat(file.rawValue, &status) == 0 else { throw failure("look at", path) }
+        guard unsafe fstat(file.rawValue, &status) == 0 else { throw failure("stat", path) }
         return status
     }
 
@@ -180,7 +180,7 @@ enum Disk {
     static func availableBytes(_ path: FilePath) throws(StoreError) -> Int64 {
         var status = statvfs()
         let code = unsafe path.withPlatformString { unsafe statvfs($0, &status) }
-        guard code == 0 else { throw failure("look at the file system of", path) }
+        guard code == 0 else { throw failure("stat the file system of", path) }
         return Int64(
             clamping: UInt64(status.f_bavail).multipliedReportingOverflow(by: UInt64(status.f_frsize)).partialValue)
     }

@@ -24,13 +24,15 @@ extension LayerFolder {
         let folder = identity(of: diffID)
         do {
             guard try summary(of: diffID, known).diffID == diffID else {
-                log("the layer \(diffID) may not have survived the last stop of this host: it will be brought again")
+                log(
+                    "the layer \(diffID) may have been corrupted by the last shutdown of this host: it will be "
+                        + "fetched or built again")
                 try? remove(diffID, ifStill: folder)
                 return false
             }
         } catch {
             // Not removed: perhaps it was this process that could not open more files.
-            log("the layer \(diffID), made before this host was started again, can't be read: \(error)")
+            log("the layer \(diffID), created before this host rebooted, can't be read: \(error)")
             return false
         }
         // Not under the layer's lock, which the caller may hold: at worst a blob's name is forgotten. On a full disk the

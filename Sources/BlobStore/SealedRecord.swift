@@ -46,17 +46,17 @@ struct SealedRecord: Sendable {
             return nil
         }
         guard let end = bytes.prefix(Self.headBytesMax).firstIndex(of: UInt8(ascii: "\n")) else {
-            return reject(path, "it has no first line")
+            return reject(path, "its header line is missing")
         }
         let body = Array(bytes[(end + 1)...])
         guard bytes[...end].elementsEqual(head(of: body)) else {
-            return reject(path, "its contents are not those that its first line tells")
+            return reject(path, "its contents do not match its header line")
         }
         return body
     }
 
     func reject(_ path: FilePath, _ reason: String) -> [UInt8]? {
-        log("the record \(path.string) is damaged and taken as absent: \(reason)")
+        log("the record \(path.string) is damaged and is ignored: \(reason)")
         return nil
     }
 }

@@ -19,23 +19,24 @@ package enum StoreError: Error, Equatable, CustomStringConvertible {
     package var description: String {
         switch self {
         case .system(let action, let path, .noSpace), .system(let action, let path, .diskQuotaExceeded):
-            "cannot \(action) \(path): no space is left on the disk; free some and build again"
+            "cannot \(action) \(path): no space is left on the disk; free disk space and build again"
         case .system(let action, let path, .improperLink):
-            "cannot \(action) \(path): it lies on another file system than the store"
+            "cannot \(action) \(path): it is on a different file system than the store"
         case .system(let action, let path, let code): "cannot \(action) \(path): \(code.description)"
         case .absentBlob(let digest): "blob \(digest) is not in the store"
         case .absentLayer(let digest): "layer \(digest) is not in the store"
         case .corrupt(let expected, let actual):
-            "blob \(expected) is damaged (its bytes are \(actual)); it was removed and has to be fetched again"
+            "blob \(expected) is damaged (its actual digest is \(actual)); it was removed and has to be fetched again"
         case .wrongSize(let what, let expected, let actual):
             "\(what) should have \(expected) bytes and has \(actual)"
         case .tooLarge(let what, let byteCount, let allowed):
-            "\(what) has \(byteCount) bytes, at most \(allowed) are taken"
+            "\(what) has \(byteCount) bytes; the limit is \(allowed)"
         case .busy(let what): "another process is writing \(what)"
         case .notReproducible(let expected, let actual):
-            "layer \(expected) cannot be made again from its files, which now give \(actual); fetch its blob instead"
+            "layer \(expected) cannot be recreated from its files, whose digest is now \(actual); fetch its blob "
+                + "instead"
         case .badName(let kind, let name):
-            "\"\(name)\" is no name of a \(kind): letters, digits, \"_\", \".\" and \"-\""
+            "\"\(name)\" is not a valid \(kind) name: use letters, digits, \"_\", \".\" and \"-\""
         }
     }
 

@@ -80,7 +80,7 @@ package final class BuildNetworks: Sendable {
             return !state.isGivenUp
         }
         guard isFirst else { return }
-        warn("steps share this host's network: \(reason) (--backend-network=host says that they shall)")
+        warn("steps share this host's network: \(reason) (set --backend-network=host to make this explicit)")
     }
 
     /// Whether a step with these variables needs this host's network.
@@ -91,7 +91,9 @@ package final class BuildNetworks: Sendable {
             return !state.namesProxy
         }
         if isFirst {
-            warn("steps share this host's network where \(proxy) names a proxy that only programs on this host reach")
+            warn(
+                "steps share this host's network because \(proxy) points to a proxy that is reachable only from this "
+                    + "host")
         }
         return true
     }

@@ -36,7 +36,7 @@ package final class CacheRepos: Sendable {
 
     package func rest(_ repository: RepositoryName, after error: any Error) {
         guard state.withLock({ $0.resting.insert(repository).inserted }) else { return }
-        report(.warning("the cache repo \(repository) is left alone for the rest of this build: \(error)"))
+        report(.warning("the cache repo \(repository) is skipped for the rest of this build: \(error)"))
     }
 
     /// Gives the blob's bytes from `offset` on to `sink`, and starts it anew where a repo gave it up midway. False when no

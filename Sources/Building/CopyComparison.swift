@@ -49,15 +49,15 @@ extension FileDifference {
             switch aspect {
             case .onlyFirst: "\(here) only"
             case .onlySecond: "\(there) only"
-            case .kind: "another kind of file"
+            case .kind: "different file type"
             case .permissions(let one, let other): both("mode \(String(one, radix: 8))", String(other, radix: 8))
             case .owner(let one, let other): both("owner \(one)", other)
-            case .attributes: "other extended attributes"
-            case .link(let one, let other): both("leads to \(one)", "to \(other)")
-            case .device: "another device"
+            case .attributes: "different extended attributes"
+            case .link(let one, let other): both("links to \(one)", "to \(other)")
+            case .device: "different device number"
             case .size(let one, let other): both("\(one) bytes", "\(other) bytes")
-            case .contents(let offset): "other contents, from byte \(offset) on"
-            case .hidesLower: "one of them hides the folder's earlier contents"
+            case .contents(let offset): "contents differ from byte \(offset)"
+            case .hidesLower: "the directory is opaque in only one of them"
             }
         return "\(path): \(words)"
     }

@@ -7,7 +7,9 @@ import SystemPackage
 
 enum HostFolder {
     static func make(_ path: FilePath) throws {
-        guard unsafe mkdir(path.string, 0o700) == 0 || errno == EEXIST else { throw failure("make the folder", path) }
+        guard unsafe mkdir(path.string, 0o700) == 0 || errno == EEXIST else {
+            throw failure("create the directory", path)
+        }
     }
 
     static func setMode(_ path: FilePath, _ mode: mode_t) throws {

@@ -37,7 +37,7 @@ package struct LostLayer: MissedLayer, CustomStringConvertible {
 
     package init(_ layer: BlobDigest) { self.layer = layer }
 
-    package var description: String { "no node that answers has the layer \(layer)" }
+    package var description: String { "no reachable node has the layer \(layer)" }
 }
 
 package struct SuppliedLayers: Sendable {
@@ -103,7 +103,7 @@ package struct LayerSupply: Sendable {
         guard !missing.isEmpty else { return }
         guard let elsewhere else {
             throw BuildingError(
-                "the layer \(missing[0].diffID) was made here and is gone from \(store.root): build again")
+                "the layer \(missing[0].diffID) was built here but is missing from \(store.root): build again")
         }
         _ = try await mapBounded(missing, atOnce: Self.layersAtOnce) { layer in
             let isHere = try await gate.run(layer.diffID) {
@@ -237,8 +237,8 @@ package struct LayerSupply: Sendable {
         if try isHere(layer) { return false }
         guard layer.size <= Self.blobBytesMax else {
             throw BuildingError(
-                "the layer \(layer.digest) of \(image.reference) has \(layer.size) bytes: more than "
-                    + "\(Self.blobBytesMax) are not taken")
+                "the layer \(layer.digest) of \(image.reference) has \(layer.size) bytes; the limit is "
+                    + "\(Self.blobBytesMax)")
         }
         guard let download = try await waitForPartial(layer) else { return false }
         let isContinued = download.offset > 0

@@ -64,7 +64,7 @@ extension NodeRunner {
     /// ADD of an address: the file as it is, under the address's last name; mode 0600 unless asked otherwise.
     private func add(_ file: FetchedFile, of remote: RemoteFile, _ work: CopyWork, _ target: RootDirectory) throws {
         guard remote.content == nil || remote.content == file.digest else {
-            throw BuildingError("\(remote.url) holds other bytes than when the build began: build again")
+            throw BuildingError("the content of \(remote.url) changed during the build: build again")
         }
         var source = CopySource(
             root: try RootDirectory(path: file.folder.string), origin: .context, patterns: [file.name])

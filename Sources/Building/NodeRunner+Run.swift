@@ -77,7 +77,7 @@ extension NodeRunner {
             ? "ran out of memory"
             : outcome.outOfProcesses
                 ? "ran out of processes"
-                : outcome.signal.map { "was ended by signal \($0)" } ?? "ended with exit code \(outcome.exitCode)"
+                : outcome.signal.map { "was killed by signal \($0)" } ?? "ended with exit code \(outcome.exitCode)"
         throw BuildingError("the command \(reason): \(order.title.text)")
     }
 
@@ -90,7 +90,7 @@ extension NodeRunner {
     /// `host:address`; the address may itself hold colons.
     private static func host(_ text: String) throws -> ExtraHost {
         guard let colon = text.utf8.firstIndex(of: UInt8(ascii: ":")) else {
-            throw BuildingError("\"\(text)\" of addHost is no host and address: write host:address")
+            throw BuildingError("\"\(text)\" in addHost is invalid: write host:address")
         }
         return ExtraHost(address: String(text[text.utf8.index(after: colon)...]), name: String(text[..<colon]))
     }
@@ -98,7 +98,7 @@ extension NodeRunner {
 
 /// Not the command's fault: with fewer beside it, or elsewhere, there may be enough.
 struct FullMemory: RetryableFailure, CustomStringConvertible {
-    let description = "the memory that all stages on this host have together was used up"
+    let description = "the memory limit shared by all stages on this host was reached"
 }
 
 extension StepOutput {

@@ -86,7 +86,8 @@ package struct NodeRunner: StageRunner {
         let supplied = order.work.needsNothingBelow ? nil : try await supply.layers(of: order.parent, report: report)
         guard supplied?.diffIDs.count ?? 0 < Manifest.layersMax else {
             throw BuildingError(
-                "an image has at most \(Manifest.layersMax) layers, and this would be one more: join instructions")
+                "an image can have at most \(Manifest.layersMax) layers, and this stage would exceed that: combine "
+                    + "instructions")
         }
         let hold = try store.layers.hold(supplied?.diffIDs ?? [])
         defer { withExtendedLifetime(hold) {} }
@@ -144,7 +145,7 @@ package struct NodeRunner: StageRunner {
             return try RootDirectory(path: folder.string)
         case .stage(let index):
             guard let content = order.sources[index] else {
-                throw BuildingError("stage \(order.title) reads a stage that was not made")
+                throw BuildingError("stage \(order.title) depends on a stage that was not built")
             }
             let layers = try await supply.layers(of: content, report: report).diffIDs
             place.hold(try store.layers.hold(layers))

@@ -51,8 +51,8 @@ package struct ProjectSource: ImageSource {
             for name in missing { known[name] = try await bases.image(named: name) }
         }
         throw BuildingError(
-            "\(images.dockerfilePath(image)): its base images name further images in ONBUILD more than "
-                + "\(Self.baseRoundsMax) times in a row")
+            "\(images.dockerfilePath(image)): ONBUILD triggers of its base images reference further images more than "
+                + "\(Self.baseRoundsMax) levels deep")
     }
 
     /// The Dockerfile stages of an image. What its dependencies will give is not known yet: any value is as good.

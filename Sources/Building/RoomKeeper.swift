@@ -128,12 +128,12 @@ struct TakenRoom: RetryableFailure, CustomStringConvertible {
     let left: Int64
 
     var description: String {
-        "the command took too much of the node's disk: it wrote \(ReadableNumber.bytes(byteCount)), and only "
+        "the command used too much of the node's disk space: it wrote \(ReadableNumber.bytes(byteCount)), and only "
             + "\(ReadableNumber.bytes(left)) are left"
     }
 }
 
 /// Not the command's fault, as far as one knows.
 struct ScarceRoom: RetryableFailure, CustomStringConvertible {
-    let description = "the command was ended, as the node's disk was nearly full"
+    let description = "the command was killed because the node's disk was nearly full"
 }

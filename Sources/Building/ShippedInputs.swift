@@ -20,11 +20,11 @@ package struct ShippedInputs: StageInputs {
 
     package func writeContext(of stage: StageIndex, _ patterns: [String], into directory: FilePath) throws {
         guard let context = contexts.first(where: { $0.patterns == patterns }) else {
-            throw BuildingError("the order came without its context for \(patterns.joined(separator: " "))")
+            throw BuildingError("the request lacks the build context for \(patterns.joined(separator: " "))")
         }
         let files = try context.entries.map { entry in
             guard let id = ObjectID(entry.digest.hex) else {
-                throw BuildingError("\(GoPath.text(entry.path)) has no name")
+                throw BuildingError("\(GoPath.text(entry.path)) has no digest")
             }
             return TreeFile(path: entry.path, kind: entry.fileKind, id: id, source: 0)
         }
@@ -42,8 +42,8 @@ package struct ShippedInputs: StageInputs {
         // Its mode is set by its name: no link may stand there, or on the way.
         guard entries.count == 1, let entry = entries.first, entry.kind == .file else {
             throw BuildingError(
-                "the order came without the file that ADD takes from the web, and nodes fetch none: install this node's "
-                    + "version of weft where the build was begun")
+                "the request lacks the file that ADD downloads, and nodes do not download it themselves: install "
+                    + "this node's version of weft on the host that started the build")
         }
         try writeContext(of: stage, remote.patterns, into: directory)
         let name = String(decoding: entry.path, as: UTF8.self)
@@ -96,7 +96,7 @@ private struct StoredFiles: FileContents {
         for (index, file) in files.enumerated() {
             try Task.checkCancellation()
             guard let digest = BlobDigest(hex: file.id.hex) else {
-                throw BuildingError("a file of a context has no name")
+                throw BuildingError("a context file has no digest")
             }
             let open = try opened(digest, before: files[(index + 1)...])
             defer { try? open.close() }
@@ -113,7 +113,8 @@ private struct StoredFiles: FileContents {
             try sink.end()
             let actual = hasher.finish()
             guard expected == nil || actual == expected else {
-                throw BuildingError("\(GoPath.text(file.path)) of a context has not the name that the order gives it")
+                throw BuildingError(
+                    "the context file \(GoPath.text(file.path)) does not match its digest in the request")
             }
         }
     }

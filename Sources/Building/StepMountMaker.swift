@@ -169,7 +169,8 @@ struct StepMountMaker {
         }
         guard let bytes = try runner.inputs.secret(id, of: order.stage) else {
             guard required else { return }
-            throw BuildingError("the secret \"\(id)\" is required, and `secrets` of the image in werf.yaml has none")
+            throw BuildingError(
+                "the secret \"\(id)\" is required, but is not defined in the image's `secrets` in werf.yaml")
         }
         set.secrets.append(bytes)
         if let target {
@@ -181,7 +182,9 @@ struct StepMountMaker {
     /// A script with its own interpreter line stands in a folder of its own, as in BuildKit.
     private func add(script: [UInt8], _ name: String, to set: inout StepMountSet) throws {
         // It is written on this host, and orders need not come from a Dockerfile.
-        guard RunWork.isScriptName(name) else { throw BuildingError("the name of its script is no name of a file") }
+        guard RunWork.isScriptName(name) else {
+            throw BuildingError("the name of its heredoc script is not a valid file name")
+        }
         let folder = try place.makeFolder("pipes")
         let file = try FileDescriptor.open(
             folder.appending(name), .writeOnly, options: [.create, .exclusiveCreate, .closeOnExec],

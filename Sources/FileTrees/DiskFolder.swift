@@ -78,14 +78,14 @@ package struct DiskFolder: ~Copyable, Sendable {
             return try folder(PathBytes(path[..<cut])).descriptor(ofFolder: PathBytes(path[cut...].dropFirst()))
         }
         let opened = open(path.isEmpty ? [UInt8(ascii: ".")] : path, O_RDONLY | O_DIRECTORY)
-        guard opened >= 0 else { throw failure("opening the folder", path, -opened) }
+        guard opened >= 0 else { throw failure("opening the directory", path, -opened) }
         return opened
     }
 
     /// Opens an entry that must itself be a folder, not a link to one.
     package borrowing func folder(_ name: PathBytes) throws(FileTreeError) -> DiskFolder {
         let opened = open(name, O_RDONLY | O_DIRECTORY)
-        guard opened >= 0 else { throw failure("opening the folder", name, -opened) }
+        guard opened >= 0 else { throw failure("opening the directory", name, -opened) }
         return DiskFolder(descriptor: FileDescriptor(rawValue: opened), path: path + "/" + GoPath.text(name))
     }
 

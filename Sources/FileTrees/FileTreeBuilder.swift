@@ -121,7 +121,7 @@ extension FileTreeBuilder {
         guard let space = rest.firstIndex(of: UInt8(ascii: " ")), space - rest.startIndex <= 6,
             let zero = rest[space...].firstIndex(of: 0), rest.endIndex - zero > idCount,
             let id = ObjectID(bytes: rest[zero + 1..<zero + 1 + idCount])
-        else { throw .malformedTree(tree.hex, "an entry is cut off") }
+        else { throw .malformedTree(tree.hex, "an entry is truncated") }
         var mode = 0
         for digit in rest[rest.startIndex..<space] {
             guard (UInt8(ascii: "0")...UInt8(ascii: "7")).contains(digit) else {

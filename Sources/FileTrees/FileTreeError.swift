@@ -28,39 +28,41 @@ package enum FileTreeError: Error, Equatable, CustomStringConvertible {
     package var description: String {
         switch self {
         case .badPattern(let pattern, let reason):
-            "the pattern \"\(pattern)\" is not valid: \(reason). Write a backslash before a character that is meant as itself."
+            "the pattern \"\(pattern)\" is not valid: \(reason). Escape literal special characters with a backslash."
         case .tooManyAlternatives(let pattern, let limit):
-            "the pattern \"\(pattern)\" stands for more than \(limit) alternatives. Write several shorter patterns."
+            "the pattern \"\(pattern)\" expands to more than \(limit) alternatives. Write several shorter patterns."
         case .tooManyFiles(let limit):
-            "the tree holds more than \(limit) files. Is it what you meant to build from?"
+            "the tree contains more than \(limit) files. Check that this is the intended build context."
         case .tooManyNames(let bytesMax):
-            "the names of the tree's files have more than \(bytesMax) bytes. Is it what you meant to build from?"
+            "the file names in the tree total more than \(bytesMax) bytes. Check that this is the intended build "
+                + "context."
         case .tooDeep(let path, let limit):
-            "\(path): folders are nested more than \(limit) levels deep."
+            "\(path): directories are nested more than \(limit) levels deep."
         case .badName(let name, let folder):
-            "the folder \"\(folder)\" holds an entry named \"\(name)\", which is not allowed in a tree."
+            "the directory \"\(folder)\" contains an entry named \"\(name)\", which is not allowed in a tree."
         case .malformedTree(let id, let reason):
-            "the git tree \(id) cannot be read: \(reason). `git fsck` says more."
+            "the git tree \(id) cannot be read: \(reason). Run `git fsck` for details."
         case .submoduleMissing(let path):
             "the submodule \"\(path)\" is not checked out at the commit that is built. "
                 + "Run `git submodule update --init --recursive`."
         case .specialFile(let path, let kind):
-            "\(path): is a \(kind): only files, folders and links can be hashed and be part of a build context. Remove it or "
-                + "ignore it."
+            "\(path): is a \(kind): only files, directories and links can be hashed and be part of a build context. "
+                + "Remove it or ignore it."
         case .noMatch(let globs):
-            "no glob matches for globs: \(globs.joined(separator: " ")). Nothing in the build context has such a name."
+            "no glob matches for globs: \(globs.joined(separator: " ")). No file in the build context matches."
         case .newlineInName(let path):
-            "the file name \"\(path)\" holds a line break, so that its folder has no checksum. Rename the file."
+            "the file name \"\(path)\" contains a line break, so its directory's checksum can't be computed. Rename "
+                + "the file."
         case .system(let operation, let path, .noSpace), .system(let operation, let path, .diskQuotaExceeded):
-            "\(path): \(operation) failed: no space is left on the disk. Free some and build again."
+            "\(path): \(operation) failed: no space is left on the disk. Free disk space and build again."
         case .system(let operation, let path, let code):
             "\(path): \(operation) failed: \(code.description)."
         case .throughLink(let path):
-            "\(path): leads through a symbolic link, which is not followed here. Name the file where it really is."
+            "\(path): goes through a symbolic link, which is not followed here. Use the file's real path."
         case .addedFileMissing(let path):
-            "\(path): is named by contextAddFiles, and no such file is in the context folder."
+            "\(path): is listed in contextAddFiles, but was not found in the context directory."
         case .fileTooLarge(let path, let bytes, let limit):
-            "\(path): has \(bytes) bytes; at most \(limit) are read at once."
+            "\(path): has \(bytes) bytes; the limit for one read is \(limit)."
         case .changedWhileRead(let path):
             "\(path): the file changed while it was read. Run it again."
         }

@@ -107,8 +107,8 @@ final class CheckoutFilters: Sendable {
             guard attributes.filter == "lfs", !drivers.isKnown("lfs"), !state.isWarned else { continue }
             state.isWarned = true
             warn(
-                "\(GoPath.text(file.path)) is kept by git-lfs, which is not set up here: images get the pointer in its place. "
-                    + "Install git-lfs and run `git lfs install`.")
+                "\(GoPath.text(file.path)) is stored in git-lfs, which is not set up here: images get the pointer "
+                    + "file instead. Install git-lfs and run `git lfs install`.")
         }
     }
 

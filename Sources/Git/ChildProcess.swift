@@ -14,7 +14,7 @@ struct ChildProcess {
         var text: String {
             switch self {
             case .exited(let code): "failed with code \(code)"
-            case .signaled(let signal): "was ended by signal \(signal)"
+            case .signaled(let signal): "was killed by signal \(signal)"
             }
         }
     }

@@ -36,34 +36,34 @@ package enum GitError: Error, Equatable, CustomStringConvertible {
         case .bareRepository(let path):
             "\(path): is a bare git repository; a build needs one with a work tree. Clone it without --bare."
         case .noWorkTree(let path):
-            "\(path): is git's own folder, not a work tree. Start the build in the project's folder."
+            "\(path): is a git directory, not a work tree. Run the build in the project directory."
         case .noCommits(let path):
             "\(path): the git repository has no commits yet. Commit the project first: `git add -A && git commit`."
         case .notOurs(let path):
             "\(path): git does not trust the owner of this repository. "
                 + "Run `git config --global --add safe.directory \(path)`."
         case .notTheOwners(let path, let owner, let message):
-            "\(path): git runs as \(owner), the repository's owner, and met files of somebody else: \(message). "
-                + "Give them back: `chown -R \(owner) \(path)`."
+            "\(path): git runs as \(owner), the repository's owner, and found files owned by another user: "
+                + "\(message). Fix their ownership: `chown -R \(owner) \(path)`."
         case .outsideWorkTree(let directory, let workTree):
             "\(directory): is outside of the git work tree \(workTree). Check --dir and --git-work-tree."
         case .failed(let command, let status, let message):
             "git \(command) \(status)" + (message.isEmpty ? "." : ": \(message)")
         case .unexpectedOutput(let command, let output):
-            "git \(command) printed what was not expected: \(output)"
+            "git \(command) printed unexpected output: \(output)"
         case .outputTooLarge(let command, let limit):
             "git \(command) printed more than \(limit) bytes."
         case .objectMissing(let id, let repository):
-            "the git object \(id) is missing in \(repository). "
-                + "In a partial or shallow clone fetch it: `git fetch --unshallow`; otherwise `git fsck` says more."
+            "the git object \(id) is missing in \(repository). In a partial or shallow clone fetch it: `git fetch "
+                + "--unshallow`; otherwise run `git fsck`."
         case .objectTooLarge(let id, let bytes, let limit):
-            "the git object \(id) has \(bytes) bytes; at most \(limit) are read at once."
+            "the git object \(id) has \(bytes) bytes; the limit for one read is \(limit)."
         case .unexpectedObject(let id, let wanted, let found):
             "the git object \(id) is a \(found), not a \(wanted)."
         case .branchIsCheckedOut(let branch):
             "the branch \(branch) is checked out; the development mode needs a branch of its own (--dev-branch)."
         case .system(let operation, let path, .noSpace), .system(let operation, let path, .diskQuotaExceeded):
-            "\(path): \(operation) failed: no space is left on the disk. Free some and build again."
+            "\(path): \(operation) failed: no space is left on the disk. Free disk space and build again."
         case .system(let operation, let path, let code):
             "\(path): \(operation) failed: \(code.description)."
         case .uncommitted(let paths):
@@ -87,9 +87,8 @@ package enum GitError: Error, Equatable, CustomStringConvertible {
         let more = paths.count > shown.count ? "\n - and \(paths.count - shown.count) more" : ""
         let quoted = shown.map(shellQuoted).joined(separator: " ")
         let hint =
-            "Commit: `git add \(quoted)` and `git commit`; "
-            + "or build with --dev, which takes uncommitted changes as they are. "
-            + "What is no part of the project belongs in .gitignore."
+            "Commit: `git add \(quoted)` and `git commit`; or build with --dev, which includes uncommitted changes. "
+            + "Add files that are not part of the project to .gitignore."
         if paths.count == 1 { return "the file \"\(paths[0])\" must be committed. \(hint)" }
         return "the following files must be committed:\n - \(shown.joined(separator: "\n - "))\(more)\n\(hint)"
     }

@@ -75,7 +75,7 @@ private struct MaterialiserSink: FileSink {
             file = try last.makeFile(name)
             return
         }
-        guard byteCount < Int(PATH_MAX) else { throw last.failure("making the link", name, .fileNameTooLong) }
+        guard byteCount < Int(PATH_MAX) else { throw last.failure("creating the symlink", name, .fileNameTooLong) }
     }
 
     private var last: TargetFolder { open[open.count - 1] }
@@ -137,7 +137,7 @@ private final class TargetFolder {
         descriptor = isMade ? unsafe Glibc.open(root.string, O_RDONLY | O_DIRECTORY | O_CLOEXEC) : -1
         guard descriptor >= 0 else {
             throw FileTreeError.system(
-                operation: "making the folder", path: root.string, code: Errno(rawValue: errno))
+                operation: "creating the directory", path: root.string, code: Errno(rawValue: errno))
         }
         fchmod(descriptor, 0o755)
     }
@@ -171,7 +171,7 @@ private final class TargetFolder {
             if made != 0, errno != EEXIST { return Int32(-1) }
             return unsafe openat(descriptor, text, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)
         }
-        guard inner >= 0 else { throw failure("making the folder", name) }
+        guard inner >= 0 else { throw failure("creating the directory", name) }
         fchmod(inner, 0o755)
         return TargetFolder(name: name, path: path.appending(GoPath.text(name)), descriptor: inner)
     }
@@ -179,7 +179,7 @@ private final class TargetFolder {
     func makeFile(_ name: PathBytes) throws -> TargetFile {
         let flags = O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC
         let made = unsafe Self.withText(name) { unsafe openat(descriptor, $0, flags, 0o600) }
-        guard made >= 0 else { throw failure("making the file", name) }
+        guard made >= 0 else { throw failure("creating the file", name) }
         return TargetFile(FileDescriptor(rawValue: made))
     }
 
@@ -189,11 +189,13 @@ private final class TargetFolder {
             let made = unsafe Self.withText(target) { unsafe symlinkat($0, descriptor, name) }
             return made == 0 ? unsafe utimensat(descriptor, name, times, AT_SYMLINK_NOFOLLOW) : made
         }
-        guard code == 0 else { throw failure("making the link", name) }
+        guard code == 0 else { throw failure("creating the symlink", name) }
     }
 
     func setTime(_ seconds: Int64) throws {
-        guard unsafe futimens(descriptor, Self.times(seconds)) == 0 else { throw failure("setting the time of", []) }
+        guard unsafe futimens(descriptor, Self.times(seconds)) == 0 else {
+            throw failure("setting the modification time", [])
+        }
     }
 
     static func times(_ seconds: Int64) -> [timespec] {

@@ -127,8 +127,8 @@ private final class BatchProcess: @unchecked Sendable {
 
     private func ended() -> GitError {
         .failed(
-            command: "cat-file", status: "ended early",
-            message: "the object store of \(repository.string) cannot be read; `git fsck` says more")
+            command: "cat-file", status: "exited early",
+            message: "the object store of \(repository.string) cannot be read; run `git fsck` for details")
     }
 
     private func fill() throws {

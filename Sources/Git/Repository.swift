@@ -69,7 +69,7 @@ package struct Repository: Sendable {
     private static func real(_ path: FilePath) throws(GitError) -> FilePath {
         guard let resolved = unsafe realpath(path.string, nil) else {
             throw .system(
-                operation: "looking for the folder", path: path.string, code: Errno(rawValue: errno))
+                operation: "looking up the directory", path: path.string, code: Errno(rawValue: errno))
         }
         defer { unsafe free(resolved) }
         return unsafe FilePath(String(cString: resolved))

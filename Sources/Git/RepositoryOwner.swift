@@ -49,7 +49,7 @@ struct RepositoryOwner: Sendable {
     /// Files and folders that git is to work in for the owner.
     func take(_ path: FilePath) throws(GitError) {
         guard unsafe chown(path.string, user, group) == 0 else {
-            throw .system(operation: "giving to its owner", path: path.string, code: Errno(rawValue: errno))
+            throw .system(operation: "changing the owner", path: path.string, code: Errno(rawValue: errno))
         }
     }
 }

@@ -14,7 +14,7 @@ struct ScratchFolder {
         var template = Array(((base.isEmpty ? "/tmp" : base) + "/weft-git-XXXXXX").utf8CString)
         guard unsafe mkdtemp(&template) != nil else {
             throw GitError.system(
-                operation: "making a temporary folder", path: base.isEmpty ? "/tmp" : base,
+                operation: "creating a temporary directory", path: base.isEmpty ? "/tmp" : base,
                 code: Errno(rawValue: errno))
         }
         path = FilePath(String(decoding: template.dropLast().map { UInt8(bitPattern: $0) }, as: UTF8.self))
@@ -25,7 +25,7 @@ struct ScratchFolder {
     func makeFolder(_ name: String) throws(GitError) {
         let folder = path.appending(name)
         guard unsafe mkdir(folder.string, 0o700) == 0 else {
-            throw .system(operation: "making the folder", path: folder.string, code: Errno(rawValue: errno))
+            throw .system(operation: "creating the directory", path: folder.string, code: Errno(rawValue: errno))
         }
         try owner?.take(folder)
     }

@@ -13,14 +13,14 @@ enum DocumentKind: String {
     /// Foundation's decoder bounds the depth of nesting itself (512).
     func decode<Value: Decodable>(_ type: Value.Type, from bytes: [UInt8], bytesMax: Int) throws(ImageError) -> Value {
         guard bytes.count <= bytesMax else {
-            throw refused("it has \(bytes.count) bytes, and at most \(bytesMax) are taken")
+            throw refused("it has \(bytes.count) bytes; the limit is \(bytesMax)")
         }
         // UTF-16, which JSON was allowed once, has zeros.
         guard !bytes.contains(0) else { throw refused("it isn't JSON in UTF-8") }
         do {
             let value = try JSONDecoder().decode(type, from: Data(bytes))
             if let name = MemberNames.repeated(in: bytes) {
-                throw refused("it has two members \(PrintableText.quoted(name))")
+                throw refused("it has a duplicate key \(PrintableText.quoted(name))")
             }
             return value
         } catch let error as ImageError {
@@ -48,8 +48,8 @@ enum DocumentKind: String {
         case .valueNotFound(_, let context): "\(place(context)) is null"
         case .dataCorrupted(let context):
             context.codingPath.isEmpty
-                ? "it isn't JSON, or a number in it is too large" : "\(place(context)) has a value that doesn't fit"
-        @unknown default: "it isn't the JSON that was expected"
+                ? "it isn't JSON, or a number in it is too large" : "\(place(context)) has an invalid value"
+        @unknown default: "its JSON has an unexpected structure"
         }
     }
 
@@ -78,15 +78,15 @@ struct WrittenDescriptor: Decodable {
         _ kind: DocumentKind, _ what: String, keepsForeign: Bool = false
     ) throws(ImageError) -> Descriptor {
         guard let type = MediaType(mediaType) else {
-            throw kind.refused("the media type of \(what), \(PrintableText.quoted(mediaType)), isn't one")
+            throw kind.refused("the media type of \(what), \(PrintableText.quoted(mediaType)), is invalid")
         }
         // Blobs elsewhere than in the repo: a way to make clients send requests, and credentials, to other hosts.
         let isForeign = urls?.isEmpty == false
         guard !isForeign || keepsForeign else {
-            throw kind.refused("\(what) is a foreign layer (it has urls), and those are never fetched")
+            throw kind.refused("\(what) is a foreign layer (it has urls), which is unsupported")
         }
         guard (0...Descriptor.sizeMax).contains(size) else {
-            throw kind.refused("the size of \(what) is \(size), and 0 to \(Descriptor.sizeMax) bytes are taken")
+            throw kind.refused("the size of \(what) is \(size); it must be 0 to \(Descriptor.sizeMax) bytes")
         }
         let platform = platform.map { Platform(os: $0.os, architecture: $0.architecture, variant: $0.variant) }
         return Descriptor(

@@ -26,7 +26,7 @@ package struct ImageConfig: Hashable, Sendable {
         }
         let diffIDs = written.rootfs.diffIDs ?? []
         guard diffIDs.count <= Manifest.layersMax else {
-            throw kind.refused("it has \(diffIDs.count) diff ids, and at most \(Manifest.layersMax) are taken")
+            throw kind.refused("it has \(diffIDs.count) diff ids; the limit is \(Manifest.layersMax)")
         }
         platform = Platform(os: written.os, architecture: written.architecture, variant: written.variant)
         created = written.created

@@ -13,16 +13,16 @@ package enum ImageError: Error, Hashable, CustomStringConvertible {
     package var description: String {
         switch self {
         case .reference(let text, let reason):
-            "\(PrintableText.quoted(text)) doesn't name an image: \(reason)."
+            "\(PrintableText.quoted(text)) is not a valid image reference: \(reason)."
         case .document(let kind, let reason):
             "The \(kind) can't be used: \(reason)."
         case .platform(let text):
             "\(PrintableText.quoted(text)) isn't a platform: write os/architecture or os/architecture/variant, "
                 + "for example linux/amd64."
         case .noSuchPlatform(let wanted, let available):
-            "The image has nothing for \(wanted). It offers: "
+            "The image is not available for \(wanted). Available platforms: "
                 + (available.isEmpty
-                    ? "no platform" : PrintableText.escaped(available.map(\.description).joined(separator: ", ")))
+                    ? "none" : PrintableText.escaped(available.map(\.description).joined(separator: ", ")))
                 + ". Choose one of these platforms or another image."
         }
     }

@@ -26,7 +26,7 @@ package struct ImageReference: Sendable, CustomStringConvertible {
         }
         let repository = try RepositoryName(String(name), within: text)
         guard repository != RepositoryName.scratch else {
-            throw .reference(text: text, reason: "scratch is the empty base and can't be fetched")
+            throw .reference(text: text, reason: "scratch is the empty base image and can't be pulled")
         }
         self.init(text: text, repository: repository, tag: tag, digest: digest)
     }
@@ -78,8 +78,8 @@ package struct ImageReference: Sendable, CustomStringConvertible {
         guard isTag(tag) else {
             throw .reference(
                 text: text,
-                reason: "a tag is 1 to \(tagBytesMax) letters, digits, underscores, dots and dashes, "
-                    + "and begins with none of the last two")
+                reason: "a tag is 1 to \(tagBytesMax) letters, digits, underscores, dots and dashes, and can't begin "
+                    + "with a dot or dash")
         }
         return (named[..<colon], String(tag))
     }

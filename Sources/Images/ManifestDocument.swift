@@ -23,8 +23,8 @@ package enum ManifestDocument: Hashable, Sendable {
     }
 
     fileprivate static let schema1 = DocumentKind.manifest.refused(
-        "it has the old form schema 1, which names its layers without their sizes and isn't taken: "
-            + "push the image again with a current client")
+        "it uses the obsolete schema 1, which has no layer sizes and is unsupported: push the image again with a "
+            + "current client")
 }
 
 private struct WrittenManifest: Decodable {
@@ -64,9 +64,9 @@ private struct WrittenManifest: Decodable {
             throw kind.refused("it has both manifests and layers, and could be read as an index or as an image")
         }
         let type = try agreed(contentType: contentType)
-        guard type.isIndex || type.isManifest else { throw kind.refused("its type \(type) isn't an image's") }
+        guard type.isIndex || type.isManifest else { throw kind.refused("its type \(type) isn't an image type") }
         guard type.isIndex == (manifests != nil) else {
-            throw kind.refused("its type \(type) doesn't fit its members")
+            throw kind.refused("its type \(type) doesn't match its fields")
         }
         return type
     }
@@ -75,10 +75,10 @@ private struct WrittenManifest: Decodable {
         let kind = DocumentKind.manifest
         guard let mediaType else { return contentType ?? (manifests == nil ? .ociManifest : .ociIndex) }
         guard let type = MediaType(mediaType) else {
-            throw kind.refused("its mediaType \(PrintableText.quoted(mediaType)) isn't one")
+            throw kind.refused("its mediaType \(PrintableText.quoted(mediaType)) is invalid")
         }
         guard contentType == nil || contentType == type else {
-            throw kind.refused("it calls itself \(type) but was sent as \(contentType?.name ?? "")")
+            throw kind.refused("its mediaType is \(type) but its Content-Type is \(contentType?.name ?? "")")
         }
         return type
     }
@@ -87,7 +87,7 @@ private struct WrittenManifest: Decodable {
         let kind = DocumentKind.manifest
         guard let config, let layers else { throw kind.refused("config or layers are missing") }
         guard layers.count <= Manifest.layersMax else {
-            throw kind.refused("it has \(layers.count) layers, and at most \(Manifest.layersMax) are taken")
+            throw kind.refused("it has \(layers.count) layers; the limit is \(Manifest.layersMax)")
         }
         var checked: [Descriptor] = []
         for (index, layer) in layers.enumerated() {
@@ -96,7 +96,7 @@ private struct WrittenManifest: Decodable {
         let configChecked = try config.checked(kind, "the config")
         guard configChecked.size <= ImageConfig.bytesMax else {
             throw kind.refused(
-                "its config has \(configChecked.size) bytes, and at most \(ImageConfig.bytesMax) are taken")
+                "its config has \(configChecked.size) bytes; the limit is \(ImageConfig.bytesMax)")
         }
         return Manifest(mediaType: type, config: configChecked, layers: checked, annotations: annotations ?? [:])
     }
@@ -105,7 +105,7 @@ private struct WrittenManifest: Decodable {
         let kind = DocumentKind.index
         let manifests = manifests ?? []
         guard manifests.count <= ManifestIndex.manifestsMax else {
-            throw kind.refused("it has \(manifests.count) entries, and at most \(ManifestIndex.manifestsMax) are taken")
+            throw kind.refused("it has \(manifests.count) entries; the limit is \(ManifestIndex.manifestsMax)")
         }
         var checked: [Descriptor] = []
         for (index, entry) in manifests.enumerated() { checked.append(try entry.checked(kind, "entry \(index + 1)")) }

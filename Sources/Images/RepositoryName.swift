@@ -29,7 +29,7 @@ package struct RepositoryName: Hashable, Sendable, CustomStringConvertible {
             throw .reference(text: whole, reason: "\(PrintableText.quoted(host ?? "")) isn't a host or host:port")
         }
         guard !path.utf8.contains(where: ASCII.isUpper) else {
-            throw .reference(text: whole, reason: "a repository's path has no upper-case letters")
+            throw .reference(text: whole, reason: "a repository path must be lower case")
         }
         guard path.split(separator: "/", omittingEmptySubsequences: false).allSatisfy(Self.isPathComponent) else {
             throw .reference(

@@ -34,7 +34,7 @@ package struct ArchiveUnpacker {
         let entry = TarEntry(
             path: path, kind: .directory, permissions: 0, owner: 0, group: 0, modified: FileTime(seconds: 0))
         guard let names = EntryPath.names(path) else {
-            throw LayerError.refused(entry: PathText.printable(path), reason: "it leads above the root")
+            throw LayerError.refused(entry: PathText.printable(path), reason: "its path escapes the root")
         }
         let unpacker = Unpacker(
             root: try Directory(duplicating: root.rawValue), base: EntryPath.joined(names),

@@ -88,7 +88,7 @@ final class GrowthMeter {
             throw .exceeded(limit: "the size of an archive in bytes", allowed: limits.archiveBytes, entry: "any")
         }
         guard uncompressed <= limits.ratioFreeBytes || uncompressed / max(compressed, 1) <= limits.ratio else {
-            throw .exceeded(limit: "the ratio of compression", allowed: limits.ratio, entry: "any")
+            throw .exceeded(limit: "the compression ratio", allowed: limits.ratio, entry: "any")
         }
     }
 }

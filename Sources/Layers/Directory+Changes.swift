@@ -12,7 +12,7 @@ extension Directory {
     package func makeDirectory(_ name: [UInt8], permissions: UInt32 = 0o700) throws(LayerError) -> Bool {
         let code = unsafe withName(name) { unsafe mkdirat(descriptor, $0, permissions) }
         if code != 0, errno == EEXIST { return false }
-        guard code == 0 else { throw failure("make directory", name) }
+        guard code == 0 else { throw failure("create directory", name) }
         return true
     }
 
@@ -20,7 +20,7 @@ extension Directory {
         let code = unsafe withName(target) { target in
             unsafe withName(name) { unsafe symlinkat(target, descriptor, $0) }
         }
-        guard code == 0 else { throw failure("make link", name) }
+        guard code == 0 else { throw failure("create link", name) }
     }
 
     /// A second name, `name` here, for `other` in `directory`; links are linked, not followed.
@@ -40,7 +40,7 @@ extension Directory {
             unsafe linux_mknodat(descriptor, $0, mode, device.major, device.minor)
         }
         guard code >= 0 else {
-            throw .system(action: "make device or pipe", path: text(name), code: .init(rawValue: -code))
+            throw .system(action: "create device or pipe", path: text(name), code: .init(rawValue: -code))
         }
     }
 
@@ -53,7 +53,7 @@ extension Directory {
     package func makeFile(_ name: [UInt8]) throws(LayerError) -> OpenFile {
         let flags = O_RDWR | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC
         let opened = unsafe withName(name) { unsafe openat(descriptor, $0, flags, 0o600) }
-        guard opened >= 0 else { throw failure("make file", name) }
+        guard opened >= 0 else { throw failure("create file", name) }
         return OpenFile(owning: opened, folder: place, name: name)
     }
 

@@ -44,7 +44,7 @@ package final class Directory {
     /// The directory above, if it still is the one with `identity`.
     func parent(expecting identity: FileIdentity) throws(LayerError) -> Directory {
         let opened = unsafe openat(descriptor, "..", Self.openFlags)
-        guard opened >= 0 else { throw failure("open the directory above", []) }
+        guard opened >= 0 else { throw failure("open the parent directory of", []) }
         let end = place.lastIndex(of: Self.slash) ?? 0
         let parent = Directory(owning: opened, place: Array(place[..<end]))
         guard try parent.status().identity == identity else {
@@ -57,7 +57,7 @@ package final class Directory {
     package func status() throws(LayerError) -> FileStatus {
         var status = stat()
         guard unsafe fstat(descriptor, &status) == 0, let known = FileStatus(status) else {
-            throw failure("look at", [])
+            throw failure("stat", [])
         }
         return known
     }
@@ -67,7 +67,7 @@ package final class Directory {
         var status = stat()
         let code = unsafe withName(name) { unsafe fstatat(descriptor, $0, &status, AT_SYMLINK_NOFOLLOW) }
         if code != 0, errno == ENOENT { return nil }
-        guard code == 0, let known = FileStatus(status) else { throw failure("look at", name) }
+        guard code == 0, let known = FileStatus(status) else { throw failure("stat", name) }
         return known
     }
 

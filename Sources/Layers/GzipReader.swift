@@ -112,13 +112,13 @@ import CISAL
         }
     }
 
-    private static let cutShort = LayerError.damaged(reason: "the gzip stream is cut short")
+    private static let cutShort = LayerError.damaged(reason: "the gzip stream is truncated")
 
     private static func reason(_ code: CInt) -> String {
         switch code {
         case ISAL_INCORRECT_CHECKSUM: "a gzip checksum does not match its data"
-        case ISAL_INVALID_WRAPPER: "bytes between or after gzip members are no gzip header"
-        default: "the gzip data is broken (isa-l error \(code))"
+        case ISAL_INVALID_WRAPPER: "invalid gzip header between or after gzip members"
+        default: "the gzip data is corrupt (isa-l error \(code))"
         }
     }
 }

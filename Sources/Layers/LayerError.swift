@@ -21,15 +21,15 @@ package enum LayerError: Error, Equatable, CustomStringConvertible {
     package var description: String {
         switch self {
         case .system(let action, let path, .noSpace):
-            "cannot \(action) \(path): no space is left on the disk; free some and build again"
+            "cannot \(action) \(path): no space is left on the disk; free disk space and build again"
         case .system(let action, let path, let code): "cannot \(action) \(path): \(code.description)"
         case .unfit(let path, let reason): "\(path) cannot become part of a layer: \(reason)"
-        case .refused(let entry, let reason): "archive entry \(entry) is refused: \(reason)"
+        case .refused(let entry, let reason): "archive entry \(entry) is rejected: \(reason)"
         case .exceeded(let limit, let allowed, let entry):
             "the archive exceeds \(limit) (\(allowed) allowed) at entry \(entry)"
         case .damaged(let reason): "the archive cannot be read: \(reason)"
         case .wrongDiffID(let expected, let actual):
-            "the layer's contents are \(actual), not \(expected) as its image says; fetch it from another place"
+            "the layer's diff ID is \(actual), but its image specifies \(expected); pull it from another source"
         case .wrongLocale(let found):
             "layers can be written and read only in the C.UTF-8 character set, the process is in \(found)"
         }

@@ -34,7 +34,7 @@ package struct LayerReader {
         }
         let (parent, bytes) = (try Directory(path.removingLastComponent()), Array(name.string.utf8))
         guard try parent.makeDirectory(bytes) else {
-            throw LayerError.system(action: "make directory", path: path.string, code: .fileExists)
+            throw LayerError.system(action: "create directory", path: path.string, code: .fileExists)
         }
         do {
             return try unpack(source, into: try parent.child(bytes), expecting: diffID)

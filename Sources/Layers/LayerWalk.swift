@@ -62,7 +62,7 @@
             guard !name.starts(with: WhiteoutName.prefix) else {
                 throw LayerError.unfit(
                     path: PathText.printable(prefix + name),
-                    reason: "names that begin with .wh. mean removal in a layer")
+                    reason: "names that begin with .wh. are reserved for whiteouts")
             }
             if isRegular {
                 kept.append((name, Item(name: name, status: nil)))

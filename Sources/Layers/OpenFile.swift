@@ -24,7 +24,7 @@ package final class OpenFile {
 
     package func status() throws(LayerError) -> FileStatus {
         var status = stat()
-        guard unsafe fstat(descriptor, &status) == 0, let known = FileStatus(status) else { throw failure("look at") }
+        guard unsafe fstat(descriptor, &status) == 0, let known = FileStatus(status) else { throw failure("stat") }
         return known
     }
 

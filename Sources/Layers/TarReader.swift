@@ -174,7 +174,7 @@ private func readForArchive(
         if let rest = headerBytes {
             guard rest >= Int64(count) else {
                 throw LayerError.exceeded(
-                    limit: "the size of one entry's header", allowed: headerBytesMax, entry: "after the last good one")
+                    limit: "the size of one entry's header", allowed: headerBytesMax, entry: "after the last valid one")
             }
             headerBytes = rest - Int64(count)
         }

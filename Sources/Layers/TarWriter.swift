@@ -138,7 +138,7 @@ enum ArchiveMessage {
     /// libarchive's message may be missing; its import as a never-nil pointer would then crash.
     static func text(of archive: OpaquePointer) -> String {
         let message: UnsafePointer<CChar>? = unsafe archive_error_string(archive)
-        guard let message = unsafe message else { return "libarchive gives no reason" }
+        guard let message = unsafe message else { return "unknown libarchive error" }
         return unsafe String(cString: message)
     }
 }

@@ -4,7 +4,7 @@
 
 extension Unpacker {
     func place(_ entry: TarEntry, _ reader: TarReader) throws {
-        guard let names = EntryPath.names(entry.path) else { throw refused(entry, "its name leads above the root") }
+        guard let names = EntryPath.names(entry.path) else { throw refused(entry, "its name escapes the root") }
         if let long = names.first(where: { $0.count > limits.nameBytes }) {
             throw LayerError.exceeded(
                 limit: "the length of a name", allowed: Int64(limits.nameBytes), entry: PathText.printable(long))
@@ -19,7 +19,7 @@ extension Unpacker {
         case .regular: try placeFile(entry, owner, name, in: directory, reader)
         case .hardLink(let target): try placeHardLink(entry, to: target, name, in: directory)
         case .symbolicLink(let target):
-            guard !target.isEmpty else { throw refused(entry, "it is a link to nothing") }
+            guard !target.isEmpty else { throw refused(entry, "it is a link with an empty target") }
             try makeRoom(name, in: directory)
             try directory.makeSymbolicLink(name, to: target)
             try directory.setMetadata(
@@ -27,7 +27,7 @@ extension Unpacker {
         case .fifo: try placeNode(entry, .fifo, DeviceNumber(major: 0, minor: 0), owner, name, in: directory)
         case .block(let device): try placeNode(entry, .block, device, owner, name, in: directory)
         case .character(let device):
-            guard device != .whiteout else { throw refused(entry, "device 0/0 stands for a removed file") }
+            guard device != .whiteout else { throw refused(entry, "device 0/0 is reserved for whiteouts") }
             try placeNode(entry, .character, device, owner, name, in: directory)
         }
     }
@@ -68,7 +68,7 @@ extension Unpacker {
             try checkpoint()
             let (pieceEnd, overflow) = offset.addingReportingOverflow(Int64(piece.count))
             guard offset >= 0, !overflow, pieceEnd <= entry.size else {
-                throw LayerError.damaged(reason: "a file holds more data than its header says")
+                throw LayerError.damaged(reason: "a file has more data than its header declares")
             }
             try unsafe file.write(piece, at: offset)
             end = max(end, pieceEnd)
@@ -82,7 +82,7 @@ extension Unpacker {
         _ entry: TarEntry, to target: [UInt8], _ name: [UInt8], in directory: Directory
     ) throws {
         guard let names = EntryPath.names(target), let last = names.last else {
-            throw refused(entry, "its hard link leads above the root")
+            throw refused(entry, "its hard link escapes the root")
         }
         let holder = try root.inside(path(below: names.dropLast()))
         guard let holder, let status = try holder.status(of: last), !(isLayer && status.isWhiteout) else {
@@ -133,7 +133,7 @@ extension Unpacker {
         // The greatest number means "leave it" to chown(2).
         let range = Int64(0)..<Int64(UInt32.max)
         guard range.contains(entry.owner), range.contains(entry.group) else {
-            throw refused(entry, "its owner \(entry.owner):\(entry.group) is no user number")
+            throw refused(entry, "its owner \(entry.owner):\(entry.group) is not a valid UID:GID")
         }
         return FileOwner(user: UInt32(entry.owner), group: UInt32(entry.group))
     }

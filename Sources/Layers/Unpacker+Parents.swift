@@ -38,7 +38,7 @@ extension Unpacker {
                 try directory.remove(name)
                 directory = try makeImplied(name, in: directory, path: reached, for: entry, isOpaque: true)
             default:
-                throw refused(entry, "\(PathText.printable(reached)) is no directory")
+                throw refused(entry, "\(PathText.printable(reached)) is not a directory")
             }
         }
         return directory
@@ -48,7 +48,7 @@ extension Unpacker {
 
     private func existing(_ path: [UInt8], for entry: TarEntry) throws(LayerError) -> Directory {
         guard let directory = try root.inside(path) else {
-            throw refused(entry, "\(PathText.printable(path)) is a link that leads nowhere inside the root")
+            throw refused(entry, "\(PathText.printable(path)) is a link that does not resolve inside the root")
         }
         return directory
     }

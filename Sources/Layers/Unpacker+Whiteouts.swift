@@ -8,7 +8,7 @@ extension Unpacker {
         }
         if names.dropLast().contains(where: { $0.starts(with: WhiteoutName.prefix) }) {
             if names[0].starts(with: WhiteoutName.metadataPrefix) { return true }
-            throw refused(entry, "a directory on its way has a name that means removal")
+            throw refused(entry, "one of its parent directories has a whiteout name")
         }
         if name == WhiteoutName.opaque {
             let directory = try parent(of: names, for: entry)
@@ -18,7 +18,7 @@ extension Unpacker {
         if name.starts(with: WhiteoutName.metadataPrefix) { return true }
         let removed = Array(name.dropFirst(WhiteoutName.prefix.count))
         guard !removed.isEmpty, removed != [Directory.dot], removed != [Directory.dot, Directory.dot] else {
-            throw refused(entry, "it would remove a directory through itself")
+            throw refused(entry, "it is a whiteout for a directory on its own path")
         }
         try placeWhiteout(entry, removed, in: parent(of: names, for: entry))
         return true

@@ -97,7 +97,7 @@ final class Unpacker {
         if pendingTimes.updateValue(pending, forKey: path) == nil { pendingBytes += Int64(path.count) }
         guard pendingBytes <= limits.pendingBytes else {
             throw .exceeded(
-                limit: "the bytes of its directories' paths", allowed: limits.pendingBytes,
+                limit: "the total length of its directory paths in bytes", allowed: limits.pendingBytes,
                 entry: PathText.printable(path))
         }
     }

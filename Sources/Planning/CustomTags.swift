@@ -31,7 +31,7 @@ package struct CustomTags: Sendable {
                 guard Slug.isTag(tag) else { throw Self.unfit(tag, shown) }
                 if let owner = owners.updateValue(shown, forKey: tag) {
                     throw TagTemplate.Failure(
-                        description: "the images \(owner) and \(shown) would share the tag \(tag): put %image% into it")
+                        description: "the images \(owner) and \(shown) would share the tag \(tag): add %image% to it")
                 }
             }
         }
@@ -39,8 +39,8 @@ package struct CustomTags: Sendable {
 
     private static func unfit(_ tag: String, _ image: String) -> TagTemplate.Failure {
         TagTemplate.Failure(
-            description: "the image \(image) can't get the tag \"\(tag)\": tags are up to \(Slug.tagLengthMax) "
-                + "letters, digits, _, . and -, and begin with none of the last two; %image_safe_slug% is a name that fits"
+            description: "the image \(image) can't be tagged \"\(tag)\": a tag has up to \(Slug.tagLengthMax) "
+                + "letters, digits, _, . and -, and can't begin with . or -; %image_safe_slug% is always valid"
         )
     }
 }

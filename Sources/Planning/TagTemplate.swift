@@ -37,7 +37,7 @@ package struct TagTemplate: Hashable, Sendable {
     package init(_ text: String) throws(Failure) {
         let pieces = text.split(separator: "%", omittingEmptySubsequences: false)
         guard pieces.count % 2 == 1 else {
-            throw Failure(description: "\"\(text)\" has a % without its partner: words stand between two, %image%")
+            throw Failure(description: "\"\(text)\" has an unmatched %: write placeholders like %image%")
         }
         var parts: [Part] = []
         for (number, piece) in pieces.enumerated() {
@@ -48,7 +48,7 @@ package struct TagTemplate: Hashable, Sendable {
             let name = String(piece).split(separator: " ").joined(separator: " ")
             guard let word = Word(rawValue: name) else {
                 let known = Word.allCases.map { "%\($0.rawValue)%" }.joined(separator: ", ")
-                throw Failure(description: "\"\(text)\": %\(name)% is unknown; there are \(known)")
+                throw Failure(description: "\"\(text)\": unknown placeholder %\(name)%; valid placeholders: \(known)")
             }
             parts.append(.word(word))
         }

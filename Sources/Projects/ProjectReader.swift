@@ -32,7 +32,7 @@ package enum ProjectReader {
     ) throws(ConfigError) -> Giterminism {
         guard let path = RelativePath.clean(options.giterminismPath) else {
             throw ConfigError(
-                file: "--giterminism-config", problem: "the path \(options.giterminismPath) leaves the project.")
+                file: "--giterminism-config", problem: "the path \(options.giterminismPath) is outside the project.")
         }
         guard let text = try ConfigFile.read(path, in: files) else { return Giterminism() }
         return try Giterminism(text: text, file: path)
@@ -45,10 +45,10 @@ package enum ProjectReader {
     ) throws(ConfigError) -> (path: String, text: String) {
         if let written = options.configPath {
             guard let path = RelativePath.cleanClimbing(written) else {
-                throw ConfigError(file: "--config", problem: "the path \(written) leaves the project.")
+                throw ConfigError(file: "--config", problem: "the path \(written) is outside the project.")
             }
             guard let text = try ConfigFile.read(path, in: files) else {
-                throw ConfigError(file: path, problem: "there is no such file in the project.")
+                throw ConfigError(file: path, problem: "file not found in the project.")
             }
             return (path, text)
         }
@@ -56,8 +56,8 @@ package enum ProjectReader {
             if let text = try ConfigFile.read(path, in: files) { return (path, text) }
         }
         throw ConfigError(
-            file: "werf.yaml", problem: "there is no werf.yaml and no werf.yml in the project.",
-            hint: "Create one and commit it, or name another with --config.")
+            file: "werf.yaml", problem: "neither werf.yaml nor werf.yml was found in the project.",
+            hint: "Create one and commit it, or specify another file with --config.")
     }
 
     private static func refuseIncludes(_ files: any ProjectFiles) throws(ConfigError) {

@@ -19,15 +19,15 @@ extension Agreement {
             "\($0.key): \($0.value > 0 ? "+" : "")\($0.value / 1_000) s"
         }
         throw PublishingError(
-            "this host's clock is \(offset > 0 ? "ahead of" : "behind") at least half of those that it is compared with "
-                + "(\(others.joined(separator: ", "))): stages are chosen by the time of their publication, so nothing is "
-                + "published. Set the clock that is wrong (NTP) and build again")
+            "this host's clock is \(offset > 0 ? "ahead of" : "behind") at least half of the reference clocks "
+                + "(\(others.joined(separator: ", "))): stages are selected by publication time, so nothing is "
+                + "published. Correct the wrong clock (NTP) and build again")
     }
 
     static func stageID(_ order: PublishOrder, _ timestamp: Int64) throws -> StageID {
         guard timestamp <= Timestamps.greatest else {
             throw PublishingError(
-                "the stage \(order.title) can't be published: a tag of its digest has the last timestamp there is")
+                "the stage \(order.title) can't be published: a tag of its digest already has the maximum timestamp")
         }
         return StageID(digest: order.digest, timestamp: timestamp)
     }
@@ -50,8 +50,8 @@ extension Agreement {
         case .parentChanged(let parent):
             if try await isGivenUp(parent) { throw RejectedParent(parent: parent, child: order.title) }
             throw PublishingError(
-                "the stage \(order.title) was not published: the ledger has another manifest than this host of \(parent), "
-                    + "which it was built on. Build again")
+                "the stage \(order.title) was not published: the ledger and this host have different manifests for "
+                    + "its parent \(parent). Build again")
         }
         guard try await putTag(publication, manifest) else { return nil }
         let added = order.content.layers.last?.byteCount
@@ -70,8 +70,8 @@ extension Agreement {
         let stored = try await tags.tagged(id)
         guard stored == manifest.digest else {
             throw PublishingError(
-                "the tag \(tags.name):\(id) holds \(stored?.description ?? "nothing") and not what was pushed, "
-                    + "\(manifest.digest)")
+                "the tag \(tags.name):\(id) points to \(stored?.description ?? "nothing") instead of the pushed "
+                    + "manifest \(manifest.digest)")
         }
         let state = try await ledger.mark(publication, as: .tagged)
         guard state != .tagged else { return true }

@@ -39,7 +39,8 @@ extension Agreement {
             try await ledger.mark(publication, as: .tagged)
         } else if try await ledger.mark(publication, as: .rejected) == .rejected {
             // A builder that was only slow hears of it from the ledger, and publishes anew.
-            tellRejected(publication.id, reason: "its publication was cut short, and parts of it are gone or of no use")
+            tellRejected(
+                publication.id, reason: "its publication was interrupted, and parts of it are missing or unusable")
             try await putRejected(publication.id)
         }
     }
@@ -53,7 +54,7 @@ extension Agreement {
             // It takes these bytes from nobody, and they would stand in the way of all others.
             return false
         }
-        report(.detail("finished the publication \(publication.id), which was cut short"))
+        report(.detail("completed the interrupted publication \(publication.id)"))
         return true
     }
 
@@ -100,7 +101,7 @@ extension Agreement {
     /// What lacks everything was cleaned away, and may come back whole. A tag that is listed and holds nothing does not.
     private func noteIfGone(_ id: StageID, _ known: Publication?) async throws -> Bool {
         guard try await tags.tagged(id) == nil, try await !tags.listed().contains(id) else { return false }
-        report(.detail("stage \(id) of \(tags.name) was cleaned away"))
+        report(.detail("stage \(id) of \(tags.name) was deleted by a cleanup"))
         if let known { try await ledger.mark(known, as: .cleaned) }
         return true
     }
@@ -112,7 +113,7 @@ extension Agreement {
     }
 
     static func otherManifest(_ found: BlobDigest, _ known: Publication) -> String {
-        "its tag holds \(found), and \(known.manifest) was published under it"
+        "its tag points to \(found), but \(known.manifest) was published under it"
     }
 
     private func tellRejected(_ id: StageID, reason: String) {
@@ -134,14 +135,14 @@ extension Agreement {
         guard let epoch = try await ledger.epoch() else {
             guard let owner = owners.first else { return }
             throw PublishingError(
-                "\(tags.name) is published to by a mesh whose ledger is \(owner), and this build has none: build with --mesh, "
-                    + "or publish to another repo")
+                "\(tags.name) belongs to a mesh with the ledger \(owner), and this build uses no ledger: build with "
+                    + "--mesh, or publish to another repo")
         }
         for other in owners where other != epoch {
             if try await ledger.succeeds(String(other)) { continue }
             throw PublishingError(
-                "\(tags.name) is published to by another ledger, \(other), and this build's is \(epoch): two ledgers can't "
-                    + "keep one repo. If \(other) is no more, remove the tag \(prefix)\(other) from the repo")
+                "\(tags.name) belongs to another ledger, \(other), and this build uses \(epoch): two ledgers can't "
+                    + "share a repo. If \(other) no longer exists, remove the tag \(prefix)\(other) from the repo")
         }
         // Whoever still has the ledger from before sees that it has a successor.
         guard !owners.contains(where: { $0 == epoch }) else { return }

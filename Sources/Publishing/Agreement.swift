@@ -38,8 +38,8 @@ struct Agreement: Sendable {
             if let decided { return decided }
         }
         throw PublishingError(
-            "the stage \(order.title) was not published: its lock was lost \(Self.roundsMax) times in a row. Look at what "
-                + "--synchronization names, and build again")
+            "the stage \(order.title) was not published: its lock was lost \(Self.roundsMax) times in a row. Check "
+                + "the --synchronization server and build again")
     }
 
     /// Nil when the lock was lost before anything was published.
@@ -67,7 +67,7 @@ struct Agreement: Sendable {
                 own = published.id
             }
         }
-        throw PublishingError("the stage \(order.title) was published by others \(Self.roundsMax) times in a row")
+        throw PublishingError("the stage \(order.title) was published by other builds \(Self.roundsMax) times in a row")
     }
 
     /// Publishes a stage of another repo, whose blobs are here by now, under its own name. Where another builder has it
@@ -110,7 +110,7 @@ struct Agreement: Sendable {
             guard try await putTag(publication, manifest) else { return nil }
             return try tags.remember(id, manifest.digest).published(id, repo: tags.name, isRemote: true, added: nil)
         }
-        throw PublishingError("the stage \(id) was published by others \(Self.roundsMax) times in a row")
+        throw PublishingError("the stage \(id) was published by other builds \(Self.roundsMax) times in a row")
     }
 
     // MARK: Choice
@@ -198,8 +198,8 @@ struct Agreement: Sendable {
         report(
             .warning(
                 "another build published the stage \(order.title) first, and its image is used: \(theirs) instead of "
-                    + "\(image.manifest). Steps that run at different times give different layers; `weft build --verify` says "
-                    + "whether their files differ, too"))
+                    + "\(image.manifest). Steps that run at different times produce different layers; `weft build "
+                    + "--verify` checks whether their files differ too"))
     }
 
     /// Whether another host published a stage at the same time: werf and weft alike choose the oldest from now on, so this

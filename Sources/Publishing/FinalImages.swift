@@ -38,12 +38,12 @@ package struct FinalImages: Sendable {
     private func place(_ record: ImageRecord, _ copied: Set<String>) async throws -> ImageRecord {
         guard let repo else { return record }
         if copied.contains(record.facts.tag), let facts = try await repo.facts(of: record.facts.id) {
-            report(.detail("the final image \(facts.name) is there already"))
+            report(.detail("the final image \(facts.name) already exists"))
             return record.copied(to: repo.name, as: facts)
         }
         let title = Self.title(record)
         guard !isCheck else {
-            throw PublishingError("\(title) is not in the final repo: there is no \(repo.name):\(record.facts.tag)")
+            throw PublishingError("\(title) is not in the final repo: \(repo.name):\(record.facts.tag) not found")
         }
         let facts = try await timed(title) { try await repo.copy(record.facts.id, subject: title.description) }
         return record.copied(to: repo.name, as: facts)
@@ -54,7 +54,7 @@ package struct FinalImages: Sendable {
         let name = "\(record.repo):\(tag)"
         if isCheck {
             guard try await !tagger.leads(tag, to: record) else { return }
-            throw PublishingError("the custom tag \(name) is missing, or is another image's")
+            throw PublishingError("the custom tag \(name) is missing or points to another image")
         }
         guard try await !tagger.has(tag, record) else { return }
         try await timed(Self.title(record)) {

@@ -179,7 +179,7 @@ package struct LocalImages: PublishedLayers, OwnStages {
 
     package func image(of stage: StageID) async throws -> BaseImage {
         guard let image = try stored(stage), let reference = ImageReference(try repository(), tag: stage.description)
-        else { throw PublishingError("the stage \(stage) is gone from \(store.root): build again") }
+        else { throw PublishingError("the stage \(stage) is missing from \(store.root): build again") }
         return image.base(reference)
     }
 

@@ -85,12 +85,13 @@ package struct OCILayout: Sendable {
         guard unsafe stat(directory.string, &status) == 0 else { return [] }
         guard try !Directory(directory).names().isEmpty else { return [] }
         guard unsafe stat(directory.appending("oci-layout").string, &status) == 0 else {
-            throw PublishingError("\(directory) has files and is no OCI layout: name an empty or a new directory")
+            throw PublishingError(
+                "\(directory) is not empty and is not an OCI layout: specify an empty or new directory")
         }
         let path = directory.appending("index.json")
         guard unsafe stat(path.string, &status) == 0 else { return [] }
         guard case .index(let index) = try ManifestDocument(Self.read(path), contentType: nil) else {
-            throw PublishingError("\(path) is no index of images")
+            throw PublishingError("\(path) is not an image index")
         }
         return index.manifests
     }
@@ -107,7 +108,7 @@ package struct OCILayout: Sendable {
 
     private static func makeDirectory(_ path: FilePath) throws {
         guard unsafe mkdir(path.string, 0o755) == 0 || errno == EEXIST else {
-            throw PublishingError("make the directory \(path): \(Errno(rawValue: errno))")
+            throw PublishingError("create the directory \(path): \(Errno(rawValue: errno))")
         }
     }
 }

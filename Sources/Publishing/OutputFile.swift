@@ -12,12 +12,12 @@ final class OutputFile {
 
     init(_ path: FilePath) throws {
         self.path = path
-        guard let name = path.lastComponent else { throw PublishingError("\"\(path)\" is no name of a file") }
+        guard let name = path.lastComponent else { throw PublishingError("\"\(path)\" is not a valid file name") }
         temporary = path.removingLastComponent().appending(".\(name).weft-\(getpid())")
         var status = stat()
         let isThere = unsafe stat(path.string, &status) == 0
         guard !isThere || status.st_mode & S_IFMT == S_IFREG else {
-            throw PublishingError("\(path) is there and is no regular file: name another one")
+            throw PublishingError("\(path) exists and is not a regular file: specify another path")
         }
         do {
             file = try FileDescriptor.open(

@@ -45,7 +45,7 @@ package struct RegistryImages: PublishedLayers, OwnStages {
         }
         let fetched = try await client.manifest(.tag(id.description), of: repository)
         guard case .image(let manifest) = try fetched.decoded() else {
-            throw UnusableStage(description: "it is an index of images")
+            throw UnusableStage(description: "it is an image index")
         }
         try await fetch(manifest.config)
         try store.blobs.write(expecting: fetched.digest) { try $0.append(fetched.bytes) }
@@ -74,7 +74,7 @@ package struct RegistryImages: PublishedLayers, OwnStages {
         guard !store.blobs.contains(config.digest) else { return }
         guard config.size <= Int64(ImageConfig.bytesMax) else {
             throw UnusableStage(
-                description: "its config has \(config.size) bytes, and at most \(ImageConfig.bytesMax) are taken")
+                description: "its config has \(config.size) bytes; the limit is \(ImageConfig.bytesMax)")
         }
         let bytes = try await client.document(config, of: repository)
         try store.blobs.write(expecting: config.digest) { try $0.append(bytes) }
@@ -82,7 +82,7 @@ package struct RegistryImages: PublishedLayers, OwnStages {
 
     package func image(of stage: StageID) async throws -> BaseImage {
         guard let reference = ImageReference(repository, tag: stage.description) else {
-            throw PublishingError("\(stage) is no tag")
+            throw PublishingError("\(stage) is not a valid tag")
         }
         return try await stored(stage).base(reference)
     }

@@ -100,9 +100,9 @@ package final class RegistryRepo: RejectingRepo {
         isWarned.store(true, ordering: .relaxed)
         report(
             .warning(
-                "\(name) is published to by builds that hold locks at a synchronization server, and this build does not: "
-                    + "name theirs with --synchronization (werf's usual one is https://synchronization.werf.io), or say "
-                    + ":local where only this host publishes"))
+                "other builds publish to \(name) using a synchronization server, and this build does not: pass the "
+                    + "same server with --synchronization (werf's default is https://synchronization.werf.io), or "
+                    + ":local if only this host publishes"))
     }
 
     /// Of a build that publishes something: who only uses what is there is in nobody's way.
@@ -110,8 +110,8 @@ package final class RegistryRepo: RejectingRepo {
         guard isSharedUnknown, !isOfThisHost, !isWarned.exchange(true, ordering: .relaxed) else { return }
         report(
             .warning(
-                "other hosts may publish to \(name) at the same time, and this build holds its locks on this host: say where "
-                    + "everybody's are with --synchronization, or :local where only this host publishes"))
+                "other hosts may publish to \(name) at the same time, and this build uses local locks: pass a shared "
+                    + "lock server with --synchronization, or :local if only this host publishes"))
     }
 
     var images: RegistryImages { RegistryImages(client: client, repository: repository, store: store) }
@@ -132,7 +132,7 @@ package final class RegistryRepo: RejectingRepo {
         guard let listing = await seen.listing else { return nil }
         let page = try await agreement.sweep(records, listing, after: last)
         if page.count > 0 {
-            report(.detail("\(page.count) stages count no more in the ledger: \(name) has lost their tags"))
+            report(.detail("\(page.count) stages were dropped from the ledger: their tags are missing from \(name)"))
         }
         return page.last
     }
@@ -208,7 +208,9 @@ package final class RegistryRepo: RejectingRepo {
         do {
             try await markers.put(tag, labels: labels)
         } catch let error as RegistryError where error.isForbidden {
-            report(.warning("the tag \(tag) was not written, so werf's cleanup may delete what it keeps: \(error)"))
+            report(
+                .warning(
+                    "the tag \(tag) was not written, so werf's cleanup may delete the images it protects: \(error)"))
         }
     }
 }

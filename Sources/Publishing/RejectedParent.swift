@@ -6,10 +6,10 @@ struct RejectedParent: Error, CustomStringConvertible {
     let parent: StageID
     let child: StageTitle
 
-    static let reason = "it was rejected or cleaned away while this build made a stage on it"
+    static let reason = "it was rejected or deleted by a cleanup while this build was building on it"
 
     var description: String {
-        "the stage \(child) was not published: \(parent), which it was built on, was rejected or cleaned away meanwhile. "
-            + "Build again"
+        "the stage \(child) was not published: its parent \(parent) was rejected or deleted by a cleanup during the "
+            + "build. Build again"
     }
 }

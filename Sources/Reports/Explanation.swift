@@ -135,8 +135,10 @@ package struct ExplainedRebuild: Encodable, Hashable, Sendable {
     package var stage: String
     package var text: String
     package var place: String
-    /// What would become of it, in words.
+    /// What would become of it: a JSON value that keeps its spelling.
     package var outcome: String
+    /// The same for the text output; not encoded.
+    package var outcomeText: String? = nil
     package var comparison: Comparison
     package var digest: String?
     package var oldDigest: String?
@@ -147,6 +149,10 @@ package struct ExplainedRebuild: Encodable, Hashable, Sendable {
     package var changes: [ExplainedChange]
     /// Stages below it with changes of their own, the nearest first.
     package var below: [ExplainedRebuild]
+
+    private enum CodingKeys: String, CodingKey {
+        case stage, text, place, outcome, comparison, digest, oldDigest, oldStage, oldCommit, changes, below
+    }
 
     package init(stage: String, text: String, place: String, outcome: String, comparison: Comparison) {
         self.stage = stage

@@ -124,7 +124,7 @@ package struct ExplanationText: Sendable {
 
     package func rebuild(_ stage: ExplainedRebuild) -> [String] {
         var lines = [joined([stage.stage, short(stage.text), stage.place.isEmpty ? "" : "(\(stage.place))"])]
-        lines.append("  " + stage.outcome)
+        lines.append("  " + (stage.outcomeText ?? stage.outcome))
         let since = stage.oldCommit.map { "since the build of commit \($0.prefix(12))" } ?? "since the last build"
         let formerly = stage.oldStage.map { ", where it was \($0)" } ?? ""
         switch stage.comparison {

@@ -38,7 +38,7 @@ package enum SandboxError: Error, CustomStringConvertible, Equatable {
         switch self {
         case .host(let text), .request(let text), .missing(let text), .image(let text), .runtime(let text): text
         case .timeLimit(let seconds):
-            "the command ran longer than \(Self.text(seconds: seconds)), its limit, and was ended"
+            "the command exceeded its timeout of \(Self.text(seconds: seconds)) and was killed"
         }
     }
 

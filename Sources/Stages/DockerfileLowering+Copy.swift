@@ -10,7 +10,7 @@ extension DockerfileLowering {
         var origin = ContentSource.context
         let place = located.location.description
         for path in copy.sources.paths where RemoteText.isFile(path) || RemoteText.isRepository(path) {
-            throw StagingError(place: place, reason: "COPY takes no \"\(path)\" from elsewhere: ADD does")
+            throw StagingError(place: place, reason: "COPY can't fetch the remote source \"\(path)\": use ADD")
         }
         try check(mode: copy.mode, place)
         let patterns = copy.sources.paths.map(pattern)
@@ -42,7 +42,7 @@ extension DockerfileLowering {
             }
         }
         if add.checksum != nil, remotes.count != 1 || add.sources.paths.count != 1 {
-            throw StagingError(place: place, reason: "ADD --checksum needs exactly one source, of http(s)://")
+            throw StagingError(place: place, reason: "ADD --checksum requires exactly one source, an http(s):// URL")
         }
         let work = CopyWork(
             source: .context, patterns: patterns, inlineFiles: inline(add.sources), remoteFiles: remotes,

@@ -51,7 +51,7 @@ extension DockerfileLowering {
             guard SignalText.isSignal(signal) else {
                 throw StagingError(
                     place: located.location.description,
-                    reason: "\"\(signal)\" is no signal: write a name such as SIGTERM, or a number")
+                    reason: "invalid signal \"\(signal)\": use a name such as SIGTERM, or a number")
             }
             return Made(changes: [.stopSignal(signal)], history: "STOPSIGNAL \(signal)")
         case .maintainer(let author):

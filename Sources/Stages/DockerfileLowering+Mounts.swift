@@ -67,7 +67,7 @@ extension DockerfileLowering {
         guard !mount.isRequired || recipe.image.secrets.contains(where: { $0.id == id }) else {
             throw StagingError(
                 place: place,
-                reason: "RUN requires the secret \"\(id)\", and `secrets` of werf.yaml has none of this id")
+                reason: "RUN requires the secret \"\(id)\", which is not defined in `secrets` of werf.yaml")
         }
         let isFile = target != nil || mount.environmentVariable == nil
         let path = isFile ? target ?? "/run/secrets/" + Self.lastElement(id) : nil

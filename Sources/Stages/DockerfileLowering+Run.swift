@@ -41,12 +41,13 @@ extension DockerfileLowering {
         if walk.platform != recipe.platform {
             throw StagingError(
                 place: place,
-                reason: "RUN can't run programs of \(walk.platform), the stage's platform: this version has steps for "
-                    + "\(recipe.platform) only")
+                reason: "RUN can't execute programs for \(walk.platform), the stage's platform: this version runs "
+                    + "steps for \(recipe.platform) only")
         }
         if run.security == .insecure {
             throw StagingError(
-                place: place, reason: "RUN --security=insecure would give the step the host's rights: not supported")
+                place: place, reason: "RUN --security=insecure is not supported: it would give the step host privileges"
+            )
         }
         if !run.devices.isEmpty {
             throw StagingError(place: place, reason: "RUN --device is not supported by this version")
@@ -55,7 +56,8 @@ extension DockerfileLowering {
             throw StagingError(
                 place: place,
                 reason:
-                    "a here-document that begins with #! is a file with its name, and \"\(name)\" can't be one: call it EOF"
+                    "a heredoc that begins with #! becomes a file named after its delimiter, and \"\(name)\" is not "
+                    + "a valid file name: use EOF"
             )
         }
         // In shell form nothing is a command, too: the shell gets an empty text.

@@ -123,8 +123,7 @@ extension DockerfileLowering {
         guard let platform = Images.Platform(name, host: recipe.platform) else {
             throw StagingError(
                 place: stage.location.description,
-                reason: "FROM --platform=\(text) asks for \"\(name)\", which is no platform: write one such as "
-                    + "linux/arm64")
+                reason: "FROM --platform=\(text): invalid platform \"\(name)\": use one such as linux/arm64")
         }
         return platform
     }
@@ -137,8 +136,8 @@ extension DockerfileLowering {
         guard platform.distance(to: offered) == nil else { return }
         throw StagingError(
             place: stage.location.description,
-            reason: "FROM asks for \(platform), and the image that this version takes is for \(offered): "
-                + "name the one for \(platform) by its own digest (IMAGE@sha256:…)")
+            reason: "FROM requests \(platform), but this version resolves the image for \(offered): reference the "
+                + "image for \(platform) by its digest (IMAGE@sha256:…)")
     }
 
     /// werf takes the reference of another stage when no stage is built yet, so that it is empty in the inputs; the

@@ -28,7 +28,7 @@ extension DockerfileLowering {
             } catch {
                 throw StagingError(
                     place: error.location.description,
-                    reason: "the ONBUILD trigger can't be followed: \(error.message)"
+                    reason: "invalid ONBUILD trigger: \(error.message)"
                         + (error.hint.map { " (\($0))" } ?? ""))
             }
         }
@@ -44,7 +44,7 @@ extension DockerfileLowering {
         } catch {
             throw StagingError(
                 place: location.description,
-                reason: "the base image \(name) has an ONBUILD trigger that can't be followed: \(error.message)")
+                reason: "the base image \(name) has an invalid ONBUILD trigger: \(error.message)")
         }
     }
 }

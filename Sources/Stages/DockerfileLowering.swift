@@ -147,7 +147,7 @@ package struct DockerfileLowering {
         guard let last = finished[references.target]?.last else {
             throw StagingError(
                 place: recipe.dockerfile.stages[references.target].location.description,
-                reason: "the image would be empty: its stage has no instruction that makes anything")
+                reason: "the image would be empty: its stage has no instruction that adds anything")
         }
         guard recipe.image.staged else {
             return LoweredImage(stages: stages, last: last, unknownRemotes: unknownRemotes)

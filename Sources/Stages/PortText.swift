@@ -15,8 +15,8 @@ enum PortText {
         else {
             throw StagingError(
                 place: place,
-                reason: "\"\(text)\" is no port for EXPOSE: write NUMBER or FIRST-LAST, from 0 to \(portMax), "
-                    + "with /tcp, /udp or /sctp")
+                reason: "invalid port \"\(text)\" in EXPOSE: write NUMBER or FIRST-LAST, from 0 to \(portMax), with "
+                    + "/tcp, /udp or /sctp")
         }
         return Set(ports.map { "\($0)/\(kind)" })
     }

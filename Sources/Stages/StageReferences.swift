@@ -35,8 +35,8 @@ package struct StageReferences: Sendable {
             guard !name.isEmpty else {
                 throw StagingError(
                     place: stage.location.description,
-                    reason: "the base image name \"\(stage.base)\" is empty after its arguments were replaced: "
-                        + "give a value to the ARG it uses, in `args` of werf.yaml or as its default")
+                    reason: "the base image name \"\(stage.base)\" is empty after variable expansion: set the ARG it "
+                        + "uses, in `args` of werf.yaml or with a default")
             }
             names.append(name)
             // The case of letters counts here, unlike after --from: BuildKit and werf's names take `FROM Base` for an
@@ -68,11 +68,11 @@ package struct StageReferences: Sendable {
             if stage < index { return }
             reason =
                 stage == index
-                ? "the stage can't take files from itself (\"\(use.text)\")"
-                : "the stage \"\(use.text)\" begins further down: a stage takes files only from those before it"
+                ? "the stage can't use files from itself (\"\(use.text)\")"
+                : "the stage \"\(use.text)\" is defined later: a stage can only use files from earlier stages"
         case .stage:
             reason =
-                "there is no stage \(use.text): this Dockerfile's are numbered from 0 to "
+                "there is no stage \(use.text): the stages of this Dockerfile are numbered from 0 to "
                 + "\(dockerfile.stages.count - 1)"
         }
         throw StagingError(place: use.location.description, reason: reason)
@@ -85,8 +85,8 @@ package struct StageReferences: Sendable {
         guard stagesByName[name.lowercased()] == nil || name == name.lowercased() else {
             throw StagingError(
                 place: location.description,
-                reason: "\"\(name)\" is no name of an image; the stage is called \"\(name.lowercased())\": "
-                    + "after FROM the names of stages are written in lower case")
+                reason: "invalid image name \"\(name)\"; did you mean the stage \"\(name.lowercased())\"? After "
+                    + "FROM, stage names must be lower case")
         }
         try Self.checkImage(name, location)
     }

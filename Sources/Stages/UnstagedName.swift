@@ -92,8 +92,8 @@ package struct UnstagedName {
         guard items[stage.index].count + inputs.count <= Self.inputsMax else {
             throw StagingError(
                 place: stage.location.description,
-                reason: "the stages that this one takes from take from each other so often that its name would have "
-                    + "more than \(Self.inputsMax) inputs: let one stage gather their files")
+                reason: "the stages that this one depends on reference each other so often that its digest would "
+                    + "have more than \(Self.inputsMax) inputs: collect their files in one stage")
         }
         items[stage.index] += inputs
     }

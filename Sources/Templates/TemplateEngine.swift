@@ -44,7 +44,7 @@ package struct TemplateEngine {
             let known = Array(functions.keys) + TemplateEvaluator.specialFunctions
             let near = nearestName(to: word, among: known.sorted()).map { "Did you mean `\($0)`?" }
             let hint = BuiltinFunctions.reasonForAbsence(of: word) ?? near
-            return "the function `\(word)` is not known to this version." + (hint.map { " " + $0 } ?? "")
+            return "the function `\(word)` is not supported by this version." + (hint.map { " " + $0 } ?? "")
         }
         let main = try parser.parse()
         for (name, definition) in parser.definitions where templates[name] == nil || !definition.isBlank {

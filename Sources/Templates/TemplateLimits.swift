@@ -44,10 +44,10 @@ final class TemplateBudget {
     /// To be called before a string of that many bytes is made. A sum that became negative is too much, too.
     func spend(bytes: Int) throws(FunctionFailure) {
         guard bytes >= 0, bytes <= limits.outputBytes else {
-            throw FunctionFailure("a text of more than \(limits.outputBytes) bytes comes about.")
+            throw FunctionFailure("the result is longer than \(limits.outputBytes) bytes.")
         }
         guard bytes <= bytesLeft else {
-            throw FunctionFailure("the template makes more than \(limits.workBytes) bytes of text.")
+            throw FunctionFailure("the template generates more than \(limits.workBytes) bytes of text.")
         }
         bytesLeft -= bytes
     }

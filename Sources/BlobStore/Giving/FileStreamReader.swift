@@ -45,12 +45,12 @@ package struct FileStreamReader {
 
     private mutating func begin() throws {
         guard let head = FileStream.Head(head[...]) else {
-            throw Refusal(description: "file \(count + 1) of the stream has no length that a file has")
+            throw Refusal(description: "file \(count + 1) of the stream has an invalid length")
         }
         guard head.byteCount <= Self.fileBytesMax else {
             throw Refusal(
                 description:
-                    "the file \(head.digest) has \(head.byteCount) bytes, at most \(Self.fileBytesMax) are taken")
+                    "the file \(head.digest) has \(head.byteCount) bytes; the limit is \(Self.fileBytesMax)")
         }
         self.head = []
         file = (head.digest, try blobs.begin(expecting: head.digest, size: head.byteCount))
@@ -59,8 +59,8 @@ package struct FileStreamReader {
 
     /// The stream is over: the number of its files.
     package func finish() throws -> Int {
-        if let file { throw Refusal(description: "the stream ends in the file \(file.digest)") }
-        guard head.isEmpty else { throw Refusal(description: "the stream ends in the head of a file") }
+        if let file { throw Refusal(description: "the stream is truncated in the file \(file.digest)") }
+        guard head.isEmpty else { throw Refusal(description: "the stream is truncated in a file header") }
         return count
     }
 }

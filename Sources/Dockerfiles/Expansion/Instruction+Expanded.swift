@@ -161,7 +161,7 @@ private struct FieldExpansion {
         } catch {
             throw ExpansionError(
                 text: text, reason: error.message + (error.hint.map { " (\($0))" } ?? ""),
-                action: "can't read the mount")
+                action: "can't parse the mount")
         }
     }
 }

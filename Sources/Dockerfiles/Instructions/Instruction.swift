@@ -100,7 +100,7 @@ package struct LocatedInstruction: Sendable, Equatable {
             throw DockerfileError(location: location, message: error.message, hint: error.hint)
         }
         guard file.stages.count == 1, file.stages[0].instructions.count == 1 else {
-            throw DockerfileError(location: location, message: "it is not one instruction")
+            throw DockerfileError(location: location, message: "expected exactly one instruction")
         }
         let parsed = file.stages[0].instructions[0]
         self.init(parsed.instruction, original: parsed.original, location: location, heredocs: parsed.heredocs)

@@ -29,7 +29,7 @@ struct InstructionBuilder {
         case .user: return .user(try single())
         case .volume: return .volume(try volume())
         case .workdir: return .workdir(try single())
-        case .from: throw Fault("FROM can't stand inside another instruction")
+        case .from: throw Fault("FROM is not allowed inside another instruction")
         case nil: throw Self.unknown(statement.keyword)
         }
     }

@@ -36,7 +36,7 @@ struct MountOption {
             fields.append(try rest.first == quote ? quotedField(&rest, text) : plainField(&rest, text))
             guard let next = rest.popFirst() else { return fields }
             guard next == UInt8(ascii: ",") else {
-                throw Fault("text follows the closing quote of an option in \(quoted(text))")
+                throw Fault("unexpected text after the closing quote of an option in \(quoted(text))")
             }
         }
     }
@@ -46,7 +46,7 @@ struct MountOption {
     private static func plainField(_ rest: inout ArraySlice<UInt8>, _ text: String) throws(Fault) -> String {
         let field = rest.prefix { $0 != UInt8(ascii: ",") }
         guard !field.contains(quote) else {
-            throw Fault("a quote stands inside an unquoted option of \(quoted(text))")
+            throw Fault("unexpected quote inside an unquoted option of \(quoted(text))")
         }
         rest = rest[field.endIndex...]
         return field.text

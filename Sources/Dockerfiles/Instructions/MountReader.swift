@@ -125,7 +125,7 @@ struct MountReader {
     ) throws(Fault) -> Choice {
         guard let choice = Choice(rawValue: value.lowercased()) else {
             let known = Choice.allCases.map(\.rawValue)
-            let hint = Suggestion.hint(for: value, in: known) ?? "known are " + known.joined(separator: ", ")
+            let hint = Suggestion.hint(for: value, in: known) ?? "expected one of " + known.joined(separator: ", ")
             throw Fault("unsupported \(what) \(quoted(value))", hint: hint)
         }
         return choice

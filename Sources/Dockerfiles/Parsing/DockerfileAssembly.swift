@@ -54,7 +54,7 @@ struct DockerfileAssembly {
         let instruction = try builder.located()
         if statement.kind == .maintainer { warn("MAINTAINER is deprecated: use a LABEL", location) }
         if case .run(let run) = instruction.instruction, run.mountTexts.contains(where: MountReader.isAgent) {
-            warn("RUN gets no ssh agent from this version: its --mount=type=ssh is left out", location)
+            warn("this version does not forward an SSH agent to RUN: --mount=type=ssh is ignored", location)
         }
         if !stages.isEmpty {
             stages[stages.count - 1].instructions.append(instruction)
@@ -62,7 +62,7 @@ struct DockerfileAssembly {
             metaArgs.append(arg)
         } else {
             let keyword = instruction.instruction.keyword.upperCased
-            throw Fault("no build stage to put \(keyword) in", hint: "only ARG may stand before the first FROM")
+            throw Fault("\(keyword) is outside of any build stage", hint: "only ARG may come before the first FROM")
         }
     }
 

@@ -17,7 +17,7 @@ struct SourceText: Sendable {
         self.file = file
         guard bytes.count <= DockerfileLimits.fileBytesMax else {
             let limit = DockerfileLimits.fileBytesMax >> 20
-            let message = "the file has \(bytes.count) bytes, more than the \(limit) MiB that are read"
+            let message = "the file has \(bytes.count) bytes, more than the limit of \(limit) MiB"
             throw DockerfileError(location: SourceLocation(file: file, line: 1), message: message)
         }
         let repaired = Self.repaired(bytes)

@@ -117,7 +117,7 @@ struct StatementReader {
         throw DockerfileError(
             location: source.location(ofByte: logical.sourceOffset(of: 0), endLine: next),
             message: "unterminated heredoc \(quoted(heredoc.name))",
-            hint: "end it with a line that holds nothing but the name"
+            hint: "end it with a line that contains only the delimiter"
         )
     }
 

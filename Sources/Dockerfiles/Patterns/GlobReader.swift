@@ -53,7 +53,7 @@ struct GlobReader {
         repeat {
             let low = try bracketed()
             let high = skip("-") ? try bracketed() : low
-            guard low <= high else { throw failure("the range \(low)-\(high) is turned around") }
+            guard low <= high else { throw failure("the range \(low)-\(high) is reversed") }
             result.ranges.append(low...high)
         } while !skip("]")
         return result

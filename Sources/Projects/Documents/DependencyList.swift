@@ -46,7 +46,7 @@ struct DependencyList {
             throw source.error(node, "an import needs `type`: one of \(known).")
         }
         guard let type = Dependency.ImportType(rawValue: name) else {
-            throw fields.error("type", "`\(name)` is no type of import.", hint: "Types are: \(known).")
+            throw fields.error("type", "unknown import type `\(name)`.", hint: "Valid types: \(known).")
         }
         guard let target = try fields.string("targetBuildArg"), !target.isEmpty else {
             throw source.error(node, "an import needs `targetBuildArg`.")

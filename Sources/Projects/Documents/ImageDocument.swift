@@ -16,7 +16,7 @@ struct ImageDocument {
 
     func images() throws(ConfigError) -> [DockerfileImage] {
         try fields.refuse([
-            "imageSpec": "changes of an image's configuration are", "ssh": "forwarding an SSH agent is",
+            "imageSpec": "changes to the image config are", "ssh": "forwarding an SSH agent is",
         ])
         try fields.allow(Self.keys)
         var image = DockerfileImage(
@@ -36,15 +36,15 @@ struct ImageDocument {
         guard let pair = fields.pair("image") else {
             throw fields.source.error(
                 fields.node, "an image section needs `image`.",
-                hint: "Write `image: NAME`, or `image: ~` for a lone image.")
+                hint: "Write `image: NAME`, or `image: ~` for a single nameless image.")
         }
         if pair.value.isNull { return [""] }
         let names = try fields.stringOrStrings("image") ?? []
-        guard !names.isEmpty else { throw fields.error("image", "`image` holds no name.") }
+        guard !names.isEmpty else { throw fields.error("image", "`image` has no name.") }
         for (name, node) in names {
             guard !name.isEmpty else { throw fields.source.error(node, "an image's name can't be empty.") }
             guard name.unicodeScalars.allSatisfy({ $0.value >= 0x20 && $0.value != 0x7F }) else {
-                throw fields.source.error(node, "an image's name can't hold control characters.")
+                throw fields.source.error(node, "an image's name can't contain control characters.")
             }
         }
         return names.map(\.text)

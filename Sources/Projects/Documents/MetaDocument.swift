@@ -45,7 +45,7 @@ struct MetaDocument {
                 || (UInt8(ascii: "0")...UInt8(ascii: "9")).contains(byte)
         }
         guard name.utf8.allSatisfy({ isWord($0) || $0 == dash }), name.utf8.first != dash, name.utf8.last != dash else {
-            return "may hold lower-case letters, digits and inner dashes only: \(name)."
+            return "may contain only lower-case letters, digits and inner dashes: \(name)."
         }
         return nil
     }
@@ -54,7 +54,7 @@ struct MetaDocument {
         _ meta: FieldReader, options: ProjectOptions, into result: inout ProjectMeta
     ) throws(ConfigError) {
         guard let build = try meta.fields("build") else { return }
-        try build.refuse(["imageSpec": "changes of an image's configuration are"])
+        try build.refuse(["imageSpec": "changes to the image config are"])
         try build.allow(["cacheVersion", "platform", "staged"])
         result.cacheVersion = try build.string("cacheVersion") ?? ""
         result.staged = try build.bool("staged") ?? false

@@ -14,12 +14,12 @@ enum UnknownDocument {
         if let pair = stapelKeys.lazy.compactMap(fields.pair).first {
             return source.error(
                 pair.keyLine, pair.keyColumn,
-                "stapel images (here by `\(pair.key)`) are not supported by this version of weft.",
-                hint: "Describe the image by a Dockerfile.")
+                "stapel images (implied by `\(pair.key)`) are not supported by this version of weft.",
+                hint: "Define the image with a Dockerfile.")
         }
         guard fields.has("image") else {
             return source.error(
-                fields.node, "this section is of no known kind.",
+                fields.node, "unknown section type.",
                 hint: "A meta section has `configVersion`, an image section has `image` and `dockerfile`.")
         }
         for pair in fields.node.pairs ?? [] where !ImageDocument.keys.contains(pair.key) {

@@ -45,7 +45,9 @@ extension FieldReader {
             }
             guard let glob = PathGlob(text) else {
                 throw source.error(
-                    item, "`\(text)` is not a glob: a class or brace is not closed, or it is too large.",
+                    item,
+                    "`\(text)` is not a valid glob: a bracket or brace is not closed, or the pattern is too "
+                        + "large.",
                     hint: "Put a backslash before a literal ?, [ or {.")
             }
             globs.append(glob)

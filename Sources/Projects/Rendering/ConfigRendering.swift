@@ -49,7 +49,8 @@ struct ConfigRendering {
     private func templates() throws(ConfigError) -> [(name: String, file: String, text: String)] {
         guard let folder = RelativePath.cleanClimbing(options.templatesDirectory) else {
             throw ConfigError(
-                file: "--config-templates-dir", problem: "the path \(options.templatesDirectory) leaves the project.")
+                file: "--config-templates-dir",
+                problem: "the path \(options.templatesDirectory) is outside the project.")
         }
         let prefix = folder.isEmpty ? 0 : folder.utf8.count + 1
         var templates: [(String, String, String)] = []

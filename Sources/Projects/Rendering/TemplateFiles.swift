@@ -15,7 +15,7 @@ struct TemplateFiles: TemplateObject {
         let argument = String(written.drop { $0 == "/" })
         if member == "Glob" { return try glob(argument) }
         guard let path = RelativePath.clean(argument) else {
-            throw FunctionFailure("the path \(argument) leaves the project.")
+            throw FunctionFailure("the path \(argument) is outside the project.")
         }
         do {
             switch member {
@@ -48,7 +48,7 @@ struct TemplateFiles: TemplateObject {
                 size += bytes.count
                 guard size <= ConfigFile.maximumGlobBytes else {
                     throw FunctionFailure(
-                        "the files of \(pattern) hold more than \(ConfigFile.maximumGlobBytes) bytes.")
+                        "the files matching \(pattern) total more than \(ConfigFile.maximumGlobBytes) bytes.")
                 }
                 entries[path] = Self.value(bytes)
             }

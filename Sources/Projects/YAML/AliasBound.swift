@@ -13,7 +13,7 @@ extension YAMLComposer {
         guard scan.mayStandInKey, scan.copies > Self.maximumAliasExpansion else { return }
         throw source.error(
             firstLine - 1 + scan.lastLine, "the aliases of this document can expand to more than 100,000 copies.",
-            hint: "Use fewer anchors, or a template, for what repeats.")
+            hint: "Use fewer anchors, or use a template for repeated parts.")
     }
 }
 

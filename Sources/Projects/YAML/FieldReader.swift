@@ -49,7 +49,7 @@ struct FieldReader {
 
     func int(_ key: String) throws(ConfigError) -> Int? {
         guard let value = node(key) else { return nil }
-        guard case .int(let int) = value.scalar?.resolved else { throw wrongType(key, value, "a whole number") }
+        guard case .int(let int) = value.scalar?.resolved else { throw wrongType(key, value, "an integer") }
         return int
     }
 

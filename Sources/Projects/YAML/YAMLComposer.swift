@@ -97,7 +97,7 @@ struct YAMLComposer {
         case .sequence(let items):
             for item in items {
                 guard let pairs = item.pairs else {
-                    throw source.error(node, "`<<` merges mappings only, and this list holds \(item.kind).")
+                    throw source.error(node, "`<<` merges mappings only, and this list contains \(item.kind).")
                 }
                 merged += pairs
             }
@@ -116,17 +116,17 @@ struct YAMLComposer {
     private func describe(_ error: YAMLError) -> ConfigError {
         switch error {
         case .syntax(let problem, let mark):
-            return source.error(firstLine - 1 + mark.line, mark.column, "this is not YAML: \(problem).")
+            return source.error(firstLine - 1 + mark.line, mark.column, "invalid YAML: \(problem).")
         case .duplicateKeys(let duplicates, let mark):
             let keys = duplicates.map { "`\($0)`" }.joined(separator: ", ")
             let problem = duplicates.count == 1 ? "the key \(keys) is set twice." : "the keys \(keys) are set twice."
             let advice = keys == "`<<`" ? " Merge several with one: `<<: [*one, *other]`." : ""
             return source.error(firstLine - 1 + mark.line, mark.column, problem + advice)
         case .character(let problem, let line):
-            return source.error(firstLine - 1 + line, "this is not YAML: \(problem).")
+            return source.error(firstLine - 1 + line, "invalid YAML: \(problem).")
         case .tooDeep(let mark): return tooDeep(firstLine - 1 + mark.line, mark.column)
         case .outOfMemory:
-            return source.error(firstLine, "this text can't be read as YAML: it is nested too deeply or too large.")
+            return source.error(firstLine, "can't parse the YAML: it is nested too deeply or too large.")
         }
     }
 }

@@ -21,7 +21,7 @@ struct YAMLWriter {
     private mutating func append(_ value: TemplateValue, indentation: Int, depth: Int) throws(FunctionFailure) {
         guard depth <= Self.maximumDepth else { throw FunctionFailure("a value is nested too deeply for YAML.") }
         guard output.utf8.count <= Self.maximumBytes else {
-            throw FunctionFailure("a YAML text of more than \(Self.maximumBytes) bytes comes about.")
+            throw FunctionFailure("the YAML output is longer than \(Self.maximumBytes) bytes.")
         }
         let margin = String(repeating: " ", count: indentation)
         switch value {

@@ -96,7 +96,7 @@ struct CopyWriter {
             try copyFile(source, in: sourceDirectory, status: status, to: name, in: parent, at: path)
         case .link:
             let target = try Kernel.readLink(source, at: sourceDirectory)
-            try Kernel.check(unsafe symlinkat(target.bytes, parent.raw, name.bytes), "make the link", path.text)
+            try Kernel.check(unsafe symlinkat(target.bytes, parent.raw, name.bytes), "create the link", path.text)
             try Kernel.chown(name, at: parent, owner(for: status))
             try setTimes(name, at: parent, from: status)
         case .directory, .fifo, .socket, .characterDevice, .blockDevice:
@@ -150,7 +150,7 @@ struct CopyWriter {
         try Kernel.checkShim(
             unsafe linux_mknodat(
                 parent.raw, name.bytes, type | 0o600, linux_major(status.special), linux_minor(status.special)),
-            "make the device", path.text)
+            "create the device", path.text)
         try Kernel.chown(name, at: parent, owner(for: status))
         let bits = mode?.apply(to: status.mode, isDirectory: false) ?? status.mode
         try Kernel.changeMode(name, at: parent, bits)

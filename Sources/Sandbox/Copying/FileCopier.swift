@@ -169,7 +169,7 @@ package struct FileCopier {
 
     private mutating func write(_ file: CopyRequest.InlineFile) throws {
         guard let name = try FileName(file.name).components.last, name != ".." else {
-            throw SandboxError.request("\"\(file.name)\" is not a file's name")
+            throw SandboxError.request("\"\(file.name)\" is not a valid file name")
         }
         // The file bears the time of its writing, and so do its folders.
         let place = try place(for: name, modified: .now)
@@ -207,7 +207,8 @@ extension FileCopier {
         from source: Handle, to target: CopyTarget, names: [String] = [], _ choose: (String, [String]) -> Choice
     ) throws {
         guard names.count < Self.depthMax else {
-            throw SandboxError.request("\(target.path.text): more than \(Self.depthMax) directories below each other")
+            throw SandboxError.request(
+                "\(target.path.text): directories are nested more than \(Self.depthMax) levels deep")
         }
         for name in try Kernel.names(in: source) {
             try writer.checkpoint()

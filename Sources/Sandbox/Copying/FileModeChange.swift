@@ -39,7 +39,7 @@ struct FileModeChange: Equatable {
 
     private static func parse(_ clause: Substring, in text: String) throws(SandboxError) -> [Action] {
         let bad = SandboxError.request(
-            "--chmod=\(text) is neither an octal number nor of the form u=rwX,go=rX: \"\(clause)\" is not understood")
+            "--chmod=\(text) is neither an octal number nor of the form u=rwX,go=rX: \"\(clause)\" is invalid")
         let who = clause.prefix { "augo".contains($0) }
         var classes: [UInt32] = []
         for (letter, shift) in [(Character("u"), UInt32(6)), ("g", 3), ("o", 0)] {

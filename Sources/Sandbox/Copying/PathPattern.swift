@@ -42,7 +42,7 @@ struct PathPattern: Sendable {
     }
 
     private static func bad(_ part: String) -> SandboxError {
-        .request("\"\(part)\" is not a pattern: close every [ with a ], and put something after every \\")
+        .request("\"\(part)\" is not a valid pattern: close every [ with a ], and put a character after every \\")
     }
 
     private static func set(_ rest: inout Substring.UnicodeScalarView, in part: String) throws(SandboxError) -> Token {

@@ -17,12 +17,12 @@ package enum HostMounts {
         }
         let threads = linux_thread_count()
         guard threads == 1 else {
-            throw SandboxError.host("the mount namespace must be entered first: \(threads) threads run already")
+            throw SandboxError.host("the mount namespace must be entered first: \(threads) threads are already running")
         }
         let code = linux_unshare_mounts()
         if code == -EPERM {
             throw SandboxError.host(
-                "this host does not let weft make a mount namespace (in a container? give it CAP_SYS_ADMIN and no "
+                "this host does not let weft create a mount namespace (in a container? give it CAP_SYS_ADMIN and no "
                     + "seccomp or AppArmor profile that forbids mount, as with --privileged)")
         }
         try Kernel.checkShim(code, "unshare mounts of", "/")

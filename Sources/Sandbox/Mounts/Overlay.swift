@@ -66,7 +66,7 @@ package struct Overlay: Sendable {
     private func emptyLayer(beside target: String) throws -> String {
         let path = target + ".empty"
         if unsafe mkdir(path, 0o755) != 0, errno != EEXIST {
-            throw SystemError(call: "make the directory", path: path, code: errno)
+            throw SystemError(call: "create the directory", path: path, code: errno)
         }
         return path
     }
@@ -80,8 +80,8 @@ package struct Overlay: Sendable {
         }
         guard options.utf8.count <= Self.classicOptionBytesMax else {
             throw SandboxError.host(
-                "this kernel mounts only as many layers as fit into one page of text: \(lower.count) are too many; "
-                    + "kernel 6.7 or newer takes \(Self.lowerMax)")
+                "this kernel limits overlay mount options to one page: \(lower.count) layers are too many; kernel "
+                    + "6.7 or newer supports \(Self.lowerMax)")
         }
         try Kernel.checkShim(unsafe linux_mount("overlay", target, 0, options), "mount an overlay at", target)
     }
@@ -99,7 +99,7 @@ package struct Overlay: Sendable {
     static func disableDevices(_ target: String) throws {
         let code = unsafe linux_disable_devices(target)
         if code == -EINVAL {
-            throw SandboxError.request("\(target) is not a mount: a step's root must be one on this host")
+            throw SandboxError.request("\(target) is not a mount point: on this host a step's root must be one")
         }
         try Kernel.checkShim(code, "disable devices in", target)
     }

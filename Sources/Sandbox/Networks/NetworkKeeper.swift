@@ -27,14 +27,14 @@ struct NetworkKeeper {
         self.pool = pool
         self.stop = stop
         if let host = pool.configuration.host {
-            try Kernel.checkShim(linux_enter_network(host.raw), "enter", "the network of NATs")
+            try Kernel.checkShim(linux_enter_network(host.raw), "enter", "the NAT network namespace")
         }
         maker = try NetworkMaker(pool.programs, stop: stop)
         addresses = Handle(owning: try Kernel.checkShim(linux_address_watch(), "watch", "addresses"))
         rules = NetworkRules(
             node: try NodeAddresses.now(), refused: pool.configuration.refused,
             trustsSteps: pool.configuration.trustsSteps)
-        try Kernel.checkShim(linux_new_process_namespace(), "make", "a process namespace")
+        try Kernel.checkShim(linux_new_process_namespace(), "create", "a PID namespace")
         let input = try ChildProcess.pipe()
         firstProcess = try BackgroundProcess([pool.programs.cat], input: input.read)
         firstInput = input.write
@@ -80,7 +80,7 @@ struct NetworkKeeper {
             unsafe linux_wait_readable_many(watched, &ready, CInt(watched.count), -1), "wait for", "networks")
         if ready[0] != 0 { return false }
         if ready[1] != 0 { pool.wake.lower() }
-        if ready[3] != 0 { throw Lost(reason: "their first process ended") }
+        if ready[3] != 0 { throw Lost(reason: "their init process exited") }
         for (number, _) in zip(numbers, ready.dropFirst(4)).filter({ $0.1 != 0 }) { lose(number) }
         if ready[2] != 0 { try refreshRules() }
         return true

@@ -34,7 +34,7 @@ struct NetworkMaker {
         }
         let namespace = try Kernel.open(try FileName("/proc/\(holder.process)/ns/net"), flags: O_RDONLY)
         guard try Kernel.status(of: namespace).inode != Kernel.status(of: host).inode else {
-            throw SandboxError.host("the network namespace for a step could not be made")
+            throw SandboxError.host("cannot create the network namespace for a step")
         }
         let v6 = try inside(namespace) {
             allowPing()
@@ -66,10 +66,11 @@ struct NetworkMaker {
     private func configureV6(_ routes: [NetworkRules.Route6]) throws {
         let interface = NetworkPrograms.interface
         try Kernel.checkShim(
-            unsafe linux_add_address6(interface, NetworkRules.address6), "give an IPv6 address to", "a step's network")
+            unsafe linux_add_address6(interface, NetworkRules.address6), "assign an IPv6 address to", "a step's network"
+        )
         for route in routes {
             let code = unsafe linux_add_route6(interface, route.prefix, route.length, NetworkRules.gateway6)
-            try Kernel.checkShim(code, "give an IPv6 route to", "a step's network")
+            try Kernel.checkShim(code, "add an IPv6 route to", "a step's network")
         }
     }
 
@@ -116,8 +117,8 @@ struct NetworkMaker {
             if ready & 4 != 0 { return }
         }
         throw SandboxError.host(
-            "no network of its own for a step: \(name) "
-                + (clock.now < deadline ? "ended: \(process.complaint)" : "did not come up within \(Self.readyLimit)"))
+            "cannot create an isolated network for a step: \(name) "
+                + (clock.now < deadline ? "exited: \(process.complaint)" : "did not come up within \(Self.readyLimit)"))
     }
 
     /// A thread that can't come back is of no use: the error is then the caller's end.
@@ -132,7 +133,8 @@ struct NetworkMaker {
     private func load(_ rules: NetworkRules) throws {
         let answer = try ChildProcess.run([programs.nft, rules.text])
         guard answer.code == 0 else {
-            throw SandboxError.host("no network of its own for a step: nft says: \(answer.text.prefix(500))")
+            throw SandboxError.host(
+                "cannot create an isolated network for a step: nft failed: \(answer.text.prefix(500))")
         }
     }
 

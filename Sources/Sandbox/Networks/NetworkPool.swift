@@ -58,10 +58,10 @@ package final class NetworkPool: Sendable {
         _ configuration: Configuration = Configuration(), warn: @escaping @Sendable (String) -> Void = { _ in }
     ) throws {
         guard (0...Self.sizeMax).contains(configuration.size) else {
-            throw SandboxError.request("a pool holds 0 to \(Self.sizeMax) networks, not \(configuration.size)")
+            throw SandboxError.request("the network pool size must be 0 to \(Self.sizeMax), not \(configuration.size)")
         }
         if let wrong = configuration.refused.first(where: { !NetworkRules.isNetwork($0) }) {
-            throw SandboxError.request("\"\(wrong)\" is no address or network: write it as 10.1.0.0/16")
+            throw SandboxError.request("\"\(wrong)\" is not an IP address or CIDR range such as 10.1.0.0/16")
         }
         if configuration.trustsSteps { try PooledNetwork.checkNameServers() }
         self.configuration = configuration
@@ -74,7 +74,7 @@ package final class NetworkPool: Sendable {
     /// Keeps the pool until the task is cancelled. Throws when no keeper can be started, or when one is lost whose steps are
     /// trusted: those have this host's network to go on with.
     package func serve() async throws {
-        var failure: any Error = SandboxError.host("the pool of networks has ended")
+        var failure: any Error = SandboxError.host("the network pool is shut down")
         defer { close(failure) }
         while !Task.isCancelled {
             do {
@@ -84,10 +84,10 @@ package final class NetworkPool: Sendable {
                 }
             } catch let lost as NetworkKeeper.Lost {
                 if configuration.trustsSteps {
-                    failure = SandboxError.host("the networks of steps were lost: \(lost.reason)")
+                    failure = SandboxError.host("the step networks were lost: \(lost.reason)")
                     throw failure
                 }
-                warn("the networks of steps were lost and are made anew: \(lost.reason)")
+                warn("the step networks were lost and are being recreated: \(lost.reason)")
                 _ = state.withLock { $0.loseAll() }
             } catch {
                 failure = error
@@ -172,7 +172,7 @@ extension NetworkPool {
     func lost(_ number: Int, complaint: String) {
         let ready = state.withLock { $0.lose(number) }
         let words = complaint.isEmpty ? "" : ": \(complaint)"
-        warn("the NAT of a \(ready == nil ? "running step's" : "waiting") network ended\(words)")
+        warn("the NAT process of a \(ready == nil ? "running step's" : "pooled") network exited\(words)")
     }
 }
 

@@ -22,7 +22,7 @@ struct NetworkPrograms: Sendable {
         func find(_ name: String, _ package: String) throws -> String {
             guard let path = Runtime.find(name, searchPath: searchPath) else {
                 throw SandboxError.host(
-                    "a network of its own for a step needs \(name), which is not on PATH: apt-get install \(package)")
+                    "an isolated network for a step needs \(name), which is not on PATH: apt-get install \(package)")
             }
             return path
         }

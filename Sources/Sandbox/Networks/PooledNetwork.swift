@@ -83,7 +83,7 @@ package final class PooledNetwork: Sendable {
         let host = try Kernel.open("/proc/thread-self/ns/net", flags: O_RDONLY)
         try Kernel.checkShim(linux_enter_network(namespace.raw), "enter", "a step's network")
         let result = Swift.Result { try body() }
-        try Kernel.checkShim(linux_enter_network(host.raw), "come back to", "the host's network")
+        try Kernel.checkShim(linux_enter_network(host.raw), "return to", "the host's network")
         return try result.get()
     }
 
@@ -93,8 +93,8 @@ package final class PooledNetwork: Sendable {
             defer { use.isClaimed = true }
             return !use.isClaimed
         }
-        guard first else { throw .request("a network of its own serves one step: take another from the pool") }
-        guard isAlive else { throw .host("the network's NAT process ended before the step began") }
+        guard first else { throw .request("an isolated network serves only one step: take another from the pool") }
+        guard isAlive else { throw .host("the network's NAT process exited before the step started") }
     }
 
     /// Throws when the NAT can't ask this host's name servers: it knows those with IPv4 addresses only.
@@ -102,8 +102,8 @@ package final class PooledNetwork: Sendable {
         let host = try RootDirectory(path: "/").read("/etc/resolv.conf", limit: StepFiles.resolverBytesMax) ?? []
         guard !hasOnlyV6Servers(host) else {
             throw SandboxError.host(
-                "no network of its own for a step: the NAT can't ask this host's name servers by IPv6, and they have "
-                    + "nothing else")
+                "cannot create an isolated network for a step: this host has only IPv6 name servers, which the NAT "
+                    + "can't query")
         }
     }
 

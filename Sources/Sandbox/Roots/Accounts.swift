@@ -77,7 +77,7 @@ struct Accounts {
     /// A number that is no id is never a name.
     private static func checkRange(_ text: Substring) throws(SandboxError) {
         guard !text.isEmpty, text.utf8.allSatisfy({ (48...57).contains($0) }), id(text) == nil else { return }
-        throw .request("\(text) is no id of a user or group: they go from 0 to \(idMax)")
+        throw .request("\(text) is not a valid user or group ID: the range is 0 to \(idMax)")
     }
 
     /// Resolves `USER` or `USER:GROUP`; the empty text is root.
@@ -141,7 +141,7 @@ struct Accounts {
 
     private func checkLookUp(_ file: String, _ kind: String, _ name: Substring) throws(SandboxError) {
         guard isOnNothing else { return }
-        throw .image("the image is empty: it has no \(file) that could hold the \(kind) \"\(name)\"; use a number")
+        throw .image("the image is empty: it has no \(file) to look up the \(kind) \"\(name)\" in; use a number")
     }
 
     private static func parts(_ text: String) throws(SandboxError) -> (user: Substring, group: Substring?) {

@@ -133,19 +133,19 @@ enum Kernel {
         var raw = stat()
         if unsafe fstatat(at.raw, name.bytes, &raw, AT_SYMLINK_NOFOLLOW) != 0 {
             if errno == ENOENT || errno == ENOTDIR { return nil }
-            throw SystemError(call: "look at", path: name.text, code: errno)
+            throw SystemError(call: "stat", path: name.text, code: errno)
         }
         return FileStatus(raw)
     }
 
     static func status(of handle: Handle) throws(SystemError) -> FileStatus {
         var status = stat()
-        try check(unsafe fstat(handle.raw, &status), "look at", "")
+        try check(unsafe fstat(handle.raw, &status), "stat", "")
         return FileStatus(status)
     }
 
     static func makeDirectory(_ name: FileName, at: Handle, mode: UInt32) throws(SystemError) {
-        try check(unsafe mkdirat(at.raw, name.bytes, mode), "make the directory", name.text)
+        try check(unsafe mkdirat(at.raw, name.bytes, mode), "create the directory", name.text)
     }
 
     /// False when something has the name `target`. Where the file system knows no such rename (ZFS before 2.2), an empty

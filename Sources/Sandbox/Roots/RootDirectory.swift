@@ -58,7 +58,7 @@ package struct RootDirectory: Sendable {
         }
         let status = try Kernel.status(of: file)
         guard status.size <= limit else {
-            throw SandboxError.image("\(path.text) in the image has \(status.size) bytes; at most \(limit) are read")
+            throw SandboxError.image("\(path.text) in the image has \(status.size) bytes; the limit is \(limit)")
         }
         return try Kernel.readAll(file, limit: limit)
     }
@@ -102,7 +102,7 @@ extension RootDirectory {
                 continue
             }
             guard location.names.count < Self.partsMax else {
-                throw SandboxError.request("the path \(path.text) has more than \(Self.partsMax) parts")
+                throw SandboxError.request("the path \(path.text) has more than \(Self.partsMax) components")
             }
             if status.kind == .link, followLast || !pending.isEmpty {
                 links += 1

@@ -43,7 +43,7 @@ struct ChildProcess {
 
     static func pipe() throws(SystemError) -> (read: Handle, write: Handle) {
         var ends: [CInt] = [-1, -1]
-        try Kernel.checkShim(unsafe linux_pipe(&ends), "make a pipe", "")
+        try Kernel.checkShim(unsafe linux_pipe(&ends), "create a pipe", "")
         return (Handle(owning: ends[0]), Handle(owning: ends[1]))
     }
 

@@ -90,11 +90,13 @@ extension Runtime {
             Cgroup(id: id).remove()
         }
         let created = try ChildProcess.run(command + ["create", "--bundle", folder, id])
-        guard created.code == 0 else { throw SandboxError.runtime("crun could not compile a filter: \(created.text)") }
+        guard created.code == 0 else {
+            throw SandboxError.runtime("crun could not compile the seccomp filter: \(created.text)")
+        }
         let file = try Kernel.open(
             try FileName("\(stateRoot)/\(kind.rawValue)/\(id)/seccomp.bpf"), flags: O_RDONLY | O_NOFOLLOW)
         let filter = try Kernel.readAll(file, limit: Self.filterBytesMax)
-        guard Self.isFilter(filter) else { throw SandboxError.runtime("crun compiled no filter") }
+        guard Self.isFilter(filter) else { throw SandboxError.runtime("crun produced no seccomp filter") }
         return filter
     }
 }

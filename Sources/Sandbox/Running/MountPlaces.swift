@@ -64,7 +64,7 @@ struct MountPlaces {
             guard let status = try Kernel.status(name, at: directory) else { return }
             guard status.kind != .link else {
                 throw SandboxError.request(
-                    "nothing can be mounted at \(place.mount.target): \"\(part)\" is a link in what is mounted at "
+                    "cannot mount at \(place.mount.target): \"\(part)\" is a symlink inside the mount at "
                         + cover.mount.target)
             }
             guard status.kind == .directory else { return }

@@ -8,7 +8,7 @@ import Glibc
 final class StopSignal: Sendable {
     let handle: Handle
 
-    init() throws { handle = Handle(owning: try Kernel.checkShim(linux_eventfd(), "make an event", "")) }
+    init() throws { handle = Handle(owning: try Kernel.checkShim(linux_eventfd(), "create an eventfd", "")) }
 
     /// May be called from anywhere, any number of times.
     func raise() {

@@ -14,11 +14,11 @@ extension RunRequest {
     func check() throws(SandboxError) {
         let idLetters = id.utf8.allSatisfy { Self.isWord($0) || $0 == UInt8(ascii: "_") }
         guard idLetters, !id.isEmpty, id.utf8.count <= Self.idBytesMax, !id.hasPrefix("-") else {
-            throw .request("\"\(id)\" is not the id of a run")
+            throw .request("\"\(id)\" is not a valid run ID")
         }
         guard hostname.utf8.allSatisfy({ Self.isWord($0) || $0 == UInt8(ascii: ".") }), !hostname.isEmpty,
             hostname.utf8.count <= Self.hostnameBytesMax
-        else { throw .request("\"\(hostname)\" is not a host name of at most \(Self.hostnameBytesMax) letters") }
+        else { throw .request("\"\(hostname)\" is not a host name of at most \(Self.hostnameBytesMax) characters") }
         guard let program = arguments.first, !program.isEmpty else { throw .request("the step has no command") }
         guard workingDirectory.hasPrefix("/") else {
             throw .request("the working directory \"\(workingDirectory)\" is not absolute")
@@ -30,7 +30,7 @@ extension RunRequest {
             try Self.check(variable, "the variable \(Substring(name).prefix(40))")
         }
         for host in extraHosts where !host.isAddressed {
-            throw .request("\"\(host.name)\" and \"\(host.address)\" are not a host's name and its IP address")
+            throw .request("\"\(host.name)\" and \"\(host.address)\" are not a valid host name and IP address")
         }
         guard mounts.count <= Self.mountsMax else { throw .request("more than \(Self.mountsMax) mounts in one step") }
         for mount in mounts { try mount.check() }
@@ -39,7 +39,7 @@ extension RunRequest {
     private static func check(_ text: String, _ what: String) throws(SandboxError) {
         guard !text.utf8.contains(0) else { throw .request("\(what) has a NUL byte") }
         guard text.utf8.count < argumentBytesMax else {
-            throw .request("\(what) is longer than the \(argumentBytesMax) bytes that a program takes as one text")
+            throw .request("\(what) is longer than \(argumentBytesMax) bytes, the limit for one argument or variable")
         }
     }
 
@@ -67,7 +67,7 @@ extension StepMount {
         let first = place.split(separator: "/").first
         guard first != "proc", first != "sys", place != "/dev", place != "/" else {
             throw .request(
-                "nothing can be mounted at \(place)" + (place == target ? "" : ", where \(target) leads to"))
+                "cannot mount at \(place)" + (place == target ? "" : ", which \(target) resolves to"))
         }
     }
 
@@ -75,11 +75,11 @@ extension StepMount {
         let parts = target.split(separator: "/", omittingEmptySubsequences: false).dropFirst()
         guard target.hasPrefix("/"), target != "/", !target.utf8.contains(0),
             parts.allSatisfy({ !$0.isEmpty && $0 != "." && $0 != ".." })
-        else { throw .request("\"\(target)\" is not a place for a mount: an absolute, clean path below / is") }
+        else { throw .request("\"\(target)\" is not a valid mount target: use a clean absolute path below /") }
         try Self.checkPlace(target, of: target)
         if case .secret(let content, _, _) = source, content.count > Self.secretBytesMax {
             throw .request(
-                "the secret for \(target) has \(content.count) bytes; at most \(Self.secretBytesMax) are taken")
+                "the secret for \(target) has \(content.count) bytes; the limit is \(Self.secretBytesMax)")
         }
     }
 }

@@ -57,7 +57,7 @@ extension Runtime {
             if !group.exists { return }
             guard clock.now < deadline else {
                 throw SandboxError.host(
-                    "the container \(id) of an earlier weft can't be ended: see \(group.folder)")
+                    "cannot kill the container \(id) left by an earlier weft process: see \(group.folder)")
             }
             usleep(5000)
         }

@@ -43,10 +43,10 @@ extension Runtime {
         // A step that ran is not undone by an untidy end, but somebody must hear of it.
         do {
             try request.acting {
-                for kept in stubs.remove() { warn("a mount point stays in the layer: \(kept)") }
+                for kept in stubs.remove() { warn("a mount point remains in the layer: \(kept)") }
                 try files.discard()
             }
-        } catch { warn("files of a run stay on this host: \(error)") }
+        } catch { warn("cannot remove the temporary files of a step: \(error)") }
         return try result.get()
     }
 
@@ -92,7 +92,9 @@ extension Runtime {
     private func warnIfStateOnDisk(_ stateRoot: String) {
         let tmpfsMagic: Int64 = 0x0102_1994
         if Kernel.magic(of: stateRoot) != tmpfsMagic {
-            warn("secrets in the environment touch the disk while the step runs: \(stateRoot) is not on a tmpfs")
+            warn(
+                "secrets passed as environment variables are written to disk while the step runs: \(stateRoot) is "
+                    + "not on a tmpfs")
         }
     }
 

@@ -29,7 +29,7 @@ package struct Runtime: Sendable {
         let folders = (searchPath ?? "").split(separator: ":").map(String.init) + systemFolders
         if let preferred, !preferred.isEmpty {
             let path = preferred.hasPrefix("/") ? preferred : find(preferred, in: folders)
-            guard let path else { throw notFound("WEFT_OCI_RUNTIME names \"\(preferred)\", which is not on PATH") }
+            guard let path else { throw notFound("WEFT_OCI_RUNTIME is \"\(preferred)\", which is not on PATH") }
             return try checked(path)
         }
         var failures: [String] = []
@@ -58,7 +58,7 @@ package struct Runtime: Sendable {
     }
 
     private static func checked(_ path: String) throws -> Runtime {
-        guard unsafe access(path, X_OK) == 0 else { throw notFound("\(path) is not a program") }
+        guard unsafe access(path, X_OK) == 0 else { throw notFound("\(path) is not an executable") }
         let answer: (code: Int32, text: String)
         do { answer = try ChildProcess.run([path, "--version"]) } catch {
             throw notFound("\(path) can't be started: \(error)")
@@ -66,8 +66,8 @@ package struct Runtime: Sendable {
         let words = answer.text.split { $0 == " " || $0 == "\n" }.map(String.init)
         guard answer.code == 0, words.count >= 3, words[1] == "version", let kind = Kind(rawValue: words[0]) else {
             throw SandboxError.host(
-                "\(path) --version answered \"\(answer.text.prefix(200))\" (exit code \(answer.code)): "
-                    + "it is neither crun nor runc")
+                "\(path) --version printed \"\(answer.text.prefix(200))\" (exit code \(answer.code)): it is neither "
+                    + "crun nor runc")
         }
         let filters = kind == .runc || !Cgroup.isUnified || canRaiseLimits
         return Runtime(kind: kind, path: path, version: words[2], filtersDevices: filters)

@@ -13,7 +13,7 @@ enum RuntimeLog {
                     + "not in the image")
         }
         if starts, lower.contains("exec format error") {
-            return .image("exec \(program): not a program for this machine, or a script without a #! line")
+            return .image("exec \(program): not an executable for this platform, or a script without a #! line")
         }
         if starts, lower.contains("permission denied") {
             return .image("exec \(program): permission denied: it is not executable for the step's user")

@@ -12,7 +12,7 @@ enum StepDirectory {
         guard let first = location.parts.first else { return "/" }
         guard !refused.contains(first.text) else {
             throw SandboxError.request(
-                "the working directory \(path) lies in \(location.text): steps can't start there")
+                "the working directory \(path) is inside \(location.text): steps can't start there")
         }
         guard location.leaf == nil else {
             throw SandboxError.image("the working directory \(path) is a file in the image")
@@ -49,7 +49,7 @@ enum StepProgram {
         }
         if let refused {
             throw SandboxError.image(
-                "exec \(refused): permission denied: it is no executable file (chmod +x before the step)")
+                "exec \(refused): permission denied: it is not an executable file (chmod +x before the step)")
         }
         let shell = ["/bin/sh", "sh", "/bin/bash", "bash"].contains(program)
         throw SandboxError.image(
@@ -72,7 +72,7 @@ enum StepProgram {
         let interpreter = String(decoding: word, as: UTF8.self)
         guard interpreter.hasPrefix("/"), !hidden.contains(where: { interpreter.hasPrefix($0 + "/") }) else { return }
         guard try root.locate(try FileName(interpreter)).exists else {
-            throw SandboxError.image("exec \(program): its first line names \(interpreter), which is not in the image")
+            throw SandboxError.image("exec \(program): its interpreter \(interpreter) is not in the image")
         }
     }
 }

@@ -29,7 +29,7 @@ package struct StepsGroup: Sendable {
                 throw SandboxError.host("this host's cgroups have no memory controller")
             }
         } catch let error as SystemError {
-            throw SandboxError.host("no control group holds the memory of all steps: \(error)")
+            throw SandboxError.host("cannot create the cgroup that limits the total memory of all steps: \(error)")
         }
     }
 

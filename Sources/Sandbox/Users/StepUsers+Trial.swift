@@ -24,13 +24,13 @@ extension StepUsers {
         do {
             try overlay.mount(at: path + "/merged")
         } catch {
-            throw SandboxError.host("overlays can't be made of files with other owners: \(error) (Linux 5.19 can)")
+            throw SandboxError.host("cannot mount an overlay on ID-mapped layers: \(error) (requires Linux 5.19)")
         }
         defer { try? Overlay.unmount(path + "/merged") }
         try acting { try Kernel.writeFile(try FileName(path + "/merged/file"), [], mode: 0o600) }
         let made = try Kernel.status(try FileName(path + "/files/upper/file"), at: Kernel.workingDirectory)
         guard made?.uid == 0, made?.gid == 0 else {
-            throw SandboxError.host("what a step's root makes in \(path) does not belong to root on disk")
+            throw SandboxError.host("files that a step's root user creates in \(path) are not owned by root on disk")
         }
     }
 
@@ -40,7 +40,7 @@ extension StepUsers {
         let answer = try ChildProcess.run(
             [unshare, "--user", "--map-root-user", "--mount", "--pid", "--fork", "--mount-proc", "/bin/true"])
         guard answer.code == 0 else {
-            throw SandboxError.host("a user namespace can't have a /proc of its own: \(answer.text.prefix(300))")
+            throw SandboxError.host("cannot mount /proc in a user namespace: \(answer.text.prefix(300))")
         }
     }
 }

@@ -29,8 +29,8 @@ package final class StepUsers: Sendable {
         let code = unsafe linux_user_namespace(map.text)
         guard code >= 0 else {
             throw SandboxError.host(
-                "no user namespace can be made whose root is \(map.root): \(SystemError.text(-code)) "
-                    + "(see /proc/sys/user/max_user_namespaces)")
+                "cannot create a user namespace with root mapped to \(map.root): \(SystemError.text(-code)) (see "
+                    + "/proc/sys/user/max_user_namespaces)")
         }
         namespace = Handle(owning: code)
         let shown = try Handle.open(path: folder)
@@ -40,8 +40,8 @@ package final class StepUsers: Sendable {
         guard mounted >= 0 else {
             isMounted.withLock { $0 = false }
             throw SandboxError.host(
-                "the file system of \(folder) can't show its files with other owners: \(SystemError.text(-mounted)) "
-                    + "(Linux 5.19 can with ext4, XFS and Btrfs)")
+                "the file system of \(folder) does not support ID-mapped mounts: \(SystemError.text(-mounted)) "
+                    + "(requires Linux 5.19 with ext4, XFS or Btrfs)")
         }
     }
 
@@ -62,7 +62,7 @@ package final class StepUsers: Sendable {
         for known in [place, folder, realFolder] where path.hasPrefix(known + "/") || path == known {
             return place + path.dropFirst(known.count)
         }
-        throw SandboxError.request("\(path) is not in \(folder): steps with users of their own can't see it")
+        throw SandboxError.request("\(path) is not in \(folder): steps in a user namespace can't access it")
     }
 
     /// What an overlay is made of. One that lies on others is what was mounted for steps already.
@@ -81,9 +81,9 @@ package final class StepUsers: Sendable {
 
     /// Files that `body` makes where steps see them belong to the steps' root; nobody else can make any there.
     func acting<Result>(_ body: () throws -> Result) throws -> Result {
-        try Kernel.checkShim(linux_make_files_as(map.root), "make files as", "a step's root")
+        try Kernel.checkShim(linux_make_files_as(map.root), "create files as", "a step's root user")
         let result = Swift.Result { try body() }
-        try Kernel.checkShim(linux_make_files_as(0), "make files as", "root")
+        try Kernel.checkShim(linux_make_files_as(0), "create files as", "root")
         return try result.get()
     }
 }

@@ -38,7 +38,7 @@ package struct UserMap: Sendable, Equatable {
 
     private func onHost(_ id: UInt32) throws(SandboxError) -> UInt32 {
         guard let part = parts.first(where: { $0.inStep <= id && id - $0.inStep < $0.count }) else {
-            throw .request("the user or group \(id) of the step is beyond the ids that steps have on this host")
+            throw .request("the step's user or group \(id) is outside the ID range mapped for steps on this host")
         }
         return part.onHost + (id - part.inStep)
     }

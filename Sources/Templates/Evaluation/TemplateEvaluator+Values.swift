@@ -25,10 +25,10 @@ extension TemplateEvaluator {
         if case .function(let name) = first.base, first.fields.isEmpty {
             return try call(name, rest, dot, piped: piped, first.offset)
         }
-        if case .constant(.none) = first.base { throw fail(first.offset, "`nil` is no command.") }
+        if case .constant(.none) = first.base { throw fail(first.offset, "`nil` is not a command.") }
         if first.fields.isEmpty {
             guard rest.isEmpty, piped == nil else {
-                throw fail(first.offset, "arguments for a value that is no function.")
+                throw fail(first.offset, "can't pass arguments to a value that is not a function.")
             }
             return try base(of: first, dot)
         }
@@ -75,8 +75,8 @@ extension TemplateEvaluator {
             guard arguments.isEmpty else { throw fail(offset, "`.\(name)` is a field and takes no arguments.") }
             return map.entries[name] ?? .none
         case .object(let object): return try member(name, of: object, arguments, offset)
-        case .none: throw fail(offset, "`.\(name)` of a value that is nil.")
-        default: throw fail(offset, "`.\(name)` of a value of type \(value.typeName), which has no fields.")
+        case .none: throw fail(offset, "can't evaluate `.\(name)` of a nil value.")
+        default: throw fail(offset, "can't evaluate `.\(name)`: a value of type \(value.typeName) has no fields.")
         }
     }
 
@@ -95,7 +95,7 @@ extension TemplateEvaluator {
             throw fail(offset, "`.\(name)`: \(error.problem)")
         }
         let near = nearestName(to: name, among: object.members).map { " Did you mean `.\($0)`?" } ?? ""
-        throw fail(offset, "there is no `.\(name)` here.\(near)")
+        throw fail(offset, "unknown field `.\(name)`.\(near)")
     }
 
     // MARK: Functions
@@ -127,7 +127,7 @@ extension TemplateEvaluator {
     private func call(
         _ name: String, _ arguments: [TemplateValue], _ offset: Int
     ) throws(TemplateError) -> TemplateValue {
-        guard let function = functions[name] else { throw fail(offset, "the function `\(name)` is not known.") }
+        guard let function = functions[name] else { throw fail(offset, "the function `\(name)` is not defined.") }
         guard function.arguments.contains(arguments.count) else {
             throw fail(offset, "`\(name)` takes \(Self.describe(function.arguments)), not \(arguments.count).")
         }

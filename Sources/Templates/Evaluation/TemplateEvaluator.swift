@@ -37,7 +37,7 @@ final class TemplateEvaluator {
 
     func render(_ name: String, _ data: TemplateValue) throws(TemplateError) -> String {
         guard let definition = templates[name] else {
-            throw TemplateError(file: name, line: 1, column: 1, problem: "there is no template of this name.")
+            throw TemplateError(file: name, line: 1, column: 1, problem: "template not found.")
         }
         try execute(definition, data)
         return String(decoding: output, as: UTF8.self)
@@ -120,7 +120,7 @@ final class TemplateEvaluator {
         case .int(let count):
             var index = 0
             while index < count, try turn(.int(index), .int(index)) { index += 1 }
-        default: throw source.error(pipeline.offset, "`range` can't go over a value of type \(value.typeName).")
+        default: throw source.error(pipeline.offset, "`range` can't iterate over a value of type \(value.typeName).")
         }
         return isEmpty ? try walk(branch.otherwise, dot) : .through
     }
@@ -140,10 +140,10 @@ final class TemplateEvaluator {
     private func call(_ name: String, _ data: TemplateValue, _ offset: Int) throws(TemplateError) {
         guard let definition = templates[name] else {
             let near = nearestName(to: name, among: templates.keys.sorted()).map { " Did you mean \"\($0)\"?" } ?? ""
-            throw source.error(offset, "there is no template \"\(name)\".\(near)")
+            throw source.error(offset, "the template \"\(name)\" is not defined.\(near)")
         }
         guard callDepth < limits.callDepth else {
-            throw source.error(offset, "templates call one another deeper than \(limits.callDepth) levels.")
+            throw source.error(offset, "template calls are nested deeper than \(limits.callDepth) levels.")
         }
         callDepth += 1
         defer { callDepth -= 1 }
@@ -166,7 +166,7 @@ final class TemplateEvaluator {
 
     func include(_ arguments: [TemplateValue], _ offset: Int) throws(TemplateError) -> TemplateValue {
         guard arguments.count == 2, case .string(let name) = arguments[0] else {
-            throw source.error(offset, "`include` takes a template's name and a value.")
+            throw source.error(offset, "`include` takes a template name and a value.")
         }
         return try captured(name, arguments[1], offset)
     }
@@ -174,7 +174,7 @@ final class TemplateEvaluator {
     /// Renders a text as a template. What it defines stays defined, as in werf.
     func renderText(_ arguments: [TemplateValue], _ offset: Int) throws(TemplateError) -> TemplateValue {
         guard arguments.count == 2, case .string(let text) = arguments[0] else {
-            throw source.error(offset, "`tpl` takes a text and a value.")
+            throw source.error(offset, "`tpl` takes a string and a value.")
         }
         let caller = source
         let name = "the text of `tpl` at \(caller.place(offset))"
@@ -213,7 +213,7 @@ final class TemplateEvaluator {
     func enter(_ offset: Int) throws(TemplateError) {
         guard depth < limits.evaluationDepth else {
             throw source.error(
-                offset, "the template is nested deeper than \(limits.evaluationDepth) levels while it runs.")
+                offset, "template evaluation is nested deeper than \(limits.evaluationDepth) levels.")
         }
         depth += 1
     }

@@ -106,7 +106,7 @@ struct GoFormatter {
         while let scalar = rest.first, ("0"..."9").contains(scalar) {
             rest.removeFirst()
             let value = (number ?? 0) * 10 + Int(scalar.value - 48)
-            guard value <= limit else { throw FunctionFailure("a width or precision above \(limit) in a format.") }
+            guard value <= limit else { throw FunctionFailure("a width or precision in the format exceeds \(limit).") }
             number = value
         }
         return number
@@ -118,7 +118,8 @@ struct GoFormatter {
         _ value: TemplateValue, _ directive: Directive, depth: Int
     ) throws(FunctionFailure) {
         guard depth <= budget.limits.valueDepth else {
-            throw FunctionFailure("a value is nested deeper than \(budget.limits.valueDepth) levels, or holds itself.")
+            throw FunctionFailure(
+                "a value is nested deeper than \(budget.limits.valueDepth) levels, or contains itself.")
         }
         if directive.verb == "T" { return try pad(value.typeName, directive) }
         switch value {
@@ -146,7 +147,7 @@ struct GoFormatter {
             try write("]")
         case .object(let object):
             guard let text = object.text else {
-                throw FunctionFailure("an object can't be printed: name one of its members.")
+                throw FunctionFailure("an object can't be printed: select one of its fields.")
             }
             try finish(value, directive, Self.text(text, directive))
         }
@@ -174,7 +175,7 @@ struct GoFormatter {
 
     private mutating func write(_ text: some StringProtocol) throws(FunctionFailure) {
         guard output.count + text.utf8.count <= budget.limits.outputBytes else {
-            throw FunctionFailure("a text of more than \(budget.limits.outputBytes) bytes comes about.")
+            throw FunctionFailure("the result is longer than \(budget.limits.outputBytes) bytes.")
         }
         try budget.spend(bytes: text.utf8.count + 1)
         output += text.utf8

@@ -12,7 +12,7 @@ extension BuiltinFunctions {
 
     /// A sentence for those who use one; nil for other names.
     static func reasonForAbsence(of name: String) -> String? {
-        if changing.contains(name) { return "It would give something else each time." }
-        return secret.contains(name) ? "It is for keys and passwords, which the text of a build should not hold." : nil
+        if changing.contains(name) { return "Its result is not reproducible." }
+        return secret.contains(name) ? "It handles keys and passwords, which do not belong in a build config." : nil
     }
 }

@@ -55,7 +55,7 @@ extension BuiltinFunctions {
             return left.utf8.elementsEqual(right.utf8) ? 0 : bytesPrecede(left, right) ? -1 : 1
         case (let left, let right):
             throw FunctionFailure(
-                "values of type \(left.typeName) and \(right.typeName) have no order.")
+                "values of type \(left.typeName) and \(right.typeName) can't be ordered.")
         }
     }
 
@@ -72,7 +72,7 @@ extension BuiltinFunctions {
         case (.string(let text), .int(let index)):
             let bytes = Array(text.utf8)
             guard bytes.indices.contains(index) else {
-                throw FunctionFailure("the index \(index) is out of range: the text has \(bytes.count) bytes.")
+                throw FunctionFailure("the index \(index) is out of range: the string has \(bytes.count) bytes.")
             }
             return .int(Int(bytes[index]))
         case (.list, _), (.string, _): throw FunctionFailure("an index must be an integer, not \(key.typeName).")

@@ -9,7 +9,7 @@ extension BuiltinFunctions {
         }
         table.add("b64dec", 1) { (call) throws(FunctionFailure) in
             guard let bytes = Base64.decode(try call.string(0)) else {
-                throw FunctionFailure("the text is not base64.")
+                throw FunctionFailure("the input is not valid base64.")
             }
             return try call.made(String(decoding: bytes, as: UTF8.self))
         }
@@ -20,7 +20,7 @@ extension BuiltinFunctions {
         }
         table.add("b32dec", 1) { (call) throws(FunctionFailure) in
             guard let bytes = Base32.decode(try call.string(0)) else {
-                throw FunctionFailure("the text is not base32.")
+                throw FunctionFailure("the input is not valid base32.")
             }
             return try call.made(String(decoding: bytes, as: UTF8.self))
         }

@@ -47,7 +47,7 @@ extension BuiltinFunctions {
         do {
             expression = try RegularExpression(try call.string(0))
         } catch let error as RegularExpressionError {
-            throw FunctionFailure("the regular expression is wrong: \(error)")
+            throw FunctionFailure("invalid regular expression: \(error)")
         } catch {
             throw FunctionFailure("argument 1 must be a string, not \(call.arguments[0].typeName).")
         }

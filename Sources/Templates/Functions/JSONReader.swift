@@ -9,7 +9,7 @@ struct JSONReader {
         var reader = JSONReader(bytes: Array(text.utf8), budget: budget)
         let value = try reader.readValue(depth: 0)
         reader.skipSpace()
-        guard reader.offset == reader.bytes.count else { throw reader.failure("text after the value") }
+        guard reader.offset == reader.bytes.count else { throw reader.failure("unexpected text after the value") }
         return value
     }
 
@@ -19,7 +19,7 @@ struct JSONReader {
     }
 
     private func failure(_ what: String) -> FunctionFailure {
-        FunctionFailure("the text is not JSON: \(what) at byte \(offset + 1).")
+        FunctionFailure("invalid JSON: \(what) at byte \(offset + 1).")
     }
 
     private mutating func readValue(depth: Int) throws(FunctionFailure) -> TemplateValue {

@@ -28,7 +28,9 @@ struct JSONWriter {
         case .bool(let bool): try write("\(bool)")
         case .int(let int): try write("\(int)")
         case .float(let double):
-            guard let text = GoFloat.json(double) else { throw FunctionFailure("JSON has no number for \(double).") }
+            guard let text = GoFloat.json(double) else {
+                throw FunctionFailure("JSON can't represent the number \(double).")
+            }
             try write(text)
         case .string(let text): try write(quoted(text))
         case .list(let list):
@@ -92,7 +94,7 @@ struct JSONWriter {
 
     private mutating func write(_ text: String) throws(FunctionFailure) {
         guard output.count + text.utf8.count <= budget.limits.outputBytes else {
-            throw FunctionFailure("a text of more than \(budget.limits.outputBytes) bytes comes about.")
+            throw FunctionFailure("the result is longer than \(budget.limits.outputBytes) bytes.")
         }
         try budget.spend(bytes: text.utf8.count)
         output += text.utf8

@@ -92,13 +92,14 @@ extension BuiltinFunctions {
             let low = call.count > 1 ? integer(call.arguments[1]) : 0
             let high = call.count > 2 ? integer(call.arguments[2]) : items.count
             guard 0 <= low, low <= high, high <= items.count else {
-                throw FunctionFailure("there are no elements \(low) to \(high): the list has \(items.count).")
+                throw FunctionFailure(
+                    "the slice \(low) to \(high) is out of range: the list has \(items.count) elements.")
             }
             return try call.made(Array(items[low..<high]))
         }
         table.add("chunk", 2) { (call) throws(FunctionFailure) in
             let (size, items) = (try call.int(0), try call.list(1))
-            guard size > 0 else { throw FunctionFailure("a chunk needs a size above 0.") }
+            guard size > 0 else { throw FunctionFailure("the chunk size must be greater than 0.") }
             let chunks = stride(from: 0, to: items.count, by: size).map { start in
                 TemplateValue.list(of: Array(items[start..<min(start + size, items.count)]))
             }

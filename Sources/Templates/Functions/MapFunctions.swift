@@ -56,7 +56,7 @@ extension BuiltinFunctions {
             var value = call.arguments[call.count - 1]
             for index in 0..<(call.count - 2) {
                 guard case .map(let map) = value else {
-                    throw FunctionFailure("`\(try call.string(index))` is looked for in a value that is no map.")
+                    throw FunctionFailure("can't look up `\(try call.string(index))` in a value that is not a map.")
                 }
                 guard let next = map.entries[try call.string(index)] else { return call.arguments[call.count - 2] }
                 value = next

@@ -21,7 +21,7 @@ extension BuiltinFunctions {
         table.add("mustToDate", 2) { (call) throws(FunctionFailure) in
             if let time = try read(call) { return .object(time) }
             throw FunctionFailure(
-                "\(GoQuote.quote(try call.string(1))) is not written as \(GoQuote.quote(try call.string(0))).")
+                "\(GoQuote.quote(try call.string(1))) does not match the layout \(GoQuote.quote(try call.string(0))).")
         }
         for (name, isStrict) in [
             ("dateModify", false), ("date_modify", false), ("mustDateModify", true), ("must_date_modify", true),
@@ -29,7 +29,7 @@ extension BuiltinFunctions {
             table.add(name, 2) { (call) throws(FunctionFailure) in
                 let (duration, time) = (try duration(call), try time(call, 1))
                 guard duration != nil || !isStrict else {
-                    throw FunctionFailure("\(GoQuote.quote(try call.string(0))) is no duration such as \"-1h30m\".")
+                    throw FunctionFailure("\(GoQuote.quote(try call.string(0))) is not a duration such as \"-1h30m\".")
                 }
                 return .object(time.adding(nanoseconds: duration ?? 0))
             }
@@ -49,7 +49,8 @@ extension BuiltinFunctions {
             case .string: return .string(rounded(try duration(call) ?? 0))
             case .int(let nanoseconds): return .string(rounded(nanoseconds))
             case .object(let object) where object is TemplateTime:
-                throw FunctionFailure("the present is not known here, and so not how long ago a time was.")
+                throw FunctionFailure(
+                    "the current time is not available in templates, so the time since a date can't be computed.")
             default: return .string("0s")
             }
         }
@@ -100,7 +101,7 @@ extension BuiltinFunctions {
             "": .utc, "UTC": .utc, "Local": .utc, "Etc/UTC": .utc, "GMT": TemplateTime.Zone(name: "GMT", seconds: 0),
         ]
         guard let zone = zones[zone] else {
-            throw FunctionFailure("the time zone \(GoQuote.quote(zone)) is not known to this version: only UTC is.")
+            throw FunctionFailure("the time zone \(GoQuote.quote(zone)) is not supported by this version: only UTC is.")
         }
         try call.budget.spend(steps: layout.utf8.count)
         return try call.made(TimeLayout(layout).write(time.told(in: zone)))

@@ -7,7 +7,7 @@ extension BuiltinFunctions {
             let text = try call.string(0)
             try call.budget.spend(steps: text.utf8.count)
             guard let range = VersionRange(text) else {
-                throw FunctionFailure("\(GoQuote.quote(text)) is no range of versions such as \">=1.2 <3 || 4.x\".")
+                throw FunctionFailure("\(GoQuote.quote(text)) is not a version constraint such as \">=1.2 <3 || 4.x\".")
             }
             return .bool(range.allows(try version(call, 1)))
         }
@@ -19,7 +19,7 @@ extension BuiltinFunctions {
             throw FunctionFailure("a version can't be longer than \(SemanticVersion.maximumBytes) bytes.")
         }
         guard let version = SemanticVersion(text) else {
-            throw FunctionFailure("\(GoQuote.quote(text)) is no semantic version such as 1.2.3.")
+            throw FunctionFailure("\(GoQuote.quote(text)) is not a semantic version such as 1.2.3.")
         }
         return version
     }

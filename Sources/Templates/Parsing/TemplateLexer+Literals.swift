@@ -62,13 +62,13 @@ extension TemplateLexer {
         case UInt8(ascii: "u"), UInt8(ascii: "U"):
             let value = try readDigits(byte == UInt8(ascii: "u") ? 4 : 8, radix: 16, start)
             guard let scalar = UInt32(exactly: value).flatMap(Unicode.Scalar.init) else {
-                throw source.error(start, "this escape is no Unicode character.")
+                throw source.error(start, "this escape is not a valid Unicode character.")
             }
             return (Array(String(Character(scalar)).utf8), value)
         case UInt8(ascii: "0")...UInt8(ascii: "7"):
             offset -= 1
             let value = try readDigits(3, radix: 8, start)
-            guard value < 256 else { throw source.error(start, "an octal escape ends at \\377.") }
+            guard value < 256 else { throw source.error(start, "an octal escape can't exceed \\377.") }
             return ([UInt8(truncatingIfNeeded: value)], value)
         default: throw source.error(start, "an unknown escape in a string.")
         }

@@ -11,7 +11,7 @@ extension TemplateParser {
             let command = try parseCommand()
             if !pipeline.commands.isEmpty, case .constant = command.operands[0].base {
                 throw source.error(
-                    command.operands[0].offset, "a value can't take the result of a pipe: a function can.")
+                    command.operands[0].offset, "can't pipe into a value, only into a function.")
             }
             pipeline.commands.append(command)
             let token = take()
@@ -84,7 +84,7 @@ extension TemplateParser {
         case .character(let value): base = .constant(.int(value))
         case .number(let text):
             guard let value = NumberLiteral.value(of: text) else {
-                throw source.error(token.offset, "`\(text)` is no number, or too large.")
+                throw source.error(token.offset, "`\(text)` is not a valid number, or is too large.")
             }
             base = .constant(value)
         case .word(let word): base = try parseWord(word, token.offset)

@@ -130,7 +130,7 @@ struct TemplateParser {
             case .endAction: return branch(kind, arms, [], start)
             case .otherwise(let offset, .some(let word)):
                 guard word == kind.keyword else {
-                    throw source.error(offset, "`else \(word)` does not go with `\(kind.keyword)`.")
+                    throw source.error(offset, "`else \(word)` can't be used with `\(kind.keyword)`.")
                 }
             case .otherwise(_, nil):
                 let (otherwise, last) = try parseScopedList()
@@ -224,7 +224,7 @@ struct TemplateParser {
     private func unexpected(_ end: ListEnd, in place: String) -> TemplateError {
         switch end {
         case .end: source.error(source.bytes.count, "\(place) has no `end`.")
-        case .endAction(let offset): source.error(offset, "`end` without a beginning, in \(place).")
+        case .endAction(let offset): source.error(offset, "unexpected `end` in \(place).")
         case .otherwise(let offset, _): source.error(offset, "`else` is not expected in \(place).")
         }
     }

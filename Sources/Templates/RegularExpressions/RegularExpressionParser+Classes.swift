@@ -90,7 +90,7 @@ extension RegularExpressionParser {
         guard rest.first == "-", let after = rest.dropFirst().first, after != "]" else { return low.value...low.value }
         rest.removeFirst(2)
         let high = try classScalar(after)
-        guard low <= high else { throw error("a range that runs backwards.") }
+        guard low <= high else { throw error("a character range is reversed.") }
         return low.value...high.value
     }
 

@@ -79,7 +79,7 @@ struct RegularExpressionParser {
         var node = atom
         var repeated = false
         while let (minimum, maximum) = try parseCount() {
-            guard !repeated else { throw error("a repetition of a repetition.") }
+            guard !repeated else { throw error("a nested repetition operator.") }
             repeated = true
             var greedy = true
             if rest.first == "?" {

@@ -56,7 +56,7 @@ extension TemplateTime: TemplateObject {
     /// Below, at or above zero, as this moment is before, at or after the other.
     private func order(_ arguments: [TemplateValue]) throws(FunctionFailure) -> Int {
         guard arguments.count == 1, case .object(let object) = arguments[0], let other = object as? TemplateTime else {
-            throw FunctionFailure("another time is expected, as `toDate` gives it.")
+            throw FunctionFailure("the argument must be a time, as returned by `toDate`.")
         }
         return seconds == other.seconds ? nanosecond - other.nanosecond : seconds - other.seconds
     }
@@ -65,7 +65,7 @@ extension TemplateTime: TemplateObject {
     private func moved(_ arguments: [TemplateValue]) throws(FunctionFailure) -> TemplateTime {
         guard arguments.count == 3, case .int(let years) = arguments[0], case .int(let months) = arguments[1],
             case .int(let days) = arguments[2], [years, months, days].allSatisfy({ $0.magnitude <= 1_000_000_000 })
-        else { throw FunctionFailure("years, months and days are expected, of each a billion at most.") }
+        else { throw FunctionFailure("years, months and days are expected, each at most one billion.") }
         let date = date
         let month = CivilDate.divided(date.month - 1 + months, by: 12)
         let moved = CivilDate(

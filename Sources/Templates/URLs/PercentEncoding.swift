@@ -34,7 +34,9 @@ enum PercentEncoding {
                 continue
             }
             let digits = rest.prefix(2).compactMap { Character(Unicode.Scalar($0)).hexDigitValue }
-            guard digits.count == 2 else { throw FunctionFailure("two hexadecimal digits must follow a % of a URL.") }
+            guard digits.count == 2 else {
+                throw FunctionFailure("a % in a URL must be followed by two hexadecimal digits.")
+            }
             result.append(UInt8(digits[0] << 4 | digits[1]))
             rest.removeFirst(2)
         }

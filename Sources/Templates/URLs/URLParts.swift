@@ -17,7 +17,7 @@ struct URLParts {
     init(_ text: String) throws(FunctionFailure) {
         let (front, fragment) = Self.cut(Array(text.utf8)[...], at: "#")
         guard front.allSatisfy({ $0 >= 0x20 && $0 != 0x7F }) else {
-            throw FunctionFailure("a URL can't hold control characters.")
+            throw FunctionFailure("a URL can't contain control characters.")
         }
         self.fragment = try PercentEncoding.decode(fragment ?? [])
         let (scheme, afterScheme) = try Self.takeScheme(front)
@@ -30,7 +30,7 @@ struct URLParts {
                 return
             }
             guard !Self.cut(rest, at: "/").0.contains(UInt8(ascii: ":")) else {
-                throw FunctionFailure("the first part of a URL's path can't hold a colon.")
+                throw FunctionFailure("the first segment of a URL path can't contain a colon.")
             }
         }
         if rest.starts(with: "//".utf8), !scheme.isEmpty || !rest.starts(with: "///".utf8) {
@@ -83,9 +83,9 @@ struct URLParts {
         } else if let colon = address.lastIndex(of: UInt8(ascii: ":")) {
             port = address[colon...]
         }
-        guard Self.isPort(port) else { throw FunctionFailure("the port of the URL is no number.") }
+        guard Self.isPort(port) else { throw FunctionFailure("the port of the URL is not a number.") }
         guard address.allSatisfy({ $0 >= 0x80 || $0 == UInt8(ascii: "%") || PercentEncoding.host.contains($0) }) else {
-            throw FunctionFailure("the host of the URL has a character that no host has.")
+            throw FunctionFailure("the host of the URL contains an invalid character.")
         }
         host = try PercentEncoding.decode(address)
     }

@@ -101,7 +101,7 @@ extension SemanticVersion: TemplateObject {
         }
         guard members.contains(member) else { return nil }
         guard arguments.count == 1, case .object(let object) = arguments[0], let other = object as? SemanticVersion
-        else { throw FunctionFailure("another version is expected, as `semver` gives it.") }
+        else { throw FunctionFailure("the argument must be a version, as returned by `semver`.") }
         let order = order(other)
         switch member {
         case "Equal": return .bool(order == 0)
@@ -134,7 +134,7 @@ extension SemanticVersion: TemplateObject {
     private func release(_ major: UInt, _ minor: UInt, _ patch: UInt) throws(FunctionFailure) -> TemplateValue {
         let prefix = original.hasBytePrefix("v") ? "v" : ""
         guard let version = SemanticVersion(prefix + "\(major).\(minor).\(patch)") else {
-            throw FunctionFailure("the next number is too large.")
+            throw FunctionFailure("the incremented version number is too large.")
         }
         return .object(version)
     }

@@ -37,13 +37,15 @@ struct RebuildExplanation {
     }
 
     private func explained(
-        _ title: String, text: String, shown: String, _ place: String, _ outcome: String, _ inputs: DigestInputs?
+        _ title: String, text: String, shown: String, _ place: String, _ outcome: ExplainedOutcome,
+        _ inputs: DigestInputs?
     ) -> ExplainedRebuild {
         let present = Set((image.named.lowered?.stages ?? []).map(\.title.text))
         let before = memory?.stage(title, text: text, present: present)
         let old = before?.digestInputs
         var result = ExplainedRebuild(
-            stage: title, text: mask.masked(shown), place: place, outcome: outcome, comparison: .unnamed)
+            stage: title, text: mask.masked(shown), place: place, outcome: outcome.json, comparison: .unnamed)
+        result.outcomeText = outcome.text
         result.digest = inputs?.digest.hex
         result.oldDigest = old?.digest.hex
         result.oldStage = before.flatMap { $0.stage == title ? nil : $0.stage }
@@ -90,35 +92,31 @@ struct RebuildExplanation {
 
     // MARK: Outcomes
 
-    private var outcome: String {
+    private var outcome: ExplainedOutcome {
         switch image.state {
-        case .waits(let names): "its name waits for \(names.joined(separator: ", "))"
-        case .found(let id, _): "reused: the repo has it as \(repo):\(id)"
+        case .waits(let names): return .waits(names.joined(separator: ", "))
+        case .found(let id, _): return .inRepo("\(repo):\(id)")
         case .missing:
-            image.sameAs.map { "built as the image \($0), which has the same digest" }
-                ?? "built: the repo has nothing under its digest"
+            guard let other = image.sameAs else { return .imageMissing }
+            return .sameImage("\(other)")
         }
     }
 
-    private func outcome(_ number: Int, _ stages: [Stage]) -> String {
-        if let id = image.reused[number] { return "reused: the repo has it as \(repo):\(id)" }
-        if case .found(let id, _) = image.state {
-            return "not looked at: the repo has the whole image as \(repo):\(id)"
-        }
+    private func outcome(_ number: Int, _ stages: [Stage]) -> ExplainedOutcome {
+        if let id = image.reused[number] { return .inRepo("\(repo):\(id)") }
+        if case .found(let id, _) = image.state { return .imageInRepo("\(repo):\(id)") }
         guard image.fates.indices.contains(number) else { return outcome }
         switch image.fates[number] {
-        case .base: return "an image of a registry"
-        case .reused(let id): return "reused: the repo has it as \(repo):\(id)"
-        case .remembered: return "reused: this host remembers its layer"
-        case .run:
-            let place = image.image.staged ? "the repo has nothing" : "this host remembers no layer"
-            return "rebuilt: \(place) under its digest"
-        case .config: return "made anew: it changes the configuration only, nothing runs"
-        case .same(let index): return "reused: stage \(index) of this build has the same digest"
-        case .unneeded: return "not needed: what would need it is at hand"
+        case .base: return .base
+        case .reused(let id): return .inRepo("\(repo):\(id)")
+        case .remembered: return .cached
+        case .run: return image.image.staged ? .notInRepo : .notCached
+        case .config: return .configOnly
+        case .same(let index): return .sameStage("\(index)")
+        case .unneeded: return .unneeded
         case .unnamed:
-            let name = image.named.waitsFor(number).map { image.named.titles[$0] }
-            return "its name waits for " + (name.map { "the result of \($0)" } ?? "another stage")
+            guard let other = image.named.waitsFor(number) else { return .waits("another stage") }
+            return .waits("the result of \(image.named.titles[other])")
         }
     }
 }

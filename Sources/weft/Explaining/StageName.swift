@@ -27,11 +27,15 @@ struct StageName {
         _ image: PreviewedImage, memory: ImageMemory?, repo: String, mask: SecretMask
     ) throws -> ExplainedRebuild {
         if case .waits(let names) = image.state {
-            return ExplainedRebuild(
+            var result = ExplainedRebuild(
                 stage: stage ?? image.image.displayName, text: "", place: image.image.location.description,
                 outcome: "has no name yet: it contains that of \(names.joined(separator: ", ")), not built; "
                     + "weft explain \(names[0]) says why",
                 comparison: .unnamed)
+            result.outcomeText =
+                "digest not known yet: it depends on \(names.joined(separator: ", ")), not built yet; "
+                + "see `weft explain \(names[0])`"
+            return result
         }
         let explanation = RebuildExplanation(image: image, memory: memory, repo: repo, mask: mask)
         let last = image.named.lowered.map { image.named.titles[$0.last.number] }
