@@ -178,7 +178,7 @@ import Testing
         try Data().write(to: URL(filePath: layers.path(summary.diffID).appending("d/g").string))
         try layers.change(summary.diffID) { $0.unsyncedIn = "earlier" }
         #expect(!layers.contains(summary.diffID))
-        #expect(scratch.log.lines.withLock { $0 }.first?.contains("may not have survived") == true)
+        #expect(scratch.log.lines.withLock { $0 }.first?.contains("may have been corrupted") == true)
         // The same layer may be made again.
         let again = try scratch.adopt(["f": "x", "d/g": "y"])
         #expect(again.diffID == summary.diffID)

@@ -34,7 +34,7 @@ import Testing
         let pool = try #require(networks.usedPool())
         pool.lost(1, complaint: "killed")
         #expect(networks.usedPool() === pool)
-        #expect(warnings.withLock { $0 } == ["the NAT of a running step's network ended: killed"])
+        #expect(warnings.withLock { $0 } == ["the NAT process of a running step's network exited: killed"])
         await networks.end()
     }
 

@@ -7,7 +7,7 @@ import Testing
     @Test func `a huge file is refused unread`() {
         let bytes = [UInt8](repeating: 0x61, count: 100 << 20)
         let error = #expect(throws: DockerfileError.self) { try Dockerfile.parse(bytes, name: "D") }
-        #expect(error?.description == "D:1:1: the file has 104857600 bytes, more than the 16 MiB that are read")
+        #expect(error?.description == "D:1:1: the file has 104857600 bytes, more than the limit of 16 MiB")
     }
 
     @Test func `a long line is refused, as in BuildKit`() throws {

@@ -7,7 +7,7 @@ import Testing
     @Test(arguments: [
         ("", "D:1:1: the file has no instructions (begin with FROM)"),
         ("# a\n\n", "D:2:1: the file has no instructions (begin with FROM)"),
-        ("RUN a", "D:1:1: no build stage to put RUN in (only ARG may stand before the first FROM)"),
+        ("RUN a", "D:1:1: RUN is outside of any build stage (only ARG may come before the first FROM)"),
         ("FROM", "D:1:1: FROM requires either one or three arguments (write FROM image AS name)"),
         ("FROM a b c", "D:1:1: FROM requires either one or three arguments (write FROM image AS name)"),
         (
@@ -100,7 +100,7 @@ import Testing
     func `in a mount, once its step is needed`(options: String, message: String) throws {
         let run = try located("RUN --mount=\(options) x")
         let error = #expect(throws: DockerfileError.self) { try run.expanded(with: Expander(), [:]) }
-        #expect(error?.description == "D:2:1: can't read the mount \"\(options)\": " + message)
+        #expect(error?.description == "D:2:1: can't parse the mount \"\(options)\": " + message)
     }
 
     @Test(arguments: [

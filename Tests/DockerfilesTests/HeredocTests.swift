@@ -81,11 +81,11 @@ import Testing
     @Test(arguments: [
         (
             "FROM a\nRUN <<E\nx\n",
-            "D:2:1: unterminated heredoc \"E\" (end it with a line that holds nothing but the name)"
+            "D:2:1: unterminated heredoc \"E\" (end it with a line that contains only the delimiter)"
         ),
         (
             "FROM a\nRUN <<E\n E",
-            "D:2:1: unterminated heredoc \"E\" (end it with a line that holds nothing but the name)"
+            "D:2:1: unterminated heredoc \"E\" (end it with a line that contains only the delimiter)"
         ),
         ("FROM a\nCOPY x <<E\nE", "D:2:8: COPY cannot accept a heredoc as a destination"),
     ])

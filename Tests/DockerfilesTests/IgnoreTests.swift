@@ -30,7 +30,7 @@ func ignore(_ lines: String...) throws -> IgnorePatterns {
             "I:1:1: malformed pattern \"a[]b\": a bracket needs a character, or the end of a range, before it closes"
         ),
         ("a\\", "I:1:1: malformed pattern \"a\\\\\": the backslash at the end escapes nothing"),
-        ("[z-a]", "I:1:1: malformed pattern \"[z-a]\": the range z-a is turned around"),
+        ("[z-a]", "I:1:1: malformed pattern \"[z-a]\": the range z-a is reversed"),
         ("[-a]", "I:1:1: malformed pattern \"[-a]\": a '-' in brackets needs a character on both sides"),
     ])
     func `are refused with a place`(text: String, message: String) {

@@ -92,7 +92,7 @@ private func expanded(
     func `of ssh agents are warned of`(options: String, count: Int) throws {
         let warnings = try parse("FROM a\nRUN --mount=\(options) x").warnings
         #expect(warnings.count == count)
-        #expect(warnings.allSatisfy { $0.description.hasPrefix("D:2:1: RUN gets no ssh agent") })
+        #expect(warnings.allSatisfy { $0.description.hasPrefix("D:2:1: this version does not forward an SSH agent") })
     }
 
     @Test func `quote options with commas`() throws {
@@ -113,7 +113,7 @@ private func expanded(
         let error = #expect(throws: DockerfileError.self) { try raw.expanded(with: Expander(), ["T": "bund"]) }
         #expect(
             error?.description
-                == "D:2:1: can't read the mount \"type=$T,target=/c\": unsupported mount type \"bund\" (did you mean bind?)"
+                == "D:2:1: can't parse the mount \"type=$T,target=/c\": unsupported mount type \"bund\" (did you mean bind?)"
         )
     }
 }

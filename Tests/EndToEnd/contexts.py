@@ -76,7 +76,7 @@ def test_files_that_git_lfs_keeps(world):
     ours.git('-c', 'filter.lfs.process=', '-c', 'filter.lfs.smudge=', '-c', 'filter.lfs.required=false', 'checkout', 'big.bin')
     other = {'env': {'GIT_CONFIG_NOSYSTEM': '1'}, 'store': world.path('without')}
     run = world.weft(ours, 'build', **other)
-    assert 'big.bin is kept by git-lfs' in run.errors, run
+    assert 'big.bin is stored in git-lfs' in run.errors, run
     assert world.weft(ours, 'run', 'app', '--', 'head', '-c', '7', '/big.bin', **other).output == 'version'
 
 

@@ -389,7 +389,7 @@ def test_members_that_are_there_twice(world):
         world.store = world.path(f'store-{number}')
         made = HandMade([shell_layer(busybox())])
         body = json.dumps(made.manifest)[:-1] + f', "{name}": {json.dumps(made.manifest.get(name, []))}}}'
-        world.fails(project(world, server(world).serve(made, manifest=body.encode())), 'build', says=['two members', name])
+        world.fails(project(world, server(world).serve(made, manifest=body.encode())), 'build', says=['duplicate key', name])
 
 
 def test_an_index_of_itself(world):

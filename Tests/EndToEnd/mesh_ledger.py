@@ -276,7 +276,7 @@ def test_a_repo_has_one_ledger(world):
     world.build(ours, *repo, store=world.path('store-alone'))
     ours.write({'word': 'second\n'})
     ours.commit()
-    world.fails(ours, 'build', *repo, says=['published to by a mesh', '--mesh'], store=world.path('store-alone'))
+    world.fails(ours, 'build', *repo, says=['belongs to a mesh', '--mesh'], store=world.path('store-alone'))
 
 
 def test_what_was_cleaned_away_counts_no_more_until_it_is_back(world):

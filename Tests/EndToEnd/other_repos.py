@@ -46,7 +46,7 @@ def test_a_cache_repo_that_is_away_or_closed(world):
     flags = [f'--cache-repo={near.host}/near', f'--cache-repo={closed.host}/near']
     run = world.build(project, repo, *flags, timeout=60)
     for cache in (near, closed):
-        assert f'the cache repo {cache.host}/near is left alone' in run.errors, run
+        assert f'the cache repo {cache.host}/near is skipped' in run.errors, run
     assert said(world, project, repo, *flags, store=world.path('store-b')) == 'first\n'
 
 
@@ -61,7 +61,7 @@ def test_a_cache_repo_that_lies(world):
         with open(place, 'wb') as file:
             file.write(os.urandom(size))
     run = world.weft(project, 'run', 'app', repo, cache, '--', 'cat', '/copy', store=world.path('store-b'))
-    assert run.output == 'first\n' and f'the cache repo {near.host}/near is left alone' in run.errors, run
+    assert run.output == 'first\n' and f'the cache repo {near.host}/near is skipped' in run.errors, run
 
 
 def node_as_cache(world):
@@ -81,7 +81,7 @@ def node_as_cache(world):
 
 def check_node_as_cache(world, registry, project, flags):
     run = world.build(project, *flags)
-    assert 'left alone' not in run.all, run
+    assert 'is skipped for the rest of this build' not in run.all, run
     lose_layers(registry, 'shop', run.report['Images']['app']['DockerTag'])
     assert said(world, project, *flags, store=world.path('store-b')) == 'first\n'
 

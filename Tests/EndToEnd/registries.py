@@ -248,7 +248,7 @@ def test_custom_tags(world):
     project.write({'word': 'second\n'})
     project.commit()
     world.weft(project, 'build', repo)
-    world.fails(project, 'build', '--check-built-images', repo, env=latest, says=['shop:latest', "another image's"])
+    world.fails(project, 'build', '--check-built-images', repo, env=latest, says=['shop:latest', 'points to another image'])
     second = world.build(project, repo, env=latest).report['Images']['app']
     after = registry.digests('shop')
     assert (after['latest'], after['app-v1']) == (second['DockerImageDigest'], before['app-v1']), after

@@ -93,7 +93,7 @@ def test_nodes_get_an_address_from_the_client(world):
 
 def test_a_script_is_no_file_of_the_host(world):
     name = '../' * 12 + world.path('planted')[1:]
-    world.fails(project(world, f'RUN <<{name}\n#!/bin/sh\ntrue\n{name}\n'), 'build', says=['Dockerfile:4:1', 'call it EOF'])
+    world.fails(project(world, f'RUN <<{name}\n#!/bin/sh\ntrue\n{name}\n'), 'build', says=['Dockerfile:4:1', 'use EOF'])
     assert not os.path.exists(world.path('planted'))
 
 
@@ -197,7 +197,7 @@ def test_secrets_may_be_programs(world):
 
 def test_a_step_without_its_ssh_agent_is_warned_of(world):
     made = project(world, 'RUN --mount=type=ssh echo ran $((6 * 7))\n')
-    warning = 'WARNING: Dockerfile:4:1: RUN gets no ssh agent'
+    warning = 'WARNING: Dockerfile:4:1: this version does not forward an SSH agent'
     expect(world.build(made), 'ran 42', warning)
     expect(world.build(made), warning)
 
@@ -264,7 +264,7 @@ def test_a_step_that_fills_a_node_s_disk_is_ended(world):
     # A node that is full takes no work: this host, whose disk nobody keeps, is not to take it in its place.
     run = world.fails(made, 'build', '--keep-going', *mesh.flags(work={'here': 'never'}), says='kept 42')
     reasons = [line for line in run.errors.splitlines() if line.startswith('Error: ')]
-    assert len(reasons) == 1 and 'took too much' in reasons[0], run
+    assert len(reasons) == 1 and 'used too much' in reasons[0], run
     titles = mesh['a'].titles()
     again = [titles.count(title) for title in set(titles) if titles.count(title) > 1]
     assert again == [4], f'the big one is tried four times, and no other again: {titles}'

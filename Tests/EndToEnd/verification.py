@@ -19,8 +19,8 @@ def project(world):
 
 def assert_first_difference(run):
     """`one` holds what `link` leads to: by chance both times begin alike."""
-    targets = re.search(r'"link": leads to "(.+?)".* to "(.+?)"', run.all)
-    assert targets and f'"one": other contents, from byte {len(os.path.commonprefix(targets.groups()))} on' in run.all, run
+    targets = re.search(r'"link": links to "(.+?)".* to "(.+?)"', run.all)
+    assert targets and f'"one": contents differ from byte {len(os.path.commonprefix(targets.groups()))}\n' in run.all, run
 
 
 def test_stages_that_differ_are_explained(world):

@@ -149,11 +149,11 @@ import Testing
             try Materialiser.write(files.tree.files(), from: files, into: missing, times: [0])
         }
         #expect(
-            error?.description == "\(missing): making the folder failed: No such file or directory.")
+            error?.description == "\(missing): creating the directory failed: No such file or directory.")
         for text in [
             "\(FileTreeError.system(operation: "writing", path: "/d/f", code: .noSpace))",
             "\(GitError.system(operation: "writing", path: "/d/f", code: .diskQuotaExceeded))",
-        ] { #expect(text == "/d/f: writing failed: no space is left on the disk. Free some and build again.") }
+        ] { #expect(text == "/d/f: writing failed: no space is left on the disk. Free disk space and build again.") }
     }
 
     @Test(arguments: ["..", ".", ".git", ".GIT", "a/b"])

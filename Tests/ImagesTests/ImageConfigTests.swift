@@ -76,7 +76,7 @@ private func decoded(_ text: String) throws -> ImageConfig { try ImageConfig(Arr
 
     @Test func `larger than 8 MiB are refused`() {
         let error = #expect(throws: ImageError.self) { try ImageConfig([UInt8](repeating: 0x20, count: (8 << 20) + 1)) }
-        #expect(error?.description.contains("at most 8388608") == true)
+        #expect(error?.description.contains("the limit is 8388608") == true)
     }
 }
 

@@ -57,12 +57,12 @@ private let digestText = "sha256:" + String(repeating: "a", count: 64)
     }
 
     @Test func `say what is wrong`() {
-        #expect(throws: ImageError.reference(text: "Nginx", reason: "a repository's path has no upper-case letters")) {
+        #expect(throws: ImageError.reference(text: "Nginx", reason: "a repository path must be lower case")) {
             try ImageReference("Nginx")
         }
         let error = #expect(throws: ImageError.self) { try ImageReference("a\u{1b}[31m") }
         #expect(error?.description.contains("\u{1b}") == false)
-        #expect(error?.description.hasPrefix(#""a\u{1b}[31m" doesn't name an image: "#) == true)
+        #expect(error?.description.hasPrefix(#""a\u{1b}[31m" is not a valid image reference: "#) == true)
     }
 
     @Test func `of a repository have no tag`() throws {

@@ -46,13 +46,13 @@ private func refusal(_ bytes: [UInt8], _ type: MediaType? = .dockerManifest) -> 
         #","layers":[]"#, #","Layers":[]"#, #","layer\u0073":[]"#, #","LAYER\u017f":[]"#, #","x":{"a":1,"b":2,"a":3}"#,
     ])
     func `with a member twice are refused`(more: String) {
-        #expect(refusal(image(more: more)).contains("it has two members"))
+        #expect(refusal(image(more: more)).contains("it has a duplicate key"))
     }
 
     @Test func `may have labels that differ in case only, and equal names in other places`() {
         let more = #","annotations":{"a":"layers","A":"layers"},"x":[{"a":1},{"a":{"a":"\"a\":"}}]"#
         #expect(refusal(image(more: more)).hasPrefix("taken"))
-        #expect(refusal(image(more: #","annotations":{"a":"","a":""}"#)).contains("it has two members"))
+        #expect(refusal(image(more: #","annotations":{"a":"","a":""}"#)).contains("it has a duplicate key"))
     }
 
     @Test func `are UTF-8`() {
@@ -84,9 +84,10 @@ private func refusal(_ bytes: [UInt8], _ type: MediaType? = .dockerManifest) -> 
     }
 
     @Test func `that were sent as something else are refused`() {
-        #expect(refusal(image(), .ociManifest).contains("was sent as application/vnd.oci.image.manifest.v1+json"))
-        #expect(refusal(image(head: ""), .ociIndex).contains("doesn't fit its members"))
-        #expect(refusal(image(head: ""), MediaType("text/html")).contains("isn't an image's"))
+        #expect(
+            refusal(image(), .ociManifest).contains("its Content-Type is application/vnd.oci.image.manifest.v1+json"))
+        #expect(refusal(image(head: ""), .ociIndex).contains("doesn't match its fields"))
+        #expect(refusal(image(head: ""), MediaType("text/html")).contains("isn't an image type"))
     }
 
     @Test func `of schema 1 are refused by name`() {
@@ -121,12 +122,12 @@ private func refusal(_ bytes: [UInt8], _ type: MediaType? = .dockerManifest) -> 
     }
 
     @Test func `larger than 4 MiB are refused`() {
-        #expect(refusal([UInt8](repeating: 0x20, count: (4 << 20) + 1)).contains("at most 4194304"))
+        #expect(refusal([UInt8](repeating: 0x20, count: (4 << 20) + 1)).contains("the limit is 4194304"))
     }
 
     @Test func `with a config that is too large are refused`() {
         let large = String(decoding: image(), as: UTF8.self).replacing(#""size":7"#, with: #""size":8388609"#)
-        #expect(refusal(Array(large.utf8)).contains("at most 8388608"))
+        #expect(refusal(Array(large.utf8)).contains("the limit is 8388608"))
     }
 
     @Test func `of charts and signatures are told from images`() throws {
@@ -179,7 +180,8 @@ private func refusal(_ bytes: [UInt8], _ type: MediaType? = .dockerManifest) -> 
         let wanted = try Platform("linux/s390x")
         let error = #expect(throws: ImageError.self) { try index().manifest(for: wanted) }
         #expect(
-            error?.description.contains("linux/s390x. It offers: linux/amd64, linux/arm/v5, linux/arm/v6, linux/arm64.")
+            error?.description.contains(
+                "linux/s390x. Available platforms: linux/amd64, linux/arm/v5, linux/arm/v6, linux/arm64.")
                 == true)
         let unknown = Platform(os: "unknown", architecture: "unknown")
         #expect(throws: ImageError.self) { try index().manifest(for: unknown) }

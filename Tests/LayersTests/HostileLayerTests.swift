@@ -17,11 +17,11 @@ import Testing
     }
 
     static let refused: [Attack] = [
-        Attack("name above the root", "above the root") { $0.add("../evil") },
-        Attack("name above the root in the middle", "above the root") { $0.add("a/../../evil") },
-        Attack("absolute name above the root", "above the root") { $0.add("/../evil") },
+        Attack("name above the root", "escapes the root") { $0.add("../evil") },
+        Attack("name above the root in the middle", "escapes the root") { $0.add("a/../../evil") },
+        Attack("absolute name above the root", "escapes the root") { $0.add("/../evil") },
         Attack("hard link to a file of the host", "not in the archive") { $0.add("p", type: "1", link: "/etc/passwd") },
-        Attack("hard link above the root", "above the root") { $0.add("p", type: "1", link: "../../etc/passwd") },
+        Attack("hard link above the root", "escapes the root") { $0.add("p", type: "1", link: "../../etc/passwd") },
         Attack("hard link through a link", "not in the archive") {
             $0.add("out", type: "2", link: "/../../../../../../etc")
             $0.add("p", type: "1", link: "out/passwd")
@@ -34,11 +34,11 @@ import Testing
             $0.add(".wh.x")
             $0.add("p", type: "1", link: "x")
         },
-        Attack("file below a file", "no directory") {
+        Attack("file below a file", "not a directory") {
             $0.add("a")
             $0.add("a/b")
         },
-        Attack("file behind a link that leads nowhere", "leads nowhere") {
+        Attack("file behind a link that leads nowhere", "does not resolve") {
             $0.add("a", type: "2", link: "/no/where")
             $0.add("a/b")
         },
@@ -47,20 +47,20 @@ import Testing
             $0.add("b", type: "2", link: "a")
             $0.add("a/x")
         },
-        Attack("file behind a link to itself below proc", "leads nowhere") {
+        Attack("file behind a link to itself below proc", "does not resolve") {
             $0.add("a", type: "2", link: "/proc/self/root/etc")
             $0.add("a/x")
         },
-        Attack("device 0/0", "removed file") { $0.add("w", type: "3") },
-        Attack("whiteout of nothing", "through itself") { $0.add("d/.wh.") },
-        Attack("whiteout of its directory", "through itself") { $0.add("d/.wh..") },
-        Attack("whiteout of the directory above", "through itself") { $0.add("d/.wh...") },
-        Attack("file below a whiteout's name", "means removal") { $0.add("d/.wh.x/file") },
-        Attack("file below a dotted whiteout's name", "means removal") { $0.add(".wh.../x") },
+        Attack("device 0/0", "reserved for whiteouts") { $0.add("w", type: "3") },
+        Attack("whiteout of nothing", "on its own path") { $0.add("d/.wh.") },
+        Attack("whiteout of its directory", "on its own path") { $0.add("d/.wh..") },
+        Attack("whiteout of the directory above", "on its own path") { $0.add("d/.wh...") },
+        Attack("file below a whiteout's name", "has a whiteout name") { $0.add("d/.wh.x/file") },
+        Attack("file below a dotted whiteout's name", "has a whiteout name") { $0.add(".wh.../x") },
         Attack("file in place of the root", "replace the root") { $0.add("./", type: "2", link: "/etc") },
-        Attack("link to nothing", "link to nothing") { $0.add("l", type: "2") },
-        Attack("owner that means unchanged", "no user number") { $0.add("f", owner: 0xffff_ffff) },
-        Attack("negative owner", "no user number") { $0.add("f", owner: -7) },
+        Attack("link to nothing", "empty target") { $0.add("l", type: "2") },
+        Attack("owner that means unchanged", "not a valid UID:GID") { $0.add("f", owner: 0xffff_ffff) },
+        Attack("negative owner", "not a valid UID:GID") { $0.add("f", owner: -7) },
         Attack("size of 2^60", "size of its files") { $0.add("f", size: 1 << 60) },
         Attack("size that pax makes 2^62", "size of its files") {
             $0.addPax([("size", "4611686018427387904")])
@@ -83,11 +83,11 @@ import Testing
             $0.addPax([("comment", [UInt8](repeating: 97, count: 2 << 20))])
             $0.add("f")
         },
-        Attack("10,000 long names in a row", "is refused") {
+        Attack("10,000 long names in a row", "is rejected") {
             for _ in 0..<10_000 { $0.add("././@LongLink", type: "L", data: [97]) }
             $0.add("f")
         },
-        Attack("10,000 pax headers in a row", "is refused") {
+        Attack("10,000 pax headers in a row", "is rejected") {
             for _ in 0..<10_000 { $0.addPax([("path", "a")]) }
             $0.add("f")
         },

@@ -50,7 +50,7 @@ import Testing
         var wrong = Self.bytes(name)
         wrong[0] ^= 1
         let error = #expect(throws: BuildingError.self) { try write(wrong) }
-        #expect(error?.description.contains("not the name") == true)
+        #expect(error?.description.contains("does not match its digest") == true)
     }
 
     @Test func `that are not git's have none`() throws { #expect(try write(nil) == Self.text) }

@@ -96,7 +96,7 @@ import Testing
             "g.yaml:3:38: `allowContextAddFiles` in `dockerfile` must be a list, not a string"),
         Mistake(
             "giterminismConfigVersion: 1\nconfig:\n  dockerfile: {allowContextAddFiles: ['a[']}",
-            "g.yaml:3:39: `a[` is not a glob"),
+            "g.yaml:3:39: `a[` is not a valid glob"),
         Mistake(
             "giterminismConfigVersion: 1\nconfig:\n  goTemplateRendering: {allowEnvVariables: ['/(/']}",
             "g.yaml:3:45: `/(/` is not a regular expression"),

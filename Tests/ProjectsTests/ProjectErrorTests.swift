@@ -16,17 +16,17 @@ struct Mistake: CustomTestStringConvertible, Sendable {
 @Suite struct `A mistake in werf.yaml` {
     @Test(arguments: [
         Mistake("", "werf.yaml:1: there is no meta section"),
-        Mistake("project: a", "werf.yaml:1:1: this section is of no known kind"),
+        Mistake("project: a", "werf.yaml:1:1: unknown section type"),
         Mistake("- a", "werf.yaml:1:1: a section must be a mapping, not a list"),
         Mistake("text", "werf.yaml:1:1: a section must be a mapping, not a string"),
         Mistake("configVersion: 2\nproject: a", "werf.yaml:1:16: `configVersion` must be 1"),
         Mistake(
             "configVersion: one\nproject: a",
-            "werf.yaml:1:16: `configVersion` in the meta section must be a whole number"),
+            "werf.yaml:1:16: `configVersion` in the meta section must be an integer"),
         Mistake("configVersion: 1", "werf.yaml:1:1: `project` can't be empty"),
         Mistake("configVersion: 1\nproject: ''", "werf.yaml:2:10: `project` can't be empty"),
-        Mistake("configVersion: 1\nproject: My_App", "werf.yaml:2:10: `project` may hold lower-case letters"),
-        Mistake("configVersion: 1\nproject: -a", "werf.yaml:2:10: `project` may hold"),
+        Mistake("configVersion: 1\nproject: My_App", "werf.yaml:2:10: `project` may contain only lower-case letters"),
+        Mistake("configVersion: 1\nproject: -a", "werf.yaml:2:10: `project` may contain only"),
         Mistake(
             "configVersion: 1\nproject: \(String(repeating: "a", count: 51))",
             "werf.yaml:2:10: `project` is longer than 50"),
@@ -58,7 +58,7 @@ struct Mistake: CustomTestStringConvertible, Sendable {
             "werf.yaml:4:11: `staged` in `build` must be true or false, not a string"),
         Mistake(
             "configVersion: 1\nproject: a\nbuild:\n  imageSpec: {author: x}",
-            "werf.yaml:4:3: `imageSpec` in `build`: changes of an image's configuration are not supported"),
+            "werf.yaml:4:3: `imageSpec` in `build`: changes to the image config are not supported"),
         Mistake("configVersion: 1\nproject: a\nbuild: 5", "werf.yaml:3:8: `build` must be a mapping, not a number"),
         Mistake(
             "configVersion: 1\nproject: a\ncleanup:\n  disabled: true",
@@ -105,9 +105,9 @@ struct Mistake: CustomTestStringConvertible, Sendable {
             "werf.yaml:6:19: `contextAddFiles` must be a string or a list of strings, not a number. Put quotes"),
         Mistake(
             "image: 5\ndockerfile: D", "werf.yaml:4:8: `image` must be a string or a list of strings, not a number"),
-        Mistake("image: []\ndockerfile: D", "werf.yaml:4:8: `image` holds no name"),
+        Mistake("image: []\ndockerfile: D", "werf.yaml:4:8: `image` has no name"),
         Mistake("image: ''\ndockerfile: D", "werf.yaml:4:8: an image's name can't be empty"),
-        Mistake("image: \"a\\nb\"\ndockerfile: D", "werf.yaml:4:8: an image's name can't hold control characters"),
+        Mistake("image: \"a\\nb\"\ndockerfile: D", "werf.yaml:4:8: an image's name can't contain control characters"),
         Mistake(
             "image: a\ndockerfile: D\ndockerfil: E",
             "werf.yaml:6:1: unknown key `dockerfil` in the image section. Did you mean `dockerfile`?"),
@@ -138,7 +138,7 @@ struct Mistake: CustomTestStringConvertible, Sendable {
         ),
         Mistake(
             "image: a\ndockerfile: D\nimageSpec: {}",
-            "werf.yaml:6:1: `imageSpec` in the image section: changes of an image's configuration are not supported"),
+            "werf.yaml:6:1: `imageSpec` in the image section: changes to the image config are not supported"),
         Mistake(
             "image: a\ndockerfile: D\nplatform: [linux/arm64]",
             "werf.yaml:6:11: building for linux/arm64 is not supported by this version of weft on a linux/amd64 host"),
@@ -176,7 +176,7 @@ struct Mistake: CustomTestStringConvertible, Sendable {
             "dependencies: [{image: b, imports: [{}]}]", "werf.yaml:6:37: an import needs `type`: one of ImageName,"),
         Mistake(
             "dependencies: [{image: b, imports: [{type: Name, targetBuildArg: X}]}]",
-            "werf.yaml:6:44: `Name` is no type of import"),
+            "werf.yaml:6:44: unknown import type `Name`"),
         Mistake(
             "dependencies: [{image: b, imports: [{type: ImageName}]}]",
             "werf.yaml:6:37: an import needs `targetBuildArg`"),
@@ -203,9 +203,9 @@ struct Mistake: CustomTestStringConvertible, Sendable {
     @Test(arguments: [
         Mistake(
             "image: a\nfrom: alpine",
-            "werf.yaml:5:1: stapel images (here by `from`) are not supported by this version of weft"),
-        Mistake("image: a\nshell: {install: ls}", "werf.yaml:5:1: stapel images (here by `shell`)"),
-        Mistake("artifact: a\nfrom: alpine", "werf.yaml:4:1: stapel images (here by `artifact`)"),
+            "werf.yaml:5:1: stapel images (implied by `from`) are not supported by this version of weft"),
+        Mistake("image: a\nshell: {install: ls}", "werf.yaml:5:1: stapel images (implied by `shell`)"),
+        Mistake("artifact: a\nfrom: alpine", "werf.yaml:4:1: stapel images (implied by `artifact`)"),
         Mistake("image: a\ncontext: c", "werf.yaml:4:1: an image section needs `dockerfile`"),
         Mistake("image: a\nimageSpec: {}", "werf.yaml:4:1: an image section needs `dockerfile`"),
         Mistake(
@@ -231,13 +231,13 @@ struct Mistake: CustomTestStringConvertible, Sendable {
     @Test(arguments: [
         Mistake("image: a\nimage: b\ndockerfile: D", "werf.yaml:4:1: the key `image` is set twice"),
         Mistake("image: a\ndockerfile: D\nargs: {x: 1, y: 2, x: 3}", "werf.yaml:6:8: the key `x` is set twice"),
-        Mistake("image: \"a", "werf.yaml:4:10: this is not YAML: while scanning a quoted scalar"),
+        Mistake("image: \"a", "werf.yaml:4:10: invalid YAML: while scanning a quoted scalar"),
         Mistake("image: a\n\tdockerfile: D", "werf.yaml:5:"),
-        Mistake("image: *nope", "werf.yaml:4:8: this is not YAML: found undefined alias"),
+        Mistake("image: *nope", "werf.yaml:4:8: invalid YAML: found undefined alias"),
         Mistake("? [a, b]\n: c", "werf.yaml:4:3: a key must be a scalar"),
         Mistake("image: a\ndockerfile: D\nargs: {<<: 5}", "werf.yaml:6:12: `<<` merges mappings only"),
-        Mistake("image: a\u{1}b", "werf.yaml:4: this is not YAML: control characters are not allowed"),
-        Mistake("image: a\n--- b\nc: d", "this is not YAML"),
+        Mistake("image: a\u{1}b", "werf.yaml:4: invalid YAML: control characters are not allowed"),
+        Mistake("image: a\n--- b\nc: d", "invalid YAML"),
     ])
     func `of YAML is named with its line`(_ mistake: Mistake) {
         let problem = problem(meta + mistake.text)
@@ -251,10 +251,10 @@ struct Mistake: CustomTestStringConvertible, Sendable {
         #expect(
             problem(image) { $0.platforms = ["linux/arm64"] }.hasPrefix(
                 "--platform: building for linux/arm64 is not supported"))
-        #expect(problem(meta) { $0.configPath = "/x" }.hasPrefix("--config: the path /x leaves the project"))
+        #expect(problem(meta) { $0.configPath = "/x" }.hasPrefix("--config: the path /x is outside the project"))
         #expect(problem(meta) { $0.templatesDirectory = "/x" }.hasPrefix("--config-templates-dir: the path /x leaves"))
         #expect(problem(meta) { $0.giterminismPath = "../x" }.hasPrefix("--giterminism-config: the path ../x leaves"))
-        #expect(problem(meta) { $0.configPath = "x.yaml" }.hasPrefix("x.yaml: there is no such file"))
+        #expect(problem(meta) { $0.configPath = "x.yaml" }.hasPrefix("x.yaml: file not found"))
     }
 
     @Test func `in the files is named with the file`() {
@@ -267,7 +267,7 @@ struct Mistake: CustomTestStringConvertible, Sendable {
                 return "\(error)"
             }
         }
-        #expect(problem(MemoryFiles([:])).hasPrefix("werf.yaml: there is no werf.yaml and no werf.yml"))
+        #expect(problem(MemoryFiles([:])).hasPrefix("werf.yaml: neither werf.yaml nor werf.yml was found"))
         var files = MemoryFiles(["werf.yaml": meta])
         files.forbidden["werf.yaml"] = "the file must be committed."
         #expect(problem(files) == "werf.yaml: the file must be committed.")

@@ -105,16 +105,16 @@ let realisticFiles = [
         Mistake("{{ env \"HOME\" \"d\" }}", "werf.yaml:1:4: `env`: the environment variable HOME is not allowed"),
         Mistake("{{ env \"PROJECT\" }}", "werf.yaml:1:4: `env`: the environment variable PROJECT is not set"),
         Mistake("{{ .Files.Get \"nope\" }}", "werf.yaml:1:4: `.Get`: the file nope does not exist"),
-        Mistake("{{ .Files.Get \"../nope\" }}", "werf.yaml:1:4: `.Get`: the path ../nope leaves the project"),
+        Mistake("{{ .Files.Get \"../nope\" }}", "werf.yaml:1:4: `.Get`: the path ../nope is outside the project"),
         Mistake("{{ .Files.Get 1 }}", "`.Get`: one path is expected, as a string"),
-        Mistake("{{ .Files.Read \"x\" }}", "there is no `.Read` here"),
-        Mistake("{{ sha256sum \"x\" }}", "the function `sha256sum` is not known"),
-        Mistake("{{ fromYaml \"a: [\" }}", "`fromYaml`: the text:2:1: this is not YAML"),
+        Mistake("{{ .Files.Read \"x\" }}", "unknown field `.Read`"),
+        Mistake("{{ sha256sum \"x\" }}", "the function `sha256sum` is not supported"),
+        Mistake("{{ fromYaml \"a: [\" }}", "`fromYaml`: the text:2:1: invalid YAML"),
         Mistake("{{ fromYaml \"[a]\" }}", "`fromYaml`: the text is a list, not a mapping"),
-        Mistake("{{ .Env.x }}", "`.x` of a value of type string"),
+        Mistake("{{ .Env.x }}", "`.x`: a value of type string"),
         Mistake("{{ include \"service.tmpl\" (dict) }}\n{{ fail \"x\" }}", "werf.yaml:2:4: `fail`: x"),
-        Mistake("{{ include \"broken\" . }}", "werf.yaml:1:4: there is no template \"broken\""),
-        Mistake("{{ end }}", "werf.yaml:1:4: `end` without a beginning"),
+        Mistake("{{ include \"broken\" . }}", "werf.yaml:1:4: the template \"broken\" is not defined"),
+        Mistake("{{ end }}", "werf.yaml:1:4: unexpected `end` in"),
     ])
     func `with a mistake names its place`(_ mistake: Mistake) {
         let problem = problem(mistake.text, realisticFiles)

@@ -30,6 +30,6 @@ import Testing
         #expect(changes == 0 && stages == 0)
         let words = try #require(refusal)
         #expect(words.contains("clock is \(side) at least half") && words.contains("(registry: \(found))"))
-        #expect(words.contains("Set the clock that is wrong"))
+        #expect(words.contains("Correct the wrong clock"))
     }
 }

@@ -263,7 +263,7 @@ private func part(_ range: Range<Int>, of status: Int = 206) -> Reply {
 
     @Test(arguments: [
         (#"{"schemaVersion":2,"manifests":[],"layers":[]}"#, "both manifests and layers"),
-        (#"{"schemaVersion":2,"mediaType":"application/vnd.oci.image.index.v1+json","manifests":[]}"#, "calls itself"),
+        (#"{"schemaVersion":2,"mediaType":"application/vnd.oci.image.index.v1+json","manifests":[]}"#, "Content-Type"),
         (#"{"schemaVersion":1,"fsLayers":[]}"#, "schema 1"), ("<html>", "isn't JSON"),
     ])
     func `that are ambiguous are refused`(body: String, reason: String) async throws {

@@ -112,7 +112,7 @@ struct `A real registry` {
                 let error = try await registryError {
                     _ = try await client.pullManifest(reference, platform: Platform("linux/s390x"))
                 }
-                #expect(error?.description.contains("It offers: linux/amd64, linux/arm64") == true)
+                #expect(error?.description.contains("Available platforms: linux/amd64, linux/arm64") == true)
             }
         }
     }

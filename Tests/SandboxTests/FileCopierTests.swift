@@ -106,7 +106,8 @@ let globs: CopyRequest.Parents = { pattern in
     @Test(arguments: [
         (["missing"], "/x", "\"/missing\" not found"), (["dir/x/y"], "/x", "Not a directory"),
         (["dir"], "/have/file", "not a directory"), (["no*/x", "missing/*"], "/x", "\"/missing\""),
-        (["a"], "/have/file/", "Not a directory"), (["[a"], "/x", "not a pattern"), (["a"], "relative", "not absolute"),
+        (["a"], "/have/file/", "Not a directory"), (["[a"], "/x", "not a valid pattern"),
+        (["a"], "relative", "not absolute"),
         (["a\0b"], "/x", "Invalid argument"),
     ]) func `is refused with a reason`(_ sources: [String], _ destination: String, _ words: String) throws {
         let copy = try context()

@@ -88,7 +88,7 @@ extension `A network of its own` {
                     #expect(error?.description.contains("slirp4netns ended") == true, "\(String(describing: error))")
                 }
             }
-            await #expect(throws: SandboxError.host("the pool of networks has ended")) { _ = try await pool.take() }
+            await #expect(throws: SandboxError.host("the network pool is shut down")) { _ = try await pool.take() }
             #expect(try NodeWorld.processes() == [])
         }
 

@@ -99,7 +99,7 @@ private let controllers = Set(Cgroup.controllers()).union(LegacyGroups.controlle
     @Test func `of time is told in words`() {
         #expect(
             SandboxError.timeLimit(seconds: 1800).description
-                == "the command ran longer than 30m, its limit, and was ended")
+                == "the command exceeded its timeout of 30m and was killed")
         #expect(SandboxError.timeLimit(seconds: 5400).description.contains("than 1h30m,"))
         #expect(SandboxError.timeLimit(seconds: 0.25).description.contains("than 0.25s,"))
     }

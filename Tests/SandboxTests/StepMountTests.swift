@@ -113,7 +113,7 @@ import Testing
         let error = await #expect(throws: SandboxError.self) {
             try await step.run("true") { $0.mounts = target == "/etc/hosts" ? [] : [.tmpfs(at: target)] }
         }
-        #expect(error?.description.contains("nothing can be mounted at") == true)
+        #expect(error?.description.contains("cannot mount at") == true)
     }
 
     @Test(arguments: Ground.ways) func `go where a harmless link leads, and below each other`(_ name: String)
@@ -138,7 +138,7 @@ import Testing
                 $0.mounts = [.bind(data.descriptor, at: "/m", readOnly: false), .tmpfs(at: "/m/out/sys")]
             }
         }
-        #expect(error?.description.contains("\"out\" is a link in what is mounted at /m") == true)
+        #expect(error?.description.contains("\"out\" is a symlink inside the mount at /m") == true)
     }
 
     @Test(arguments: Ground.ways) func `leave no trace in the layer`(_ name: String) async throws {

@@ -99,7 +99,7 @@ import Testing
         #expect(result.output == "x65534\nrefused\nrefused\n")
         #expect(try step.world.status("lower/far")?.uid == far)
         let error = await #expect(throws: SandboxError.self) { try await step.run("true") { $0.user = "2147483647" } }
-        #expect(error?.description.contains("beyond") == true)
+        #expect(error?.description.contains("outside the ID range") == true)
     }
 
     /// Everything that a package manager does to files, and what overlays make of it.
@@ -155,13 +155,13 @@ import Testing
         let world = try World()
         try StepUsers.trial(.usual, in: world.path)
         #expect(try world.tree("").isEmpty)
-        // A ramfs can't show its files with other owners; an overlay can on new kernels.
+        // A ramfs does not support ID-mapped mounts; an overlay can on new kernels.
         try world.folder("memory")
         let code = unsafe linux_mount("ramfs", world.path + "/memory", 0, nil)
         try #require(code >= 0)
         defer { try? Overlay.unmount(world.path + "/memory") }
         let error = #expect(throws: SandboxError.self) { try StepUsers.trial(.usual, in: world.path + "/memory") }
-        #expect(error?.description.contains("can't show its files with other owners") == true)
+        #expect(error?.description.contains("does not support ID-mapped mounts") == true)
         #expect(try world.tree("memory").isEmpty)
     }
 

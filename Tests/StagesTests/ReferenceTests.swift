@@ -31,13 +31,14 @@ import Testing
     }
 
     @Test(arguments: [
-        ("FROM base AS me\nCOPY --from=me /a /b\n", "Dockerfile:2:1: the stage can't take files from itself"),
-        ("FROM base AS me\nCOPY --from=0 /a /b\n", "Dockerfile:2:1: the stage can't take files from itself"),
+        ("FROM base AS me\nCOPY --from=me /a /b\n", "Dockerfile:2:1: the stage can't use files from itself"),
+        ("FROM base AS me\nCOPY --from=0 /a /b\n", "Dockerfile:2:1: the stage can't use files from itself"),
         ("FROM base\nCOPY --from=late /a /b\nFROM base AS late\nFROM 0\n", ""),
         ("FROM base AS a\nRUN --mount=from=late,target=/t x\nFROM base AS late\nFROM a\n", "Dockerfile:2:1: the stage"),
         ("FROM base\nCOPY --from=9 /a /b\n", "Dockerfile:2:1: there is no stage 9"),
         ("FROM base\nCOPY --from=-1 /a /b\n", "Dockerfile:2:1: there is no stage -1"),
-        ("FROM Base\n", "Dockerfile:1:1: "), ("FROM base AS one\nFROM One\n", "Dockerfile:2:1: \"One\" is no name"),
+        ("FROM Base\n", "Dockerfile:1:1: "),
+        ("FROM base AS one\nFROM One\n", "Dockerfile:2:1: invalid image name \"One\""),
         ("FROM base\nCOPY --from=No:such:image /a /b\n", "Dockerfile:2:1: "), ("ARG B\nFROM $B\n", "Dockerfile:2:1: "),
     ])
     func `names that stand for nothing usable are refused with their place`(_ text: String, _ beginning: String) {
@@ -96,7 +97,7 @@ import Testing
     @Test func `a trigger that can't be followed is refused only where its stage is a base`() {
         let text = "FROM base AS one\nONBUILD RUM x\nONBUILD COPY --nope a b\n"
         #expect(refusal(text).isEmpty)
-        #expect(refusal(text + "FROM one\n").hasPrefix("Dockerfile:2:9: the ONBUILD trigger can't be followed"))
+        #expect(refusal(text + "FROM one\n").hasPrefix("Dockerfile:2:9: invalid ONBUILD trigger"))
     }
 
     @Test func `images of a staged Dockerfile have names and levels`() throws {

@@ -102,7 +102,7 @@ import Testing
     @Test(arguments: ["../../etc/cron.d/x", "a/b", "/x", "..", "."])
     func `a script is a file in its folder`(name: String) {
         let said = refusal("FROM base\nRUN <<\(name)\n#!/bin/sh\ntrue\n\(name)\n")
-        #expect(said.hasPrefix("Dockerfile:2:1: ") && said.hasSuffix("call it EOF"))
+        #expect(said.hasPrefix("Dockerfile:2:1: ") && said.hasSuffix("use EOF"))
     }
 
     @Test func `what this version doesn't do is refused`() {

@@ -47,7 +47,8 @@ import Testing
     }
 
     @Test func `refuses what would take too much`() {
-        #expect(problem(of: #"{{ printf "%99999999d" 1 }}"#).contains("a width or precision above 10000"))
+        #expect(
+            problem(of: #"{{ printf "%99999999d" 1 }}"#).contains("a width or precision in the format exceeds 10000"))
         #expect(problem(of: #"{{ printf "%*d" 1 2 }}"#).contains("not supported by this version"))
     }
 }

@@ -22,18 +22,20 @@ import Testing
         Example(#"{{ range until 300 }}{{ range until 300 }}{{ end }}{{ end }}"#, "takes more than 20000 steps"),
         Example(#"{{ until 99999999999 }}"#, "takes more than 20000 steps"),
         Example(#"{{ range 99999999999 }}{{ end }}"#, "takes more than 20000 steps"),
-        Example(#"{{ repeat 99999999999 "x" }}"#, "a text of more than 100000 bytes"),
-        Example(#"{{ repeat 9223372036854775807 "xyz" }}"#, "a text of more than"),
-        Example(#"{{ indent 9223372036854775807 "x\ny" }}"#, "a text of more than"),
-        Example(#"{{ indent 9223372036854775807 "x" }}"#, "a text of more than"),
-        Example(#"{{ $x := "ab" }}{{ range 40 }}{{ $x = print $x $x }}{{ end }}"#, "a text of more than"),
-        Example(#"{{ $x := "ab" }}{{ range 40 }}{{ $x = replace "a" $x $x }}{{ end }}"#, "a text of more than"),
+        Example(#"{{ repeat 99999999999 "x" }}"#, "the result is longer than 100000 bytes"),
+        Example(#"{{ repeat 9223372036854775807 "xyz" }}"#, "the result is longer than"),
+        Example(#"{{ indent 9223372036854775807 "x\ny" }}"#, "the result is longer than"),
+        Example(#"{{ indent 9223372036854775807 "x" }}"#, "the result is longer than"),
+        Example(#"{{ $x := "ab" }}{{ range 40 }}{{ $x = print $x $x }}{{ end }}"#, "the result is longer than"),
+        Example(#"{{ $x := "ab" }}{{ range 40 }}{{ $x = replace "a" $x $x }}{{ end }}"#, "the result is longer than"),
         Example(
             #"{{ $x := repeat 10000 "ab" }}{{ range 300 }}{{ $y := upper $x }}{{ end }}"#,
-            "makes more than 1000000 bytes"),
-        Example(#"{{ $x := list 1 }}{{ range 60 }}{{ $x = list $x $x }}{{ end }}{{ $x }}"#, "a text of more than"),
+            "generates more than 1000000 bytes"),
         Example(
-            #"{{ $x := list 1 }}{{ range 60 }}{{ $x = list $x $x }}{{ end }}{{ toJson $x }}"#, "a text of more than"),
+            #"{{ $x := list 1 }}{{ range 60 }}{{ $x = list $x $x }}{{ end }}{{ $x }}"#, "the result is longer than"),
+        Example(
+            #"{{ $x := list 1 }}{{ range 60 }}{{ $x = list $x $x }}{{ end }}{{ toJson $x }}"#,
+            "the result is longer than"),
         Example(
             #"{{ $x := list 1 }}{{ $y := list 1 }}{{ range 60 }}{{ $x = list $x $x }}{{ $y = list $y $y }}{{ end }}{{ deepEqual $x $y }}"#,
             "takes more than 20000 steps"),
@@ -42,8 +44,8 @@ import Testing
             "takes more than 20000 steps"),
         Example(
             #"{{ $x := list 1 }}{{ range 200 }}{{ $x = list $x }}{{ end }}{{ $x }}"#, "nested deeper than 100 levels"),
-        Example(#"{{ $d := dict }}{{ $_ := set $d "me" $d }}{{ $d }}"#, "or holds itself"),
-        Example(#"{{ $x := repeat 9000 "a" }}{{ wrapWith 1 $x $x }}"#, "a text of more than"),
+        Example(#"{{ $d := dict }}{{ $_ := set $d "me" $d }}{{ $d }}"#, "or contains itself"),
+        Example(#"{{ $x := repeat 9000 "a" }}{{ wrapWith 1 $x $x }}"#, "the result is longer than"),
         Example(#"{{ $x := repeat 90000 "a" }}{{ wrapWith 1 "-" $x }}"#, "takes more than 20000 steps"),
         Example(#"{{ $x := repeat 90000 "a" }}{{ range 50 }}{{ $y := sha1sum $x }}{{ end }}"#, "takes more than 20000"),
         Example(
@@ -68,7 +70,7 @@ import Testing
         var limits = Self.small
         // Written once, and made once.
         limits.workBytes = 30_000
-        #expect(problem(of: text, limits: limits).contains("makes more than 30000 bytes"))
+        #expect(problem(of: text, limits: limits).contains("generates more than 30000 bytes"))
     }
 
     @Test func `leave room for long texts`() throws {

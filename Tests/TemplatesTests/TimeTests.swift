@@ -67,7 +67,7 @@ import Testing
             #expect(try render("{{ mustToDate .layout .text }}", data) == expected)
             return
         }
-        #expect(problem(of: "{{ mustToDate .layout .text }}", data).contains("is not written as"))
+        #expect(problem(of: "{{ mustToDate .layout .text }}", data).contains("does not match the layout"))
     }
 
     @Test(arguments: [
@@ -87,11 +87,12 @@ import Testing
     }
 
     @Test func `of the present come from outside, or not at all`() throws {
-        #expect(problem(of: "{{ now }}").contains("`now` is not known to this version. It would give something else"))
+        #expect(
+            problem(of: "{{ now }}").contains("`now` is not supported by this version. Its result is not reproducible"))
         #expect(problem(of: #"{{ date "2006" "1560458379" }}"#).contains("argument 2 must be a time or the seconds"))
         #expect(
             problem(of: #"{{ dateInZone "2006" 0 "Asia/Tokyo" }}"#).contains(
-                "the time zone \"Asia/Tokyo\" is not known"))
+                "the time zone \"Asia/Tokyo\" is not supported"))
         var engine = TemplateEngine()
         engine.define("now", arguments: 0...0) { _ in .object(TemplateTime(seconds: 1_560_458_379)) }
         try engine.add(#"{{ now | date "2006-01-02" }}"#, as: "t")

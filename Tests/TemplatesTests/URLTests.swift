@@ -41,14 +41,14 @@ import Testing
     }
 
     @Test(arguments: [
-        Example(#"{{ urlParse "http://h/%zz" }}"#, "two hexadecimal digits must follow"),
-        Example(#"{{ urlParse "http://h:port/" }}"#, "the port of the URL is no number"),
+        Example(#"{{ urlParse "http://h/%zz" }}"#, "must be followed by two hexadecimal digits"),
+        Example(#"{{ urlParse "http://h:port/" }}"#, "the port of the URL is not a number"),
         Example(#"{{ urlParse "http://[::1/" }}"#, "a ] is missing"),
-        Example(#"{{ urlParse "http://a b/" }}"#, "a character that no host has"),
+        Example(#"{{ urlParse "http://a b/" }}"#, "the host of the URL contains an invalid character"),
         Example(#"{{ urlParse "http://a b@c/" }}"#, "a character that must be encoded"),
         Example(#"{{ urlParse ":a" }}"#, "the scheme of the URL is missing"),
-        Example(#"{{ urlParse "1a:b" }}"#, "can't hold a colon"),
-        Example(#"{{ urlParse "a\nb" }}"#, "can't hold control characters"),
+        Example(#"{{ urlParse "1a:b" }}"#, "can't contain a colon"),
+        Example(#"{{ urlParse "a\nb" }}"#, "can't contain control characters"),
         Example(#"{{ urlJoin (dict "host" 5) }}"#, "`host` must be a string, not int"),
     ])
     func `are refused with a reason`(_ example: Example) {

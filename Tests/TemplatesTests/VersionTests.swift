@@ -61,7 +61,7 @@ import Testing
     ])
     func `need a range that is one`(_ range: String) {
         let problem = problem(of: "{{ semverCompare .range \"1.2.3\" }}", ["range": .string(range)])
-        #expect(problem.contains("is no range of versions"), "\(problem)")
+        #expect(problem.contains("is not a version constraint"), "\(problem)")
     }
 
     @Test(arguments: [
@@ -70,6 +70,6 @@ import Testing
     ])
     func `are refused when they are none`(_ version: String) {
         let problem = problem(of: "{{ semver .version }}", ["version": .string(version)])
-        #expect(problem.contains("is no semantic version"), "\(problem)")
+        #expect(problem.contains("is not a semantic version"), "\(problem)")
     }
 }

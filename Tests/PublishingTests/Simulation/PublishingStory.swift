@@ -89,7 +89,7 @@ struct PublishingStory: Sendable {
         case nil:
             outcome = await run.run()
             let failure = outcome.failure ?? ""
-            let isExplained = !isCalm && failure.contains("Set the clock that is wrong")
+            let isExplained = !isCalm && failure.contains("Correct the wrong clock")
             world.require(outcome.failure == nil || isExplained, "\(name) failed: \(failure)")
         }
         guard outcome.failure == nil else { return [] }
