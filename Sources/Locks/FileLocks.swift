@@ -29,7 +29,7 @@ package struct FileLocks: PublishLock {
 
     private static func make(_ path: FilePath) throws {
         guard unsafe mkdir(path.string, 0o755) == 0 || errno == EEXIST else {
-            throw LockError("make the folder of locks \(path): \(Errno(rawValue: errno))")
+            throw LockError("create the lock directory \(path): \(Errno(rawValue: errno))")
         }
     }
 

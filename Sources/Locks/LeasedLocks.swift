@@ -27,7 +27,7 @@ package enum LockNews: Hashable, Sendable {
 }
 
 /// No answer, or one of no use.
-struct LockTrouble: Error, Hashable {
+struct LockTrouble: Error, Hashable, CustomStringConvertible {
     let reason: String
     /// The next answer would be the same.
     let isLasting: Bool
@@ -36,6 +36,8 @@ struct LockTrouble: Error, Hashable {
         self.reason = reason
         self.isLasting = isLasting
     }
+
+    var description: String { reason }
 }
 
 extension LeasedLocks {
@@ -63,7 +65,7 @@ extension LeasedLocks {
             }
             let now = start.duration(to: times.now()) - excused
             guard let next = tries.next(after: trouble == nil ? .heldByOther : .silence, at: now) else {
-                throw failure(name, trouble ?? LockTrouble("no answer"))
+                throw failure(name, trouble ?? LockTrouble("no response"))
             }
             if next.isNew { report(news(name, trouble)) }
             let waitStart = times.now()
@@ -89,16 +91,16 @@ extension LeasedLocks {
 
     private func news(_ name: String, _ trouble: LockTrouble?) -> LockNews {
         guard let trouble else { return .detail("Waiting for locked \"\(name)\"") }
-        return .warning("\(keeper) gives no locks: \(trouble.reason). It is asked for up to \(times.patience)")
+        return .warning("cannot acquire a lock from \(keeper): \(trouble.reason). Retrying for up to \(times.patience)")
     }
 
     private func failure(_ name: String, _ trouble: LockTrouble) -> LockError {
         let advice =
             isMesh && !trouble.isLasting
-            ? "`weft mesh status` shows how its voters are: build again when they are well"
-            : "Everybody who publishes to the repo has to use one --synchronization: set it right, or start what it names, "
-                + "and build again"
-        return LockError("\(keeper) gave no lock, so nothing is published: \(trouble.reason). \(advice)")
+            ? "Check the voters with `weft mesh status`, and build again when they are healthy"
+            : "All builds that publish to the repo must use the same --synchronization: correct it, or start that "
+                + "server, and build again"
+        return LockError("cannot acquire a lock from \(keeper), so nothing is published: \(trouble.reason). \(advice)")
     }
 }
 
@@ -165,7 +167,7 @@ private final class KeptLease<Keeper: LeasedLocks>: HeldLock {
             try await released.value
         } catch {
             locks.report(
-                .detail("the lock \"\(handle.lockName)\" was not given back, and ends by itself in 10 s: \(error)"))
+                .detail("the lock \"\(handle.lockName)\" was not released, and expires in 10 s: \(error)"))
         }
     }
 }

@@ -33,7 +33,7 @@ package struct LockServer: Sendable {
     func newClientID() async throws -> String {
         let (answer, _) = try await ask(ClientIDAnswer.self, "new-client-id", [String: String](), Self.answerTime)
         guard answer.err.isEmpty, ClientID.isName(answer.clientID) else {
-            throw LockTrouble("it gave no client id: \(LockExchange.shown(Array(answer.err.utf8)))")
+            throw LockTrouble("it returned no client id: \(LockExchange.shown(Array(answer.err.utf8)))")
         }
         return answer.clientID
     }
@@ -67,7 +67,7 @@ package struct LockServer: Sendable {
     }
 
     private static func trouble(_ answer: LockAnswer) -> LockTrouble {
-        LockTrouble(answer.err.isEmpty ? "it gave another lock" : LockExchange.shown(Array(answer.err.utf8)))
+        LockTrouble(answer.err.isEmpty ? "it returned a different lock" : LockExchange.shown(Array(answer.err.utf8)))
     }
 
     private static func path(_ verb: LockVerb, _ client: String) -> String { client + "/locker/" + verb.rawValue }
@@ -78,7 +78,7 @@ package struct LockServer: Sendable {
         check: (Written) throws -> Void = { _ in }
     ) async throws -> (Written, address: String) {
         let sent = Array(try JSONEncoder().encode(body))
-        var trouble = LockTrouble("none of its voters answers")
+        var trouble = LockTrouble("none of its voters responds")
         for address in try await addresses.all() {
             do {
                 let answer = try await ask(type, at: address + "/" + path, sent, limit)
@@ -103,6 +103,6 @@ package struct LockServer: Sendable {
         guard answer.status == 200 else { throw answer.trouble }
         do {
             return try JSONDecoder().decode(type, from: Data(answer.body))
-        } catch { throw LockTrouble("it is no lock server: \(answer.text)", isLasting: true) }
+        } catch { throw LockTrouble("it is not a lock server: \(answer.text)", isLasting: true) }
     }
 }

@@ -24,7 +24,8 @@ package enum SynchronizationAddress: Hashable, Sendable {
             self = .server(try Self.serverAddress(text, scheme))
         } else {
             throw LockError(
-                "it is none of :local, mesh, http://HOST:PORT, https://HOST:PORT and kubernetes://NAMESPACE[:CONTEXT][@CONFIG]"
+                "expected :local, mesh, http://HOST:PORT, https://HOST:PORT or "
+                    + "kubernetes://NAMESPACE[:CONTEXT][@CONFIG]"
             )
         }
     }
@@ -35,7 +36,7 @@ package enum SynchronizationAddress: Hashable, Sendable {
         let rest = address.dropFirst(scheme.count)
         guard let first = rest.first, !"/:".contains(first),
             rest.utf8.allSatisfy({ (0x21...0x7E).contains($0) }), !rest.contains(where: { "?#@\\\"<>".contains($0) })
-        else { throw LockError("an address of a server is http://HOST:PORT, without a name, password or query") }
+        else { throw LockError("a server address must be http://HOST:PORT, without a user name, password or query") }
         return String(address)
     }
 }

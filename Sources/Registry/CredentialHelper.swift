@@ -18,16 +18,16 @@ struct CredentialHelper {
     func credential(for host: String) async throws -> Credential? {
         guard !name.isEmpty, name.utf8.allSatisfy(Self.isNameByte) else {
             throw CredentialError.helper(
-                name: name, reason: "its name may hold letters, digits, dashes, dots and underscores")
+                name: name, reason: "its name may contain only letters, digits, dashes, dots and underscores")
         }
         let (status, output) = try await withTimeout(asking: host)
         guard status.isSuccess else {
             // The words that docker's client library compares with.
             if output.contains("credentials not found in native keychain") { return nil }
-            throw CredentialError.helper(name: name, reason: "it ended with \(status)")
+            throw CredentialError.helper(name: name, reason: "it failed with \(status)")
         }
         guard let answer = try? JSONDecoder().decode(HelperAnswer.self, from: Data(output.utf8)) else {
-            throw CredentialError.helper(name: name, reason: "its answer isn't JSON with Username and Secret")
+            throw CredentialError.helper(name: name, reason: "its output isn't JSON with Username and Secret")
         }
         guard !answer.secret.isEmpty else { return nil }
         return answer.username == Self.tokenUser
@@ -37,7 +37,7 @@ struct CredentialHelper {
     private func withTimeout(asking host: String) async throws -> (TerminationStatus, String) {
         let (name, timeout) = (name, timeout)
         return try await Deadline.within(
-            timeout, otherwise: CredentialError.helper(name: name, reason: "it took longer than \(timeout)")
+            timeout, otherwise: CredentialError.helper(name: name, reason: "it timed out after \(timeout)")
         ) {
             do {
                 let result = try await run(

@@ -75,8 +75,8 @@ package enum CredentialError: Error, CustomStringConvertible {
         case .unreadable(let file, let reason):
             "\(file): can't read credentials: \(reason). Correct the file or log in again with \"docker login\"."
         case .helper(let name, let reason):
-            "The credential helper docker-credential-\(PrintableText.escaped(name)) gave nothing: \(reason). "
-                + "Install it, or remove it from Docker's config.json."
+            "The credential helper docker-credential-\(PrintableText.escaped(name)) failed: \(reason). Install it, "
+                + "or remove it from Docker's config.json."
         }
     }
 }

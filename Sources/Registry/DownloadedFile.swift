@@ -10,7 +10,7 @@ package struct DownloadError: Error, Hashable, CustomStringConvertible {
     package var description: String {
         switch code {
         case .noSpace, .diskQuotaExceeded:
-            "cannot \(action) \(path): no space is left on the disk; free some and build again"
+            "cannot \(action) \(path): no space is left on the disk; free disk space and build again"
         default: "cannot \(action) \(path): \(code.description)"
         }
     }
@@ -29,7 +29,7 @@ final class DownloadedFile {
         do {
             file = try FileDescriptor.open(
                 path, .writeOnly, options: [.create, .exclusiveCreate, .closeOnExec], permissions: [.ownerReadWrite])
-        } catch { throw Self.failure(error, "make the file", path) }
+        } catch { throw Self.failure(error, "create the file", path) }
     }
 
     deinit { if isOpen { try? file.close() } }

@@ -87,7 +87,7 @@ final class HTTPExchange: Sendable {
         prepared.content = request.body.content
         prepared.proxy = try routes.proxy(for: request.address, asked)
         logger.debug(
-            "asking a registry",
+            "registry request",
             metadata: ["method": "\(request.method)", "address": "\(request.address)"])
         do {
             let sent = now()
@@ -95,7 +95,7 @@ final class HTTPExchange: Sendable {
             clocks[request.address] = ClockReading(sent: sent, received: now(), response.headers)
             let status = response.status
             logger.debug(
-                "a registry answered", metadata: ["address": "\(request.address)", "status": "\(status)"])
+                "registry response", metadata: ["address": "\(request.address)", "status": "\(status)"])
             return Answer(status: status, headers: response.headers, body: response.body, address: request.address)
         } catch let failure as ClientFailure where failure.isPermanent {
             throw RegistryError(.unusable, asked, reason: "\(failure)")
@@ -107,10 +107,10 @@ final class HTTPExchange: Sendable {
     /// The whole body, at most `bytesMax` and within the time for documents.
     func collect(_ answer: Answer, bytesMax: Int, _ asked: Asked) async throws -> [UInt8] {
         let tooLarge = RegistryError(
-            .tooLarge, asked, status: answer.status, reason: "the answer has more than \(bytesMax) bytes")
+            .tooLarge, asked, status: answer.status, reason: "the response has more than \(bytesMax) bytes")
         if let length = answer.contentLength, length > Int64(bytesMax) { throw tooLarge }
         return try await Deadline.within(
-            timeouts.document, otherwise: LinkFailure(reason: "the answer didn't end within \(timeouts.document)")
+            timeouts.document, otherwise: LinkFailure(reason: "the response timed out after \(timeouts.document)")
         ) {
             let bytes: [UInt8]?
             do {
@@ -125,6 +125,6 @@ final class HTTPExchange: Sendable {
 
     /// Reads a short rest, so that the connection can be used again; a long one is cut.
     func discard(_ answer: Answer) async {
-        _ = try? await collect(answer, bytesMax: Refusal.bytesMax, Asked(what: "read the rest of an answer", host: ""))
+        _ = try? await collect(answer, bytesMax: Refusal.bytesMax, Asked(what: "read the rest of a response", host: ""))
     }
 }

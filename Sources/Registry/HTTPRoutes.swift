@@ -24,9 +24,9 @@ struct HTTPRoutes: Sendable {
         case .unusable:
             throw RegistryError(
                 .unusable, asked,
-                reason: "the proxy that \(address.scheme.rawValue.uppercased())_PROXY names can't be used",
-                advice: "It has to be http://[USER:PASSWORD@]HOST:PORT or socks5://HOST:PORT; "
-                    + "NO_PROXY names hosts that are reached without it.")
+                reason: "the proxy in \(address.scheme.rawValue.uppercased())_PROXY is invalid",
+                advice: "It has to be http://[USER:PASSWORD@]HOST:PORT or socks5://HOST:PORT; NO_PROXY lists hosts "
+                    + "that bypass it.")
         }
     }
 }

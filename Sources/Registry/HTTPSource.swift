@@ -61,12 +61,12 @@ package struct HTTPSource: Sendable {
 
     /// The whole file, begun anew whenever its connection is lost.
     private func fetch(_ request: Request, into target: DownloadedFile, _ asked: Asked) async throws -> File {
-        try await client.configuration.repeating("a server answered with a passing error", asked) {
+        try await client.configuration.repeating("a server returned a transient error", asked) {
             let answer = try await client.exchange.send(request, asked)
             guard answer.status == 200 else {
                 await client.exchange.discard(answer)
                 let kind: RegistryError.Kind = answer.status == 404 ? .notFound : .refused
-                let error = RegistryError(kind, asked, status: answer.status, reason: "the server refused")
+                let error = RegistryError(kind, asked, status: answer.status, reason: "the server rejected the request")
                 return .refused(error, .init(status: answer.status, answer.headers))
             }
             if let length = answer.contentLength, length > target.bytesMax { throw target.tooLarge(asked) }

@@ -27,9 +27,9 @@ struct LinkFailure: Error {
     func error(_ asked: Asked) -> RegistryError {
         let advice: String? =
             switch tls {
-            case .notSpoken: "If it speaks plain HTTP on purpose, allow that with --insecure-registry."
+            case .notSpoken: "If it uses plain HTTP on purpose, allow that with --insecure-registry."
             case .notTrusted:
-                "Add its authority to the system's certificates, or allow it with --skip-tls-verify-registry."
+                "Add its CA to the system's certificates, or allow it with --skip-tls-verify-registry."
             case .none: nil
             }
         return RegistryError(.unreachable, asked, reason: reason, advice: advice)

@@ -18,7 +18,7 @@ struct Redirect {
         }
         guard let location = answer.header("location"), let target = request.address.resolving(location) else {
             throw RegistryError(
-                .unusable, asked, status: answer.status, reason: "it redirects to no http or https address")
+                .unusable, asked, status: answer.status, reason: "it redirects to a URL that isn't http or https")
         }
         guard request.address.scheme == .http || target.scheme == .https || request.mayLeaveTLS else {
             throw RegistryError(

@@ -54,14 +54,14 @@ struct Refusal {
     private func reason(_ kind: RegistryError.Kind, _ asked: Asked) -> String {
         let usual =
             switch kind {
-            case .unauthorized: "it asks for credentials, or doesn't accept those it got"
-            case .forbidden: "these credentials may not do it"
-            case .notFound: "there is none"
+            case .unauthorized: "authentication required, or the credentials were rejected"
+            case .forbidden: "permission denied for these credentials"
+            case .notFound: "not found"
             case .broken: asked.isForBlob ? "a part of the image is missing or damaged" : "the image is damaged"
-            case .tooLarge: "it is larger than the registry takes"
-            case .refused where status == 405: "it does that for nobody: perhaps it is read-only"
+            case .tooLarge: "it exceeds the registry's size limit"
+            case .refused where status == 405: "method not allowed: the registry may be read-only"
             case .rateLimited: "too many requests"
-            default: "the registry refused"
+            default: "the registry rejected the request"
             }
         let own = [codes.joined(separator: ", "), message].filter { !$0.isEmpty }.joined(separator: ": ")
         return own.isEmpty ? usual : "\(usual): \(own)"
@@ -70,7 +70,7 @@ struct Refusal {
     private func advice(_ kind: RegistryError.Kind, _ asked: Asked) -> String? {
         switch kind {
         case .unauthorized: "Add credentials with \"docker login \(asked.host)\"."
-        case .forbidden: "Ask for the right, or log in as somebody who has it with \"docker login \(asked.host)\"."
+        case .forbidden: "Request access, or log in as a user that has it with \"docker login \(asked.host)\"."
         case .rateLimited: "Wait, log in with \"docker login \(asked.host)\", or use a mirror."
         case .unavailable: "Try again later."
         default: nil

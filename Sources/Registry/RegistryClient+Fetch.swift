@@ -30,7 +30,7 @@ private struct BlobReceipt: ~Copyable {
         guard let hasher = hasher.take() else { return }
         let actual = BlobDigest(finishing: hasher)
         guard actual == digest else {
-            throw RegistryError(.broken, asked, reason: "the bytes that came have the digest \(actual)")
+            throw RegistryError(.broken, asked, reason: "the received content has the digest \(actual)")
         }
     }
 }
@@ -45,14 +45,14 @@ private struct BlobLoss {
 extension RegistryClient {
     /// True when `repository` has the blob.
     package func blobExists(_ digest: BlobDigest, of repository: RepositoryName) async throws -> Bool {
-        let asked = Asked(what: "ask for the blob \(digest) of \(repository)", host: repository.registry)
+        let asked = Asked(what: "check for the blob \(digest) of \(repository)", host: repository.registry)
         let endpoint = try await endpoint(repository.registry, asked)
         return try await hasBlob(digest, repository, endpoint, Scope(repository.path, .pull), asked)
     }
 
     /// The blob's size in bytes as the registry says; nil when `repository` has no such blob.
     package func blobSize(_ digest: BlobDigest, of repository: RepositoryName) async throws -> Int64? {
-        let asked = Asked(what: "ask for the size of the blob \(digest) of \(repository)", host: repository.registry)
+        let asked = Asked(what: "get the size of the blob \(digest) of \(repository)", host: repository.registry)
         return try await reading(repository, asked) { endpoint in
             let answer = try await perform(
                 Self.blobRequest(.head, digest, repository, endpoint), endpoint, Scope(repository.path, .pull), asked,
@@ -60,7 +60,8 @@ extension RegistryClient {
             await exchange.discard(answer)
             guard answer.status != 404 else { return nil }
             guard let size = answer.contentLength, (0...Descriptor.sizeMax).contains(size) else {
-                throw RegistryError(.unusable, asked, status: answer.status, reason: "it does not say how large it is")
+                throw RegistryError(
+                    .unusable, asked, status: answer.status, reason: "the response has no content length")
             }
             return size
         }
@@ -96,7 +97,7 @@ extension RegistryClient {
     ) async throws {
         let asked = Asked(what: "get the blob \(digest) of \(repository)", host: repository.registry, isForBlob: true)
         guard (0...Descriptor.sizeMax).contains(size), (0...size).contains(offset) else {
-            throw RegistryError(.unusable, asked, reason: "there is no byte \(offset) in \(size) bytes")
+            throw RegistryError(.unusable, asked, reason: "the offset \(offset) is beyond its \(size) bytes")
         }
         var receipt = BlobReceipt(digest, size: size, offset: offset)
         guard offset < size else { return try receipt.verify(asked) }
@@ -141,7 +142,7 @@ extension RegistryClient {
                 let delay = plan.delay(afterBringing: brought, jitter: configuration.jitter())
             else { throw loss.failure.error(asked) }
             try await configuration.pause(
-                delay, "a blob's connection was lost, resuming", asked, loss.failure.reason)
+                delay, "a blob download was interrupted, resuming", asked, loss.failure.reason)
         }
         try receipt.verify(asked)
     }
@@ -185,7 +186,7 @@ extension RegistryClient {
             guard range.hasPrefix("bytes \(receipt.received)-") else {
                 throw RegistryError(
                     .unusable, asked, status: 206,
-                    reason: "asked for byte \(receipt.received), it sends \(PrintableText.quoted(range))")
+                    reason: "requested a range from byte \(receipt.received), but got \(PrintableText.quoted(range))")
             }
             skipped = 0
         } else {

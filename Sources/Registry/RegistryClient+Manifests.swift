@@ -64,7 +64,7 @@ extension RegistryClient {
     /// The digest that the registry claims for `target`, without the bytes: good for comparing, not for trusting.
     /// Where it claims none, the manifest is fetched and its digest computed.
     package func manifestDigest(_ target: ManifestTarget, of repository: RepositoryName) async throws -> BlobDigest {
-        let asked = Asked(what: "ask for the manifest \(target) of \(repository)", host: repository.registry)
+        let asked = Asked(what: "check for the manifest \(target) of \(repository)", host: repository.registry)
         try check(target, asked)
         let endpoint = try await endpoint(repository.registry, asked)
         let answer = try await perform(
@@ -76,7 +76,7 @@ extension RegistryClient {
         }
         if case .digest(let wanted) = target, wanted != digest {
             throw RegistryError(
-                .broken, asked, status: answer.status, reason: "the registry says that its digest is \(digest)")
+                .broken, asked, status: answer.status, reason: "the registry reports its digest as \(digest)")
         }
         return digest
     }
@@ -89,7 +89,7 @@ extension RegistryClient {
         let asked = Asked(what: "put the manifest \(target) into \(repository)", host: repository.registry)
         try check(target, asked)
         if case .digest(let wanted) = target, wanted != document.digest {
-            throw RegistryError(.unusable, asked, reason: "the bytes have the digest \(document.digest)")
+            throw RegistryError(.unusable, asked, reason: "the content has the digest \(document.digest)")
         }
         let endpoint = try await endpoint(repository.registry, asked)
         var request = Request(.put, endpoint.api("\(repository.path)/manifests/\(target)"))
@@ -100,7 +100,7 @@ extension RegistryClient {
         if let claimed = answer.header("Docker-Content-Digest"), claimed != document.digest.description {
             throw RegistryError(
                 .broken, asked, status: answer.status,
-                reason: "the registry stored something else (\(PrintableText.escaped(claimed)))")
+                reason: "the registry stored it under a different digest (\(PrintableText.escaped(claimed)))")
         }
         return document.digest
     }
@@ -115,7 +115,7 @@ extension RegistryClient {
         do {
             return try await putManifest(document, at: target, of: repository)
         } catch let error as RegistryError where error.isForUnknownBlob {
-            configuration.logger.info("blobs of a manifest are pushed again", metadata: ["reason": "\(error)"])
+            configuration.logger.info("pushing the blobs of a manifest again", metadata: ["reason": "\(error)"])
             for blob in Self.blobs(of: document, named: error.unknownBlobs) { try await push(blob) }
             return try await putManifest(document, at: target, of: repository)
         }

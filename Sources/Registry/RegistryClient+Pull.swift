@@ -53,7 +53,7 @@ extension RegistryClient {
         } catch let error as RegistryError where error.isNotFound {
             throw RegistryError(
                 .broken, asked, status: error.status, codes: error.codes,
-                reason: "its index names the manifest \(entry.digest), and there is none")
+                reason: "its index references the manifest \(entry.digest), which was not found")
         }
         let document = try ManifestDocument(fetched.bytes, contentType: fetched.mediaType ?? entry.mediaType)
         guard case .image(let manifest) = document, manifest.mediaType == entry.mediaType,

@@ -76,7 +76,7 @@ extension RegistryClient {
     ) async throws -> BlobPush {
         let asked = Asked(what: "push the blob \(digest) to \(repository)", host: repository.registry)
         guard (0...Descriptor.sizeMax).contains(size) else {
-            throw RegistryError(.unusable, asked, reason: "\(size) bytes aren't a blob's size")
+            throw RegistryError(.unusable, asked, reason: "invalid blob size \(size)")
         }
         let endpoint = try await endpoint(repository.registry, asked)
         let origin = other.flatMap { $0.registry == repository.registry && $0 != repository ? $0.path : nil }
@@ -131,7 +131,7 @@ extension RegistryClient {
             return UploadSession(location: try location(answer, upload))
         } catch let error as RegistryError where (400..<500).contains(error.status ?? 0) {
             // The registry, or its token server: who may not read there may still push here.
-            configuration.logger.info("a mount was refused", metadata: ["reason": "\(error)"])
+            configuration.logger.info("a cross-repository blob mount was rejected", metadata: ["reason": "\(error)"])
             return try await begin(upload)
         }
     }
@@ -162,7 +162,7 @@ extension RegistryClient {
             session.location = try location(answer, upload)
             session.offset = Self.end(answer) ?? upload.size
             guard session.offset == upload.size else {
-                throw LinkFailure(reason: "the registry took \(session.offset) of \(upload.size) bytes")
+                throw LinkFailure(reason: "the registry accepted \(session.offset) of \(upload.size) bytes")
             }
         }
         var put = Request(.put, session.location.adding("digest", upload.digest.description))
@@ -199,7 +199,7 @@ extension RegistryClient {
             location.scheme == .https || upload.endpoint.address.scheme == .http
         else {
             throw RegistryError(
-                .unusable, upload.asked, status: answer.status, reason: "it doesn't say where to upload to")
+                .unusable, upload.asked, status: answer.status, reason: "the response has no upload location")
         }
         return location
     }

@@ -8,7 +8,7 @@ extension RegistryClient {
     /// All that refers to `subject` in `repository`, in the registry's order and each as it came; what no manifest can be is
     /// left out. Nothing refers to it where the repository is unknown.
     package func referrers(of subject: BlobDigest, in repository: RepositoryName) async throws -> [Referrer] {
-        let asked = Asked(what: "list what refers to \(subject) in \(repository)", host: repository.registry)
+        let asked = Asked(what: "list the referrers of \(subject) in \(repository)", host: repository.registry)
         do {
             return try await listedReferrers(of: subject, repository, asked)
         } catch let error as RegistryError where error.status == 404 {
@@ -33,12 +33,12 @@ extension RegistryClient {
             byteCount += bytes.count
             guard let page = try referrers(bytes, asked) else {
                 throw RegistryError(
-                    .unusable, asked, status: answer.status, reason: "the answer isn't an index of manifests")
+                    .unusable, asked, status: answer.status, reason: "the response isn't an image index")
             }
             found += page
             guard let next = try nextPage(answer, endpoint, asked) else { return found }
             guard !seen.contains(next) else {
-                throw RegistryError(.unusable, asked, reason: "its pages lead back to themselves")
+                throw RegistryError(.unusable, asked, reason: "its pagination loops")
             }
             guard seen.count < configuration.bounds.referrerPagesMax else {
                 throw RegistryError(.tooLarge, asked, reason: "there are more than \(seen.count) pages")

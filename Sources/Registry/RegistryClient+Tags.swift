@@ -28,13 +28,13 @@ extension RegistryClient {
             guard tags.count + stringCount <= tagsMax + Self.otherStringsMax else { throw tooMany(asked, seen.count) }
             guard let written = try? JSONDecoder().decode(WrittenTags.self, from: Data(bytes)) else {
                 throw RegistryError(
-                    .unusable, asked, status: answer.status, reason: "the answer isn't a JSON list of tags")
+                    .unusable, asked, status: answer.status, reason: "the response isn't a JSON list of tags")
             }
             tags += (written.tags ?? []).filter { ImageReference.isTag($0) }
             guard tags.count <= tagsMax else { throw tooMany(asked, seen.count) }
             guard let next = try nextPage(answer, endpoint, asked) else { return tags }
             guard !seen.contains(next) else {
-                throw RegistryError(.unusable, asked, reason: "its pages of tags lead back to themselves")
+                throw RegistryError(.unusable, asked, reason: "its tag pagination loops")
             }
             guard seen.count < configuration.bounds.tagPagesMax else { throw tooMany(asked, seen.count) }
             page = next

@@ -33,7 +33,7 @@ package final class RegistryClient: Sendable {
 
     /// How far our clock is from that of the repository's registry, as its last answer said; nil when none said it.
     package func clockReading(of repository: RepositoryName) async throws -> ClockReading? {
-        let asked = Asked(what: "ask for the time", host: repository.registry)
+        let asked = Asked(what: "get the time", host: repository.registry)
         return exchange.clocks[try await endpoint(repository.registry, asked).address]
     }
 
@@ -84,7 +84,7 @@ package final class RegistryClient: Sendable {
     func passOver(_ mirror: String, _ error: RegistryError) {
         if [.unreachable, .unavailable, .rateLimited].contains(error.kind) { rests.begin(mirror) }
         configuration.logger.info(
-            "a mirror didn't serve", metadata: ["mirror": "\(mirror)", "reason": "\(error)"])
+            "a mirror request failed", metadata: ["mirror": "\(mirror)", "reason": "\(error)"])
     }
 
     /// Sends `request` until it is answered with success or with a status in `accepting`.
@@ -117,7 +117,7 @@ package final class RegistryClient: Sendable {
         _ endpoint: Endpoint, _ asked: Asked, _ attempt: () async throws -> Attempt<Value>
     ) async throws -> Value {
         try await configuration.patience(with: endpoint).repeating(
-            "a registry answered with a passing error", asked, attempt)
+            "a registry returned a transient error", asked, attempt)
     }
 
     /// One sending of `request`, repeated only to authorize it: at most `authorizationRoundsMax` times.

@@ -62,5 +62,5 @@ struct SourceFailure: Error {
 struct ShortSource: Error, CustomStringConvertible {
     let offset: Int64
 
-    var description: String { "The blob that is pushed ends early: nothing to read at byte \(offset)." }
+    var description: String { "The blob being pushed is truncated: no data at byte \(offset)." }
 }

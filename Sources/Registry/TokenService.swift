@@ -50,7 +50,7 @@ struct TokenService: Sendable {
         prepared.headers[.accept] = "application/json"
         let request = prepared
         let patient = configuration.patience(with: question.endpoint)
-        return try await patient.repeating("a token server answered with a passing error", asking) {
+        return try await patient.repeating("a token server returned a transient error", asking) {
             let answer = try await exchange.send(request, asking)
             if request.method == .post, (300..<400).contains(answer.status) {
                 throw RegistryError(
@@ -70,7 +70,7 @@ struct TokenService: Sendable {
         guard let realm = WebAddress(question.realm) else {
             throw RegistryError(
                 .unusable, asked, status: 401,
-                reason: "it names \(PrintableText.quoted(question.realm)) as its token server")
+                reason: "its token server \(PrintableText.quoted(question.realm)) is invalid")
         }
         let isSafe =
             registry.scheme == .https
@@ -78,8 +78,8 @@ struct TokenService: Sendable {
         guard isSafe else {
             throw RegistryError(
                 .unauthorized, asked, status: 401,
-                reason: "it names \(PrintableText.quoted(realm.description)) as its token server, "
-                    + "and credentials aren't sent there",
+                reason: "its token server is \(PrintableText.quoted(realm.description)), and credentials aren't sent "
+                    + "there",
                 advice: registry.scheme == .https
                     ? "The token server has to use https." : "The token server has to be on the registry's own host.")
         }
@@ -126,7 +126,7 @@ struct TokenService: Sendable {
         let text = written?.token.flatMap { $0.isEmpty ? nil : $0 } ?? written?.accessToken ?? ""
         // What isn't printable could end the header and begin another.
         guard (1...tokenBytesMax).contains(text.utf8.count), text.utf8.allSatisfy({ (0x21...0x7E).contains($0) }) else {
-            throw RegistryError(.unusable, asking, status: 200, reason: "its answer holds no token")
+            throw RegistryError(.unusable, asking, status: 200, reason: "its response contains no token")
         }
         let named = Duration.seconds(min(max(written?.expiresIn ?? 0, 0), 1 << 32))
         let lifetime = min(max(named, lifetimeUsual), lifetimeMax)

@@ -113,7 +113,8 @@ private func expanded(
         let error = #expect(throws: DockerfileError.self) { try raw.expanded(with: Expander(), ["T": "bund"]) }
         #expect(
             error?.description
-                == "D:2:1: can't parse the mount \"type=$T,target=/c\": unsupported mount type \"bund\" (did you mean bind?)"
+                == "D:2:1: can't parse the mount \"type=$T,target=/c\": "
+                + "unsupported mount type \"bund\" (did you mean bind?)"
         )
     }
 }

@@ -632,5 +632,5 @@ def test_proxies(world):
     assert any(line.startswith('PUT http://registry.test:5000/v2/plain/') for line in proxy.seen), proxy.seen
     assert not any(registry.host in line for line in proxy.seen), 'this host is reached by a proxy'
     wrong = {**variables, 'HTTPS_PROXY': proxy.address('a-wrong-secret')}
-    run = world.fails(project, 'build', '--repo=registry.test/other', env=wrong, says='the proxy asks for a name')
+    run = world.fails(project, 'build', '--repo=registry.test/other', env=wrong, says='the proxy requires authentication')
     assert 'a-wrong-secret' not in run.all, run

@@ -256,7 +256,7 @@ private final class CountingCredentials: CredentialSource {
         }) { server in
             try await withClient(configuration(server.host)) { client in
                 let error = try await registryError { try await client.ping(server.host) }
-                #expect(error?.reason == "its answer holds no token")
+                #expect(error?.reason == "its response contains no token")
             }
         }
     }

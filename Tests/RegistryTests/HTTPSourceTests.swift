@@ -132,14 +132,14 @@ import Testing
             try await withClient { client in
                 let path = FilePath("/nonexistent/x")
                 await #expect(
-                    throws: DownloadError(action: "make the file", path: path.string, code: .noSuchFileOrDirectory)
+                    throws: DownloadError(action: "create the file", path: path.string, code: .noSuchFileOrDirectory)
                 ) {
                     try await HTTPSource(sharing: client).fetch("http://\(server.host)/x", into: path)
                 }
             }
         }
         let full = DownloadError(action: "write", path: "/a", code: .noSpace)
-        #expect(full.description == "cannot write /a: no space is left on the disk; free some and build again")
+        #expect(full.description == "cannot write /a: no space is left on the disk; free disk space and build again")
     }
 
     @Test func `that aren't there say so`() async throws {

@@ -95,7 +95,7 @@ private func part(_ range: Range<Int>, of status: Int = 206) -> Reply {
     @Test func `that sends other bytes are refused`() async throws {
         let result = try await fetch { _, _ in .answer(200, [:], [UInt8](repeating: 7, count: 200_000)) }
         #expect(result.error?.isBroken == true)
-        #expect(result.error?.description.contains("the bytes that came have the digest sha256:") == true)
+        #expect(result.error?.description.contains("the received content has the digest sha256:") == true)
     }
 
     @Test func `that lies about the length are refused`() async throws {
@@ -243,7 +243,7 @@ private func part(_ range: Range<Int>, of status: Int = 206) -> Reply {
         configuration.bounds.attemptsMax = 2
         let error = try await get(.tag("v"), configuration, .silence)
         #expect(error?.kind == .unreachable)
-        #expect(error?.reason == "no answer in time")
+        #expect(error?.reason == "timed out waiting for a response")
     }
 
     @Test func `that never end are given up`() async throws {
@@ -346,7 +346,7 @@ private func part(_ range: Range<Int>, of status: Int = 206) -> Reply {
 
     @Test func `that turn in circles are refused`() async throws {
         let result = try await list { _, _ in .json(200, #"{"tags":["a"]}"#, ["Link": #"<?last=a>; rel="next""#]) }
-        #expect(result.error?.reason == "its pages of tags lead back to themselves")
+        #expect(result.error?.reason == "its tag pagination loops")
     }
 
     @Test func `that lead to another host are refused`() async throws {

@@ -69,7 +69,7 @@ import Testing
             try await withClient(configuration) { client in
                 let error = try await registryError { try await client.ping(server.proxiedHost) }
                 #expect(error?.kind == .unusable)
-                #expect(error?.reason == "the proxy that HTTPS_PROXY names can't be used")
+                #expect(error?.reason == "the proxy in HTTPS_PROXY is invalid")
                 #expect(clock.sleeps.isEmpty)
             }
         }

@@ -168,7 +168,7 @@ private final class Counter: Sendable {
                 let failure = await #expect(throws: LinkFailure.self) {
                     try await client.exchange.send(later, Asked(what: "x", host: "x"))
                 }
-                #expect(failure?.reason == "no answer in time")
+                #expect(failure?.reason == "timed out waiting for a response")
                 timeouts.add()
                 #expect(try await way == .uploaded)
                 #expect(server.requests.count { $0.method == "PUT" } == 1)

@@ -109,7 +109,7 @@ private func tags(
         try await withClient { client in
             let error = try await registryError { try await client.ping("127.0.0.1:\(port)") }
             #expect(error?.kind == .unreachable)
-            #expect(error?.reason == "no connection: refused")
+            #expect(error?.reason == "connection refused")
         }
     }
 

@@ -72,7 +72,7 @@ package struct ConfigMapLocks: PublishLock, LeasedLocks {
             try await ContinuousClock().sleep(for: pause)
             pause = min(pause * 2, Self.longestPause)
         }
-        throw LockTrouble("others changed the ConfigMap \(map) \(Self.triesMax) times in a row")
+        throw LockTrouble("updating the ConfigMap \(map) conflicted \(Self.triesMax) times in a row")
     }
 
     private static func record(_ text: String?, _ name: String) throws -> LeaseRecord? {

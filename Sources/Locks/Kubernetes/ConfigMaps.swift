@@ -25,11 +25,11 @@ struct ConfigMaps: Sendable {
         var made = try await ask(.post, path, own)
         if made.status == 404 {
             let space = try await ask(.post, "/api/v1/namespaces", Self.object("Namespace", namespace))
-            guard Self.isMade(space) else { throw trouble(space, "make the namespace \(namespace)") }
+            guard Self.isMade(space) else { throw trouble(space, "create the namespace \(namespace)") }
             made = try await ask(.post, path, own)
         }
-        guard Self.isMade(made) else { throw trouble(made, "make the ConfigMap \(name)") }
-        guard let map = try await read(name) else { throw LockTrouble("the ConfigMap \(name) went away") }
+        guard Self.isMade(made) else { throw trouble(made, "create the ConfigMap \(name)") }
+        guard let map = try await read(name) else { throw LockTrouble("the ConfigMap \(name) was deleted") }
         return map
     }
 
@@ -39,7 +39,7 @@ struct ConfigMaps: Sendable {
         switch answer.status {
         case 200, 201: return true
         case 404, 409: return false
-        default: throw trouble(answer, "change the ConfigMap \(name)")
+        default: throw trouble(answer, "update the ConfigMap \(name)")
         }
     }
 
@@ -51,7 +51,7 @@ struct ConfigMaps: Sendable {
         guard answer.status == 200 else { throw trouble(answer, "read the ConfigMap \(name)") }
         do {
             return try JSONDecoder().decode(AnyJSON.self, from: Data(answer.body))
-        } catch { throw LockTrouble("it is no API of Kubernetes: \(answer.text)", isLasting: true) }
+        } catch { throw LockTrouble("it is not a Kubernetes API: \(answer.text)", isLasting: true) }
     }
 
     private static func object(_ kind: String, _ name: String) -> AnyJSON {
@@ -64,7 +64,7 @@ struct ConfigMaps: Sendable {
     private func trouble(_ answer: LockExchange.Answer, _ what: String) -> LockTrouble {
         if answer.status == 401 { token.forget() }
         let trouble = answer.trouble
-        return LockTrouble("it did not let this build \(what): \(trouble.reason)", isLasting: trouble.isLasting)
+        return LockTrouble("permission denied to \(what): \(trouble.reason)", isLasting: trouble.isLasting)
     }
 
     private func ask(_ method: HTTPRequest.Method, _ path: String, _ body: AnyJSON?) async throws -> LockExchange.Answer

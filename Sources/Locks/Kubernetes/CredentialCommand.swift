@@ -23,7 +23,7 @@ struct CredentialCommand: Hashable, Sendable {
             }
             defer { group.cancelAll() }
             guard let token = try await group.next() ?? nil else {
-                throw failure("it took longer than \(Self.answerTime)")
+                throw failure("it timed out after \(Self.answerTime)")
             }
             return token
         }
@@ -41,18 +41,20 @@ struct CredentialCommand: Hashable, Sendable {
                 command.contains("/") ? .path(FilePath(command)) : .name(command), arguments: Arguments(arguments),
                 environment: .inherit.updating(variables), output: .string(limit: Self.answerBytesMax),
                 error: .discarded)
-            guard result.terminationStatus.isSuccess else { throw failure("it ended with \(result.terminationStatus)") }
+            guard result.terminationStatus.isSuccess else {
+                throw failure("it failed with \(result.terminationStatus)")
+            }
             output = result.standardOutput
         } catch let error as SubprocessError { throw failure("it can't be run (\(error.code))") }
         guard let token = try? JSONDecoder().decode(WrittenCredential.self, from: Data(output.utf8)).status?.token
         else {
-            throw failure("it gives no token")
+            throw failure("it returned no token")
         }
         return token
     }
 
     private func failure(_ reason: String) -> LockError {
-        LockError("\(command), which the kubeconfig names for credentials: \(reason). Run it by hand to see why")
+        LockError("the kubeconfig's credential command \(command): \(reason). Run it manually to see why")
     }
 }
 

@@ -44,8 +44,8 @@ struct Kubeconfig: Sendable {
         let root: YAMLValue?
         do {
             root = try YAMLValue.parse(text, keys: .textAndQuoting)
-        } catch { throw LockError("it is no YAML") }
-        guard let root, root.isMapping else { throw LockError("it holds no clusters, users and contexts") }
+        } catch { throw LockError("it is not valid YAML") }
+        guard let root, root.isMapping else { throw LockError("it has no clusters, users and contexts") }
         let place = Place(folder: folder)
         clusters = Self.named(root["clusters"], "cluster") { place.cluster($0) }
         users = Self.named(root["users"], "user") { place.user($0) }
@@ -76,7 +76,7 @@ struct Kubeconfig: Sendable {
     /// - Parameter context: nil for the current one.
     func choice(_ context: String?) throws(LockError) -> (cluster: Cluster, user: User) {
         guard let name = context ?? current else {
-            throw LockError("it has no current context: name one, as in kubernetes://NAMESPACE:CONTEXT")
+            throw LockError("it has no current context: specify one, as in kubernetes://NAMESPACE:CONTEXT")
         }
         guard let chosen = contexts[name] else {
             let known = contexts.keys.sorted().prefix(Self.shownMax).joined(separator: ", ")

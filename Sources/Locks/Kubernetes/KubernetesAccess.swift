@@ -12,7 +12,7 @@ struct KubernetesAccess: Sendable {
     init(_ config: Kubeconfig, context: String?, read: @escaping Reading) throws {
         let (cluster, user) = try config.choice(context)
         if let key = (cluster.unknown + user.unknown).first {
-            throw LockError("its `\(key)` is not supported by this version; a token or a client certificate is")
+            throw LockError("its `\(key)` is not supported by this version; use a token or a client certificate")
         }
         let parts = Parts(read: read)
         var identity: ClientTLS.Identity?
@@ -44,7 +44,7 @@ struct KubernetesAccess: Sendable {
 
     private init(server: String, tls: ClientTLS, token: KubernetesToken) throws(LockError) {
         guard server.hasPrefix("https://") || server.hasPrefix("http://") else {
-            throw LockError("the server \"\(server)\" of its cluster is no http or https address")
+            throw LockError("the server \"\(server)\" of its cluster is not an http or https URL")
         }
         self.server = server.hasSuffix("/") ? String(server.dropLast()) : server
         self.tls = tls
@@ -67,14 +67,14 @@ private struct Parts {
     func certificates(_ bytes: Kubeconfig.Bytes) throws -> [ParsedCertificate] {
         let pem = try contents(bytes)
         do { return try ParsedCertificate.all(inPEM: pem) } catch {
-            throw LockError("\(name(bytes)) is no certificate")
+            throw LockError("\(name(bytes)) is not a valid certificate")
         }
     }
 
     func key(_ bytes: Kubeconfig.Bytes) throws -> ParsedKey {
         let pem = try contents(bytes)
         do { return try ParsedKey(pem: pem) } catch {
-            throw LockError("\(name(bytes)) is no key")
+            throw LockError("\(name(bytes)) is not a valid key")
         }
     }
 
@@ -83,7 +83,7 @@ private struct Parts {
         case .file(let path): return try read(path)
         case .base64(let text):
             guard let data = Data(base64Encoded: text, options: .ignoreUnknownCharacters) else {
-                throw LockError("data in it is no base64")
+                throw LockError("its inline data is not valid base64")
             }
             return Array(data)
         }
@@ -91,6 +91,6 @@ private struct Parts {
 
     private func name(_ bytes: Kubeconfig.Bytes) -> String {
         if case .file(let path) = bytes { return "its file \(path)" }
-        return "data in it"
+        return "its inline data"
     }
 }

@@ -28,8 +28,8 @@ package struct KubernetesAddress: Hashable, Sendable {
         context = names.count > 1 && !names[1].isEmpty ? String(names[1]) : nil
         guard Self.isNamespace(namespace) else {
             throw LockError(
-                "\"\(namespace)\" is no namespace: write kubernetes://NAMESPACE, where NAMESPACE has small letters, digits and "
-                    + "dashes; werf's usual one is werf-synchronization")
+                "\"\(namespace)\" is not a valid namespace: write kubernetes://NAMESPACE, where NAMESPACE has "
+                    + "lower-case letters, digits and dashes; werf's default is werf-synchronization")
         }
     }
 

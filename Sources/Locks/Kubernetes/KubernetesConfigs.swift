@@ -31,8 +31,8 @@ package struct KubernetesConfigs: Sendable {
         guard let (config, name) = try chosen(address.config) else {
             if let pod = try KubernetesAccess(podWith: environment, read: read) { return pod }
             throw LockError(
-                "there is no kubeconfig: name one in the address (kubernetes://NAMESPACE@/PATH), with --kube-config or "
-                    + "KUBECONFIG, or put it at \(usual)")
+                "no kubeconfig found: specify one in the address (kubernetes://NAMESPACE@/PATH), with --kube-config "
+                    + "or KUBECONFIG, or put it at \(usual)")
         }
         do {
             return try KubernetesAccess(config, context: address.context ?? context, read: read)
@@ -67,9 +67,9 @@ package struct KubernetesConfigs: Sendable {
 
     private func decoded(_ text: String) throws -> Kubeconfig {
         guard let data = Data(base64Encoded: text, options: .ignoreUnknownCharacters), data.count <= Kubeconfig.bytesMax
-        else { throw LockError("the kubeconfig as base64 is none") }
+        else { throw LockError("the base64 kubeconfig is not valid base64") }
         do {
             return try Kubeconfig(String(decoding: data, as: UTF8.self), folder: ".")
-        } catch { throw LockError("the kubeconfig as base64: \(error)") }
+        } catch { throw LockError("the base64 kubeconfig: \(error)") }
     }
 }
