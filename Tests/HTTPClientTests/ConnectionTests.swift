@@ -111,14 +111,12 @@ import Testing
 
 /// Each of the exit tests has a process of its own.
 @Suite(.tags(.io), .timeLimit(.minutes(5))) struct `The HTTP client's process` {
-    /// Sockets, epolls and eventfds, with whether each is closed on exec. Dispatch reads files of /proc at any time.
-    static func descriptors() throws -> [Int32: Bool] {
-        var found: [Int32: Bool] = [:]
+    /// What `/proc/self/fd` shows of sockets, epolls and eventfds. Dispatch opens files and timers at any time.
+    static func descriptors() throws -> [Int32: String] {
+        var found: [Int32: String] = [:]
         for number in try FileManager.default.contentsOfDirectory(atPath: "/proc/self/fd").compactMap({ Int32($0) }) {
-            let target = try? FileManager.default.destinationOfSymbolicLink(atPath: "/proc/self/fd/\(number)")
-            guard target?.hasPrefix("/") == false else { continue }
-            let flags = fcntl(number, F_GETFD)
-            if flags >= 0 { found[number] = flags & FD_CLOEXEC != 0 }
+            let target = (try? FileManager.default.destinationOfSymbolicLink(atPath: "/proc/self/fd/\(number)")) ?? ""
+            if target.hasPrefix("socket:") || target.hasPrefix("anon_inode:[event") { found[number] = target }
         }
         return found
     }
@@ -143,9 +141,10 @@ import Testing
         _ = try await pool.text(url)
         #expect(Self.hasLibcurl())
         let opened = try Self.descriptors().filter { before[$0.key] == nil }
-        #expect(!opened.isEmpty && !opened.values.contains(false))
+        #expect(!opened.isEmpty && opened.keys.allSatisfy { fcntl($0, F_GETFD) == FD_CLOEXEC }, "\(opened)")
         await pool.shutdown()
-        #expect(try Self.descriptors() == before)
+        let after = try Self.descriptors()
+        #expect(after == before, "\(before) became \(after)")
     }
 
     @Test func `takes no proxy from the environment, and writes no TLS keys`() async {
