@@ -105,7 +105,9 @@ import Testing
         #expect(group.step(.answered(transaction: 5, .silent)) == [.commit(transaction: 7, [8])])
     }
 
-    @Test(arguments: Seeds.first(200)) func `every run keeps the rules, and nobody is forgotten`(_ seed: UInt64) {
+    @Test(.tags(.slow), arguments: Seeds.first(200)) func `every run keeps the rules, and nobody is forgotten`(
+        _ seed: UInt64
+    ) {
         var run = Run(seed: seed)
         run.go()
         #expect(run.faults == [])

@@ -2,6 +2,7 @@
 import Foundation
 import Subprocess
 import SystemPackage
+import TestSupport
 
 struct DockerRegistry: Sendable {
     let port: Int
@@ -44,23 +45,21 @@ struct DockerRegistry: Sendable {
                 }
                 try execution.send(signal: .kill)
             }
-            guard let value else { throw NotStarted(log: "") }
+            guard let value else { throw NotStarted() }
             return value
         }
     }
 
-    struct NotStarted: Error { let log: String }
+    struct NotStarted: Error {}
 
     private static func port(_ log: FilePath) async throws -> Int {
-        // 60 s: loaded machines start slowly. Nothing is asserted about the time.
-        for _ in 0..<1_200 {
-            let text = (try? String(contentsOfFile: log.string, encoding: .utf8)) ?? ""
-            if let found = text.firstMatch(of: /listening on 127\.0\.0\.1:(\d+)/), let port = Int(found.1) {
-                return port
-            }
-            try await ContinuousClock().sleep(for: .milliseconds(50))
+        var (text, port) = ("", 0)
+        try await waitUntil("docker-registry listens; its log: \(text)", interval: .milliseconds(20)) {
+            text = (try? String(contentsOfFile: log.string, encoding: .utf8)) ?? ""
+            port = text.firstMatch(of: /listening on 127\.0\.0\.1:(\d+)/).flatMap { Int($0.1) } ?? 0
+            return port != 0
         }
-        throw NotStarted(log: (try? String(contentsOfFile: log.string, encoding: .utf8)) ?? "")
+        return port
     }
 
     private static func write(_ variant: Variant, _ folder: FilePath) async throws -> FilePath {

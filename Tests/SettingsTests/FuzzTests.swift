@@ -1,5 +1,6 @@
 // Broken config texts: each ends in values or in an error with a place, never otherwise.
 import Settings
+import TestSupport
 import Testing
 
 @Suite struct `A broken config` {
@@ -11,7 +12,7 @@ import Testing
     ]
 
     /// 20 seeds of 200 texts.
-    @Test(arguments: 0..<UInt64(20))
+    @Test(.tags(.slow), arguments: 0..<UInt64(20))
     func `ends in values or an error`(seed: UInt64) {
         var numbers = SeededNumbers(seed: seed)
         let texts = ExampleConfig.all.map(\.text)
