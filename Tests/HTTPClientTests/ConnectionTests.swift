@@ -135,16 +135,18 @@ import Testing
         // Dispatch opens its own descriptors for its first timer.
         try await Task.sleep(for: .milliseconds(1))
         let before = try Self.descriptors()
+        // Only new ones count: Dispatch closes the eventfd of its main queue when the main thread parks.
+        func opened() throws -> [Int32: String] { try Self.descriptors().filter { before[$0.key] != $0.value } }
         let pool = makePool(ClientTLS(verifies: false))
         #expect(!Self.hasLibcurl())
-        #expect(try Self.descriptors() == before)
+        #expect(try opened().isEmpty)
         _ = try await pool.text(url)
         #expect(Self.hasLibcurl())
-        let opened = try Self.descriptors().filter { before[$0.key] == nil }
-        #expect(!opened.isEmpty && opened.keys.allSatisfy { fcntl($0, F_GETFD) == FD_CLOEXEC }, "\(opened)")
+        let running = try opened()
+        #expect(!running.isEmpty && running.keys.allSatisfy { fcntl($0, F_GETFD) == FD_CLOEXEC }, "\(running)")
         await pool.shutdown()
-        let after = try Self.descriptors()
-        #expect(after == before, "\(before) became \(after)")
+        let left = try opened()
+        #expect(left.isEmpty, "\(left)")
     }
 
     @Test func `takes no proxy from the environment, and writes no TLS keys`() async {
