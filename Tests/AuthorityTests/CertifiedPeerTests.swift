@@ -1,6 +1,7 @@
 // What is no certificate of a mesh, each with the reason that is given.
 import Authority
 import Digests
+import TestSupport
 import Testing
 
 private struct Odd: CustomTestStringConvertible, Sendable {
@@ -117,7 +118,7 @@ private struct Odd: CustomTestStringConvertible, Sendable {
     }
 
     /// 20 seeds of 500 changed certificates and requests.
-    @Test(arguments: 0..<UInt64(20))
+    @Test(.tags(.slow), arguments: 0..<UInt64(20))
     func `that is broken anyhow ends in a value or an error`(seed: UInt64) throws {
         let mesh = try TestMesh()
         let certificate = try mesh.issue("a", .node, classes: ["x"], addresses: ["10.0.0.1", "fd00::1"])

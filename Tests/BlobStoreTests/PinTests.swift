@@ -5,6 +5,7 @@ import Foundation
 import Glibc
 import Layers
 import SystemPackage
+import TestSupport
 import Testing
 
 @testable import BlobStore
@@ -105,7 +106,7 @@ extension Store {
         #expect(!scratch.store.blobs.contains(blob))
     }
 
-    @Test func `that say nothing any more are left out of the file`() throws {
+    @Test(.tags(.slow)) func `that say nothing any more are left out of the file`() throws {
         let scratch = try Scratch()
         let kept = try scratch.store.pins.hold([.blob(BlobDigest(of: [1]))])
         for number in 0..<2_200 {
@@ -133,7 +134,9 @@ extension Store {
         #expect(PinnedItems.items(of: Array(text.utf8), now: 9) == [])
     }
 
-    @Test func `are taken and dropped while others clean, and nothing that is pinned is ever gone`() async throws {
+    @Test(.tags(.slow)) func `are taken and dropped while others clean, and nothing that is pinned is ever gone`()
+        async throws
+    {
         let scratch = try Scratch()
         let root = scratch.store.root
         let texts = (0..<8).map { "text \($0)" }

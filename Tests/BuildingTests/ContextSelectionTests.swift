@@ -1,5 +1,6 @@
 // What is selected of a context is enough for the real copier, and not much more.
 import Glibc
+import TestSupport
 import Testing
 
 @testable import Building
@@ -34,7 +35,7 @@ import Testing
     }
 
     /// All contexts with `a` and `b`, each a file, a link, or a folder with one thing in it.
-    @Test func `is enough in all small contexts`() throws {
+    @Test(.tags(.slow)) func `is enough in all small contexts`() throws {
         let targets = ["a", "b", "../b", "/a", "/b/a", "b/a", "a/..", ".", "/", "b/../c"]
         let patterns = [
             "a", "a/a", "a/*", "b*", "?/a", "a*/a*", "b/c*", "a/a/*", "b/?/a", "a/./a", "a/./*", "b/./a/**", "?/./a",
@@ -50,7 +51,7 @@ import Testing
         #expect(tally.parts > 2_000 && tally.fails > 500 && tally.fails < 2 * tally.parts, "\(tally)")
     }
 
-    @Test func `is enough in contexts made by chance`() throws {
+    @Test(.tags(.slow)) func `is enough in contexts made by chance`() throws {
         var numbers = SeededNumbers(seed: 20)
         var tally = Tally()
         for _ in 0..<300 {

@@ -1,4 +1,5 @@
 // Inputs made to hurt: each has to end soon, with an error or a right answer.
+import TestSupport
 import Testing
 
 @testable import Dockerfiles
@@ -29,7 +30,7 @@ import Testing
         #expect(error?.reason == "substitutions are nested more than 64 levels deep")
     }
 
-    @Test func `a word that grows too long is refused`() {
+    @Test(.tags(.slow)) func `a word that grows too long is refused`() {
         let environment = ["a": String(repeating: "x", count: 1 << 20)]
         let text = String(repeating: "$a", count: 100)
         let error = #expect(throws: ExpansionError.self) { try Expander().word(text, environment) }

@@ -81,7 +81,7 @@ import Testing
 
     @Test(arguments: [
         ("type=bimd", "unsupported mount type \"bimd\" (did you mean bind?)"),
-        ("type=volume", "unsupported mount type \"volume\" (known are bind, cache, tmpfs, secret, ssh)"),
+        ("type=volume", "unsupported mount type \"volume\" (expected one of bind, cache, tmpfs, secret, ssh)"),
         ("sorce=a", "unexpected key \"sorce\" in \"sorce=a\" (did you mean source?)"),
         ("target", "\"target\" must be a key=value pair"),
         ("target=/a,size=1", "unexpected key 'size' for mount type 'bind'"),

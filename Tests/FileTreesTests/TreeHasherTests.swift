@@ -1,6 +1,7 @@
 // Hashing trees on disk: the same as sha256sum and as contexts, on any number of threads, whatever the tree holds.
 import Foundation
 import SystemPackage
+import TestSupport
 import Testing
 
 @testable import FileTrees
@@ -45,7 +46,7 @@ import Testing
         for name in ["a-", "a.", "a0", "a/zz", "many.x", "many-x"] { try sample.write(name + "/file", name) }
     }
 
-    @Test func `files have sha256sum's hashes, sorted by path, on any number of threads`() throws {
+    @Test(.tags(.slow)) func `files have sha256sum's hashes, sorted by path, on any number of threads`() throws {
         try fill()
         let reference = try reference()
         #expect(reference.count > 200)
@@ -59,7 +60,7 @@ import Testing
         #expect(hashes.count == 1)
     }
 
-    @Test func `a folder's hash is that of a context`() throws {
+    @Test(.tags(.slow)) func `a folder's hash is that of a context`() throws {
         try fill()
         for (name, target) in [
             ("l-file", "a/x.txt"), ("l-absolute", "/a/x.txt"), ("l-out", "../../../../../b/run.sh"), ("l-folder", "b"),
@@ -151,7 +152,7 @@ import Testing
         #expect(digest == ContentDigest(of: Array(bytes)))
     }
 
-    @Test func `many more files than one batch, named one by one`() throws {
+    @Test(.tags(.slow)) func `many more files than one batch, named one by one`() throws {
         try fill()
         let names = (0..<TreeWalk.batchCount * 3).map { "many/f\($0)" }
         let results = hasher(3).files(names.map { Array((sample.folder.string + "/" + $0).utf8) })

@@ -22,7 +22,7 @@ import Testing
         #expect(try files.bytes(of: node) == Array("3".utf8))
     }
 
-    @Test func `thousands of blobs come in order`() throws {
+    @Test(.tags(.slow)) func `thousands of blobs come in order`() throws {
         let fixture = try GitFixture()
         for index in 0..<1_500 { try fixture.write("d\(index % 7)/f\(index)", "content \(index)") }
         try fixture.commit()

@@ -38,7 +38,7 @@ import Testing
     }
 
     /// Pauses and resumes often, and many of the transfers end during a pause.
-    @Test(arguments: [false, true])
+    @Test(.tags(.slow), arguments: [false, true])
     func `arrive whole at readers that are slower than the server`(overTLS: Bool) async throws {
         let pool = makePool()
         try await withThrowingTaskGroup(of: Void.self) { group in

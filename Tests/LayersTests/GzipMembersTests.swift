@@ -3,6 +3,7 @@ import CISAL
 import Digests
 import Foundation
 import SystemPackage
+import TestSupport
 import Testing
 
 @testable import Layers
@@ -35,7 +36,7 @@ import Testing
         }
     }
 
-    @Test(arguments: [0, 1, 1 << 20, (1 << 20) + 1, 9 << 19])
+    @Test(.tags(.slow), arguments: [0, 1, 1 << 20, (1 << 20) + 1, 9 << 19])
     func `any number of threads gives the same bytes`(_ count: Int) throws {
         let bytes = sample(count)
         let one = try compress(bytes, cores: 1, pieces: 1 << 20)

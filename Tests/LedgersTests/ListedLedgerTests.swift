@@ -164,7 +164,7 @@ struct `A ledger in etcd` {
         }
     }
 
-    @Test func `lists the newest of a stage that was published very often`() async throws {
+    @Test(.tags(.slow)) func `lists the newest of a stage that was published very often`() async throws {
         try await RealCluster.run { cluster in
             try await RealLedger.run(cluster) { mesh, _ in
                 let ledger = mesh.repo(Self.repo)
@@ -180,7 +180,7 @@ struct `A ledger in etcd` {
         }
     }
 
-    @Test func `takes a page that is as large as can be`() async throws {
+    @Test(.tags(.slow)) func `takes a page that is as large as can be`() async throws {
         try await RealCluster.run { cluster in
             try await RealLedger.run(cluster) { mesh, _ in
                 let ledger = mesh.repo(Self.repo)

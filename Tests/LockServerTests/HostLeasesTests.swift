@@ -110,7 +110,7 @@ private final class SteppedClock: Sendable {
         }
     }
 
-    @Test func `leave no journal that grows for ever`() async throws {
+    @Test(.tags(.slow)) func `leave no journal that grows for ever`() async throws {
         try await Self.withFolder { folder in
             let leases = try leases(in: folder)
             let held = try await leases.acquire(try lock(1), LockWish())

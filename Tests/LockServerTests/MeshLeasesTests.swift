@@ -84,7 +84,7 @@ struct `Leases of a mesh` {
         }
     }
 
-    @Test func `are one person's at a time, whichever voter is asked`() async throws {
+    @Test(.tags(.slow)) func `are one person's at a time, whichever voter is asked`() async throws {
         try await Self.withLeases { _, client, _ in
             let voters = (0..<3).map { _ in Self.leases(client) }
             let holders = Holders()

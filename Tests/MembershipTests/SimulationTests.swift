@@ -5,7 +5,7 @@ import TestSupport
 import Testing
 
 @Suite struct `Simulated meshes` {
-    @Test func `without faults declare nobody dead`() {
+    @Test(.tags(.slow)) func `without faults declare nobody dead`() {
         Seeds.check(Seeds.first(12)) { seed in
             var mesh = SimulatedMesh(count: 3 + Int(seed * 3 % 60), seed: seed)
             mesh.usesBytes = seed.isMultiple(of: 4)
@@ -72,7 +72,7 @@ import Testing
         }
     }
 
-    @Test func `settle after everything at once`() {
+    @Test(.tags(.slow)) func `settle after everything at once`() {
         Seeds.check(Seeds.first(10)) { seed in
             var choices = SeededChoices(seed: seed)
             let count = 4 + choices.below(24)
@@ -140,7 +140,7 @@ import Testing
         }
     }
 
-    @Test func `with nodes that stand still for two seconds declare nobody dead`() {
+    @Test(.tags(.slow)) func `with nodes that stand still for two seconds declare nobody dead`() {
         Seeds.check(Seeds.first(6)) { seed in
             var choices = SeededChoices(seed: seed)
             var mesh = SimulatedMesh(count: 40, seed: seed)

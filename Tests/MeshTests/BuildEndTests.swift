@@ -197,7 +197,7 @@ import Testing
         #expect(story.orders.count == 60)
     }
 
-    @Test func `1,000 images in a row, and 1,000 on one`() {
+    @Test(.tags(.slow)) func `1,000 images in a row, and 1,000 on one`() {
         var project = DrawnProject(.unstaged("i0", .base("alpine"), .run("0")))
         for number in 1..<1_000 {
             let image = DrawnImage.unstaged("i\(number)", .base("alpine"), .run("\(number)"))

@@ -3,6 +3,7 @@ import Distributed
 import Mesh
 import MeshSimulation
 import Reports
+import TestSupport
 import Testing
 
 @Suite struct `Calls between nodes` {
@@ -208,7 +209,7 @@ import Testing
         #expect(told.pair.right.counts.values.unknownActors == 3)
     }
 
-    @Test func `carry messages of many frames beside small ones`() throws {
+    @Test(.tags(.slow)) func `carry messages of many frames beside small ones`() throws {
         let told = try Self.tell { pair, clock, diary in
             let desk = try NodeDesk.at("right", from: pair.left)
             let big = GossipPacket(bytes: (0..<5_000_000).map { UInt8(truncatingIfNeeded: $0) })

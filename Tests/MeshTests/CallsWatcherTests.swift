@@ -13,7 +13,7 @@ import Testing
         }
     }
 
-    @Test func `hears everything in order before the outcome`() throws {
+    @Test(.tags(.slow)) func `hears everything in order before the outcome`() throws {
         for seed in Seeds.first(30) {
             let told = try `Calls between nodes`.tell(seed: seed, lines: 2_500) { pair, _, diary in
                 let watcher = BuildWatcher.open("ear", on: pair.left) { event in

@@ -9,7 +9,7 @@ import Testing
         try Value(encoded: message.encoded)
     }
 
-    @Test func `come back as they were sent`() throws {
+    @Test(.tags(.slow)) func `come back as they were sent`() throws {
         for seed in UInt64(0)..<150 {
             var drawing = MessageDrawing(seed: seed)
             for message in drawing.all() {

@@ -15,7 +15,7 @@ import Testing
         Self.check(.harmlessHistory)
     }
 
-    @Test func `a build with failures ends with one of them`() { Self.check(.wildHistory) }
+    @Test(.tags(.slow)) func `a build with failures ends with one of them`() { Self.check(.wildHistory) }
 
     @Test func `a build that keeps going does all that does not depend on a failure`() { Self.check(.keptGoing) }
 
@@ -25,7 +25,7 @@ import Testing
 
     @Test(.tags(.slow)) func `two builders of one project agree on every image`() { Self.check(.twoBuilders) }
 
-    @Test func `nodes die and come back, and the build is done all the same`() { Self.check(.dyingNodes) }
+    @Test(.tags(.slow)) func `nodes die and come back, and the build is done all the same`() { Self.check(.dyingNodes) }
 
     @Test func `checks build nothing`() { Self.check(.checks) }
 

@@ -239,7 +239,7 @@ private struct Played {
         #expect(played.areComplete)
     }
 
-    @Test(arguments: Seeds.first(60))
+    @Test(.tags(.slow), arguments: Seeds.first(60))
     func `come whole whatever sources do`(seed: UInt64) throws {
         var state = seed
         func draw(_ bound: UInt64) -> Int {

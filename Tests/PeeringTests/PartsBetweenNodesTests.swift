@@ -41,7 +41,7 @@ import Transport
         }
     }
 
-    @Test func `is sent by the one who has it far fewer times than there are fetchers`() async throws {
+    @Test(.tags(.slow)) func `is sent by the one who has it far fewer times than there are fetchers`() async throws {
         let maker = try await nodes.add("maker", [Self.blob], partTime: .milliseconds(80))
         var fetchers: [TestNode] = []
         for name in ["a", "b", "c", "d"] { fetchers.append(try await nodes.add(name, partTime: .milliseconds(20))) }
@@ -75,7 +75,7 @@ import Transport
         #expect(has && fetcher.layers.fetchedBytes == Self.blob.size)
     }
 
-    @Test func `that came in order goes on in parts when another wants it, too`() async throws {
+    @Test(.tags(.slow)) func `that came in order goes on in parts when another wants it, too`() async throws {
         let maker = try await nodes.add("maker", [Self.blob], partTime: .milliseconds(100))
         let (first, second) = (try await nodes.add("a"), try await nodes.add("b"))
         try await nodes.running {
@@ -153,7 +153,7 @@ import Transport
     }
 
     /// As a stopped build does that shares the node's store.
-    @Test(.timeLimit(.minutes(1)), arguments: [false, true])
+    @Test(.tags(.slow), .timeLimit(.minutes(1)), arguments: [false, true])
     func `comes though another process holds what it received and gets no more`(isInParts: Bool) async throws {
         _ = try await nodes.add("maker", [Self.blob]) { request, _ in isInParts ? Self.crowd(request) : nil }
         let fetcher = try await nodes.add("a")
@@ -190,7 +190,9 @@ import Transport
         #expect(maker.uplink.requests(of: PeerPath.blob(Self.blob.digest)) == 13, "12 parts, then all of it")
     }
 
-    @Test(arguments: ["", "xyz\n", String(repeating: "0", count: 12 * 65), String(repeating: "a", count: 100)])
+    @Test(
+        .tags(.slow),
+        arguments: ["", "xyz\n", String(repeating: "0", count: 12 * 65), String(repeating: "a", count: 100)])
     func `is not had from one who says nonsense of its parts`(text: String) async throws {
         _ = try await nodes.add("maker", [Self.blob]) { request, _ in
             guard request.path.hasPrefix(PeerPath.partDigests) else { return Self.crowd(request) }
@@ -244,7 +246,7 @@ import Transport
     }
 
     /// The maker sends half of each part, and breaks off.
-    @Test func `comes though every part is cut short again and again`() async throws {
+    @Test(.tags(.slow)) func `comes though every part is cut short again and again`() async throws {
         let maker = try await nodes.add("maker", [Self.blob]) { request, answer in
             guard case .file(let part) = answer.body, part.count > 1_000_000 else { return Self.crowd(request) }
             let half = Self.blob.bytes[Int(part.offset)..<Int(part.offset + part.count / 2)]

@@ -245,15 +245,17 @@ struct Mistake: CustomTestStringConvertible, Sendable {
     }
 
     @Test func `of the caller names the option`() {
-        #expect(problem(meta) { $0.projectName = "A" }.hasPrefix("--project-name: the project's name may hold"))
+        #expect(problem(meta) { $0.projectName = "A" }.hasPrefix("--project-name: the project's name may contain"))
         #expect(problem(meta) { $0.platforms = ["linux/"] }.hasPrefix("--platform: `linux/` is not a platform"))
         let image = meta + "image: a\ndockerfile: D"
         #expect(
             problem(image) { $0.platforms = ["linux/arm64"] }.hasPrefix(
                 "--platform: building for linux/arm64 is not supported"))
         #expect(problem(meta) { $0.configPath = "/x" }.hasPrefix("--config: the path /x is outside the project"))
-        #expect(problem(meta) { $0.templatesDirectory = "/x" }.hasPrefix("--config-templates-dir: the path /x leaves"))
-        #expect(problem(meta) { $0.giterminismPath = "../x" }.hasPrefix("--giterminism-config: the path ../x leaves"))
+        #expect(
+            problem(meta) { $0.templatesDirectory = "/x" }.hasPrefix("--config-templates-dir: the path /x is outside"))
+        #expect(
+            problem(meta) { $0.giterminismPath = "../x" }.hasPrefix("--giterminism-config: the path ../x is outside"))
         #expect(problem(meta) { $0.configPath = "x.yaml" }.hasPrefix("x.yaml: file not found"))
     }
 

@@ -1,5 +1,6 @@
 // YAML that would expand, nest or grow without end; and seeded damage to a real file.
 import Projects
+import TestSupport
 import Testing
 
 #if canImport(FoundationEssentials)
@@ -93,7 +94,7 @@ struct SeededGenerator: RandomNumberGenerator {
         "\u{FEFF}", "...\n",
     ]
 
-    @Test(arguments: 1...10 as ClosedRange<UInt64>) func `is read or refused`(_ seed: UInt64) {
+    @Test(.tags(.slow), arguments: 1...10 as ClosedRange<UInt64>) func `is read or refused`(_ seed: UInt64) {
         var random = SeededGenerator(state: seed)
         for _ in 0..<Self.mutationsPerSeed {
             check(Self.mutate(realisticConfig, &random))

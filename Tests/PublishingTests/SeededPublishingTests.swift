@@ -7,7 +7,7 @@ import Testing
 
 @Suite struct `Seeded publishing` {
     /// Tests/Simulation/run tells thousands.
-    @Test func `of several hosts at once gives each stage one publication`() {
+    @Test(.tags(.slow)) func `of several hosts at once gives each stage one publication`() {
         Seeds.check(Seeds.first(50)) { SeededStory.publishing.trouble(seed: $0) }
     }
 

@@ -60,7 +60,9 @@ import Testing
         }
     }
 
-    @Test func `of 100,000 tags come page by page, and peers are asked for no more than a page`() async throws {
+    @Test(.tags(.slow)) func `of 100,000 tags come page by page, and peers are asked for no more than a page`()
+        async throws
+    {
         let tags = (0..<100_000).map { "v\(1_000_000 + $0)" }
         let peers = (0..<3).map { part in
             ListedPeer.having(tags.indices.filter { $0 % 3 == part }.map { tags[$0] }, "\(part)")

@@ -121,7 +121,7 @@ import Testing
         #expect(reply.status == 200 && reply.fields[.warning] == nil, "no such repo there is an answer")
     }
 
-    @Test func `come in answers that are not too long`() async throws {
+    @Test(.tags(.slow)) func `come in answers that are not too long`() async throws {
         let here = try Scratch()
         let image = TestImage("app")
         let node = here.registry()

@@ -25,7 +25,7 @@ extension `A network of its own` {
             #expect(try NodeWorld.processes() == [])
         }
 
-        @Test(.timeLimit(.minutes(5))) func `is there for 16 steps at once`() async throws {
+        @Test(.tags(.slow), .timeLimit(.minutes(5))) func `is there for 16 steps at once`() async throws {
             let world = try await NodeWorld()
             let pool = try world.pool()
             let name = try #require(Ground.runtimes.first)
@@ -85,7 +85,7 @@ extension `A network of its own` {
             try await withNetworks(pool) {
                 for _ in 0..<2 {
                     let error = await #expect(throws: SandboxError.self) { _ = try await pool.take() }
-                    #expect(error?.description.contains("slirp4netns ended") == true, "\(String(describing: error))")
+                    #expect(error?.description.contains("slirp4netns exited") == true, "\(String(describing: error))")
                 }
             }
             await #expect(throws: SandboxError.host("the network pool is shut down")) { _ = try await pool.take() }

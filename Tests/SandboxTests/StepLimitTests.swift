@@ -100,8 +100,8 @@ private let controllers = Set(Cgroup.controllers()).union(LegacyGroups.controlle
         #expect(
             SandboxError.timeLimit(seconds: 1800).description
                 == "the command exceeded its timeout of 30m and was killed")
-        #expect(SandboxError.timeLimit(seconds: 5400).description.contains("than 1h30m,"))
-        #expect(SandboxError.timeLimit(seconds: 0.25).description.contains("than 0.25s,"))
+        #expect(SandboxError.timeLimit(seconds: 5400).description.contains("timeout of 1h30m and"))
+        #expect(SandboxError.timeLimit(seconds: 0.25).description.contains("timeout of 0.25s and"))
     }
 
     @Test func `goes by the kernel's list of trees`() {

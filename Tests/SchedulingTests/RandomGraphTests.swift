@@ -6,7 +6,7 @@ import Testing
 @testable import Scheduling
 
 @Suite struct `Random graphs` {
-    @Test func `without faults every stage runs exactly once, after its parents, within all limits`() {
+    @Test(.tags(.slow)) func `without faults every stage runs exactly once, after its parents, within all limits`() {
         Seeds.check { seed in
             var story = Story(seed: seed, faults: .none)
             story.run()
@@ -14,7 +14,7 @@ import Testing
         }
     }
 
-    @Test func `with keepGoing only what depends on a failed stage is skipped`() {
+    @Test(.tags(.slow)) func `with keepGoing only what depends on a failed stage is skipped`() {
         Seeds.check { seed in
             var story = Story(seed: seed &+ 10_000_000, faults: .stages(keepGoing: true))
             story.run()

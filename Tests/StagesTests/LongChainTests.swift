@@ -2,6 +2,7 @@
 import Dockerfiles
 import Images
 import Stages
+import TestSupport
 import Testing
 
 @Suite struct `Long chains` {
@@ -20,7 +21,7 @@ import Testing
         return text
     }
 
-    @Test(arguments: [600, 10_000])
+    @Test(.tags(.slow), arguments: [600, 10_000])
     func `a chain is lowered`(_ count: Int) throws {
         let text = text(count)
         #expect(try lower(recipe(text)).stages.count == 1 + count * 4 / 5)

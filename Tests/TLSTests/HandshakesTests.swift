@@ -1,5 +1,6 @@
 // Handshakes in memory: who is let in, who is not, and what each side is told.
 import LinkTesting
+import TestSupport
 import Testing
 
 @testable import TLS
@@ -28,7 +29,7 @@ import Testing
         #expect(server.failure == nil)
     }
 
-    @Test(arguments: 0..<20 as Range<UInt64>)
+    @Test(.tags(.slow), arguments: 0..<20 as Range<UInt64>)
     func `random cuts change nothing`(seed: UInt64) throws {
         var numbers = SeededNumbers(seed: seed)
         let server = try End(try peers(.server, "node-2"))

@@ -1,5 +1,6 @@
 // Thousands of damaged templates: each renders or fails with a place, none crashes or hangs. Mutations come from fixed seeds.
 import Templates
+import TestSupport
 import Testing
 
 #if canImport(FoundationEssentials)
@@ -45,7 +46,7 @@ struct SeededGenerator: RandomNumberGenerator {
         return limits
     }
 
-    @Test(arguments: 1...10 as ClosedRange<UInt64>) func `render or fail`(_ seed: UInt64) {
+    @Test(.tags(.slow), arguments: 1...10 as ClosedRange<UInt64>) func `render or fail`(_ seed: UInt64) {
         var random = SeededGenerator(state: seed)
         let pieces = Self.corpus.flatMap { text in [text] + text.split(separator: " ").map(String.init) }
         for _ in 0..<Self.mutationsPerSeed {

@@ -1,5 +1,6 @@
 // Templates that would run for ever, nest without end or fill the memory are stopped with a sentence.
 import Templates
+import TestSupport
 import Testing
 
 @Suite struct `Template limits` {
@@ -100,7 +101,7 @@ import Testing
         #expect(try render("{{ 1" + String(repeating: " | toString", count: 2000) + " }}") == "1")
     }
 
-    @Test func `let go of deep values without recursion`() throws {
+    @Test(.tags(.slow)) func `let go of deep values without recursion`() throws {
         let text = "{{ $d := dict }}{{ range 100000 }}{{ $d = dict \"next\" $d }}{{ end }}done"
         #expect(try render(text) == "done")
         let chain =
