@@ -147,7 +147,7 @@ def test_without_a_majority_publishing_waits(world):
     for name, seconds in (('plain', 4), ('app', 10)):
         failed = world.fails(
             ours, 'build', name, *mesh.flags(via='cd'), *repo, f'--publish-timeout={seconds}s', store=store,
-            says=['cannot publish', 'publishing waits', 'can\'t be asked', f'{seconds} s'])
+            says=['cannot publish', 'publishing waits', 'the ledger is unavailable', f'{seconds} s'])
         assert f'Building stage {name}/RUN5' in failed.all, f'nothing was built meanwhile: {failed}'
     assert not registry.stages('shop'), registry.stages('shop')
     # What was built is kept: the next build only publishes, as soon as there is a majority again.
@@ -199,7 +199,7 @@ def test_who_may_not_publish_is_refused(world):
     mesh.build(ours, 'plain', f'--secondary-repo={repo[0][7:]}', repo[1], mesh=reader, store=world.path('store-own'))
     assert not registry.stages('shop'), registry.stages('shop')
     # Another class's name in the config is none in the certificate.
-    world.fails(ours, 'build', 'plain', *mesh.flags(client='guest'), *repo, says='has reader')
+    world.fails(ours, 'build', 'plain', *mesh.flags(client='guest'), *repo, says='are: reader')
     # What others published it may use.
     mesh.build(ours, 'plain', *repo, store=world.path('store-other'))
     mesh.build(ours, 'plain', *repo, mesh=reader, store=world.path('store-reader'))
