@@ -15,9 +15,9 @@ package struct DenyList: Equatable, Sendable {
     private static let serialDigitsMax = 40
 
     package static let heading = """
-        # Certificates of this mesh that are not believed any more, a line each:
-        #   serial HEX REASON    one certificate, and those that it was renewed to
-        #   name NAME REASON     all certificates of a node or client, those to come too
+        # Revoked certificates of this mesh, one entry per line:
+        #   serial HEX REASON    one certificate and its renewals
+        #   name NAME REASON     all certificates of a node or client, including future ones
 
         """
 

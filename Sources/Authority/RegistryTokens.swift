@@ -64,7 +64,7 @@ package struct RegistryTokens: Equatable, Sendable {
     }
 
     package var text: String {
-        "# Who may use a node's registry, a line each: NAME:sha256:HASH of a token. Made by `weft ca token NAME`.\n"
+        "# Users of a node's registry, one per line: NAME:sha256:HASH of a token. Written by `weft ca token NAME`.\n"
             + names.map { "\($0):sha256:\(hashes[$0] ?? "")\n" }.joined()
     }
 

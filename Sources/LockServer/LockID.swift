@@ -13,7 +13,7 @@ package struct LockID: Hashable, Sendable {
     private static let nameBytesMax = 256
 
     package init(client: String, name: String) throws(LockFault) {
-        guard LockWord.isWord(client) else { throw .malformed("the client id is none: \(LockWord.rule)") }
+        guard LockWord.isWord(client) else { throw .malformed("invalid client id: \(LockWord.rule)") }
         let parts = name.utf8.lastIndex(of: UInt8(ascii: ".")).map {
             (name[..<$0], name[name.utf8.index(after: $0)...])
         }
@@ -40,7 +40,7 @@ package struct LockWish: Hashable, Sendable {
 
     package init(isShared: Bool = false, acquirer: String = "") throws(LockFault) {
         guard acquirer.isEmpty || LockWord.isWord(acquirer) else {
-            throw .malformed("the acquirer's id is none: \(LockWord.rule)")
+            throw .malformed("invalid acquirer id: \(LockWord.rule)")
         }
         (self.isShared, self.acquirer) = (isShared, acquirer)
     }

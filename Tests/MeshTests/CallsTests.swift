@@ -27,6 +27,11 @@ import Testing
     }
 
     /// Each function is called, so each symbol in the table is the compiler's.
+    @Test func `that the peer cancelled show no Swift type`() {
+        #expect("\(CallError.failed(peer: "b", message: "CancellationError()"))" == "b cancelled the request")
+        #expect("\(CallError.failed(peer: "b", message: "disk full"))" == "b failed: disk full")
+    }
+
     @Test func `reach every function of a desk`() throws {
         let told = try Self.tell { pair, _, diary in
             let desk = try NodeDesk.at("right", from: pair.left)

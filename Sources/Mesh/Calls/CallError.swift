@@ -32,6 +32,8 @@ package enum CallError: Error, Hashable, Sendable, CustomStringConvertible {
         case .busy(let peer): "\(peer) is busy"
         case .late(let peer, let target): "RPC \(target) to \(peer) timed out"
         case .refused(let peer, let reason): "\(peer) refused: \(reason)"
+        // The peer sends its error as text.
+        case .failed(let peer, "\(CancellationError())"): "\(peer) cancelled the request"
         case .failed(let peer, let message): "\(peer) failed: \(message)"
         case .unreadable(let peer, let reason): "malformed RPC message to or from \(peer): \(reason)"
         case .unlisted(let target): "unknown RPC: \(target)"
