@@ -30,7 +30,7 @@ struct StageName {
             var result = ExplainedRebuild(
                 stage: stage ?? image.image.displayName, text: "", place: image.image.location.description,
                 outcome: "has no name yet: it contains that of \(names.joined(separator: ", ")), not built; "
-                    + "weft explain \(names[0]) shows why",
+                    + "weft explain \(names[0]) says why",
                 comparison: .unnamed)
             result.outcomeText =
                 "digest not known yet: it depends on \(names.joined(separator: ", ")), not built yet; "
