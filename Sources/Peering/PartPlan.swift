@@ -14,7 +14,7 @@ struct PartPlan: Sendable {
     static let slowFactor = 4
     /// A part is given so much time before it is slow, whatever others took.
     static let slowTimeMin = Duration.seconds(1)
-    /// Sources that are asked for one part at once.
+    /// Sources that are asked for one part at once. If that many have stalled, only whole sources are added.
     static let askedMax = 2
     /// How long nothing may come when only fetchers are left, which may wait for each other.
     static let newsTimeMax = Duration.seconds(5)
@@ -156,8 +156,8 @@ struct PartPlan: Sendable {
     private func slow(for number: Int, _ source: Source, _ now: Duration) -> Int? {
         let timeMax = max(usualTime * Self.slowFactor, Self.slowTimeMin)
         return underWay.filter { part, asked in
-            now - asked.since > timeMax && asked.sources.count < Self.askedMax && !asked.sources.contains(number)
-                && (source.isWhole || source.has.contains(part))
+            now - asked.since > timeMax && !asked.sources.contains(number)
+                && (source.isWhole || (asked.sources.count < Self.askedMax && source.has.contains(part)))
         }.keys.min()
     }
 

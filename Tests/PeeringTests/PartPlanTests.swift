@@ -239,7 +239,8 @@ private struct Played {
         #expect(played.areComplete)
     }
 
-    @Test(.tags(.slow), arguments: Seeds.first(60))
+    /// In the fixed seed, both sources that are asked for one part stall.
+    @Test(.tags(.slow), arguments: Seeds.first(60) + [37_601_540])
     func `come whole whatever sources do`(seed: UInt64) throws {
         var state = seed
         func draw(_ bound: UInt64) -> Int {
