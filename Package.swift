@@ -9,81 +9,84 @@ let modules: [Target] = [
     library("CArchive", pkgConfig: "libarchive", apt: "libarchive-dev"),
     library("CISAL", pkgConfig: "libisal", apt: "libisal-dev"),
     library("CYAML", pkgConfig: "yaml-0.1", apt: "libyaml-dev"),
-    .target(name: "CLinux"),
-    .target(name: "CKeccak"),
-    .target(name: "CCurl"),
+    .target(name: "CLinux", path: "Sources/Base/CLinux"),
+    .target(name: "CKeccak", path: "Sources/Base/CKeccak"),
+    .target(name: "CCurl", path: "Sources/Base/CCurl"),
 
     // Values: what a build is. No clock, disk, network, actor or lock.
-    module("Digests", uses: ["CKeccak", "COpenSSL"]),
-    module("Images", uses: ["Digests"]),
-    module("Dockerfiles"),
-    module("Templates"),
-    module("YAML", uses: ["CYAML"]),
-    module("Projects", uses: ["Images", "Templates", "YAML"]),
-    module("Stages", uses: ["Digests", "Dockerfiles", "Images", "Projects"]),
-    module("Reports", uses: ["Digests", "Stages"]),
-    module("Settings", uses: ["YAML"]),
-    module("HTTPMessages", uses: [.httpTypes]),
+    module("Digests", in: .content, uses: ["CKeccak", "COpenSSL"]),
+    module("Images", in: .content, uses: ["Digests"]),
+    module("Dockerfiles", in: .frontend),
+    module("Templates", in: .frontend),
+    module("YAML", in: .base, uses: ["CYAML"]),
+    module("Projects", in: .frontend, uses: ["Images", "Templates", "YAML"]),
+    module("Stages", in: .solve, uses: ["Digests", "Dockerfiles", "Images", "Projects"]),
+    module("Reports", in: .solve, uses: ["Digests", "Stages"]),
+    module("Settings", in: .mesh, uses: ["YAML"]),
+    module("HTTPMessages", in: .network, uses: [.httpTypes]),
 
     // Machines: decisions, as `step(event) -> [effect]`.
-    module("Naming", uses: ["Digests", "Stages"]),
-    module("Planning", uses: ["Digests", "Stages"]),
-    module("Scheduling"),
-    module("Membership"),
-    module("Availability", uses: ["Membership"]),
-    module("Cleaning"),
+    module("Naming", in: .solve, uses: ["Digests", "Stages"]),
+    module("Planning", in: .solve, uses: ["Digests", "Stages"]),
+    module("Scheduling", in: .solve),
+    module("Membership", in: .mesh),
+    module("Availability", in: .mesh, uses: ["Membership"]),
+    module("Cleaning", in: .content),
 
     // Actors: the machines, running. They ask for the world through protocols.
     module(
-        "Mesh",
+        "Mesh", in: .mesh,
         uses: [
             "Availability", "Digests", "Images", "Membership", "Naming", "Planning", "Projects", "Reports",
             "Scheduling", "Stages",
         ]),
 
     // World: each fulfils a protocol that Mesh declares.
-    module("Threads"),
-    module("Flocks", uses: [.system]),
-    module("Removal", uses: ["CLinux", .system]),
-    module("FileTrees", uses: ["CLinux", "Digests", "Threads", .system]),
-    module("Git", uses: ["CLinux", "FileTrees", "Removal", .system]),
-    module("Layers", uses: ["CArchive", "CISAL", "CLinux", "Digests", "Removal", "Threads", .system]),
-    module("BlobStore", uses: ["CLinux", "Cleaning", "Digests", "Flocks", "Layers", "Removal", .system]),
-    module("Sandbox", uses: ["CLinux", "Digests", "Flocks", "Removal", .system]),
-    module("TLS", uses: ["COpenSSL"]),
-    module("HTTPClient", uses: ["CCurl", "HTTPMessages", "TLS", "Threads", .httpTypes]),
+    module("Threads", in: .base),
+    module("Flocks", in: .base, uses: [.system]),
+    module("Removal", in: .base, uses: ["CLinux", .system]),
+    module("FileTrees", in: .content, uses: ["CLinux", "Digests", "Threads", .system]),
+    module("Git", in: .content, uses: ["CLinux", "FileTrees", "Removal", .system]),
+    module("Layers", in: .content, uses: ["CArchive", "CISAL", "CLinux", "Digests", "Removal", "Threads", .system]),
+    module("BlobStore", in: .content, uses: ["CLinux", "Cleaning", "Digests", "Flocks", "Layers", "Removal", .system]),
+    module("Sandbox", in: .execute, uses: ["CLinux", "Digests", "Flocks", "Removal", .system]),
+    module("TLS", in: .network, uses: ["COpenSSL"]),
+    module("HTTPClient", in: .network, uses: ["CCurl", "HTTPMessages", "TLS", "Threads", .httpTypes]),
     module(
-        "Registry",
+        "Registry", in: .publish,
         uses: ["Digests", "HTTPClient", "HTTPMessages", "Images", "TLS", .httpTypes, .logging, .subprocess, .system]),
-    module("HTTP2", uses: ["CNghttp2", .httpTypes]),
+    module("HTTP2", in: .network, uses: ["CNghttp2", .httpTypes]),
     // Before whoever keeps agreed records: it knows of etcd, and nothing of stages.
-    module("Etcd", uses: ["CLinux", "HTTP2", "TLS", .httpTypes, .nioCore, .nioPosix, .system]),
+    module("Etcd", in: .publish, uses: ["CLinux", "HTTP2", "TLS", .httpTypes, .nioCore, .nioPosix, .system]),
     // Before Publishing: voters keep the records of repos that they publish nothing to.
-    module("Ledgers", uses: ["Digests", "Etcd", "Flocks", "Settings", .system]),
-    module("Locks", uses: ["Digests", "Flocks", "HTTPClient", "TLS", "YAML", .httpTypes, .subprocess, .system]),
+    module("Ledgers", in: .publish, uses: ["Digests", "Etcd", "Flocks", "Settings", .system]),
     module(
-        "Building",
+        "Locks", in: .publish,
+        uses: ["Digests", "Flocks", "HTTPClient", "TLS", "YAML", .httpTypes, .subprocess, .system]),
+    module(
+        "Building", in: .execute,
         uses: [
             "BlobStore", "Digests", "Dockerfiles", "FileTrees", "Git", "Images", "Layers", "Mesh", "Projects",
             "Registry", "Removal", "Reports", "Sandbox", "Stages", "Threads", .system,
         ]),
     module(
-        "Publishing",
+        "Publishing", in: .publish,
         uses: [
             "BlobStore", "Building", "Cleaning", "Digests", "Images", "Layers", "Ledgers", "Locks", "Mesh",
             "Planning", "Registry", "Reports", "Stages", .system,
         ]),
 
     module(
-        "RegistryServer",
+        "RegistryServer", in: .mesh,
         uses: ["BlobStore", "Cleaning", "Digests", "HTTPMessages", "Images", "Layers", "Settings", .httpTypes, .system]),
-    module("LockServer", uses: ["Digests", "Etcd", "Flocks", "HTTPMessages", "Locks", .httpTypes, .system]),
-    module("Authority", uses: ["COpenSSL", "Digests", "Flocks", .system]),
     module(
-        "Transport",
+        "LockServer", in: .publish, uses: ["Digests", "Etcd", "Flocks", "HTTPMessages", "Locks", .httpTypes, .system]),
+    module("Authority", in: .mesh, uses: ["COpenSSL", "Digests", "Flocks", .system]),
+    module(
+        "Transport", in: .network,
         uses: ["HTTP2", "HTTPMessages", "Mesh", "TLS", .httpTypes, .logging, .nioCore, .nioHTTP1, .nioPosix]),
     module(
-        "Peering",
+        "Peering", in: .mesh,
         uses: [
             "Authority", "Availability", "BlobStore", "Building", "Digests", "FileTrees", "HTTPMessages", "Images",
             "Ledgers", "Membership", "Mesh", "Registry", "RegistryServer", "Reports", "Scheduling", "Settings",
@@ -93,7 +96,7 @@ let modules: [Target] = [
 
     // The commit that `weft --version` prints.
     .plugin(name: "CommitPlugin", capability: .buildTool(), path: "cluster-config/commit-plugin"),
-    .target(name: "Commit", swiftSettings: .house, plugins: [.commit]),
+    .target(name: "Commit", path: "Sources/Base/Commit", swiftSettings: .house, plugins: [.commit]),
 
     // The command line, and the one place that joins the parts.
     .executableTarget(
@@ -414,12 +417,24 @@ extension [SwiftSetting] {
     }
 }
 
-func module(_ name: String, uses modules: [Target.Dependency] = []) -> Target {
-    .target(name: name, dependencies: modules, swiftSettings: .house)
+/// The directories of Sources, beside the executable's.
+enum Group: String {
+    case frontend = "Frontend"
+    case solve = "Solve"
+    case execute = "Execute"
+    case content = "Content"
+    case publish = "Publish"
+    case mesh = "Mesh"
+    case network = "Network"
+    case base = "Base"
+}
+
+func module(_ name: String, in group: Group, uses modules: [Target.Dependency] = []) -> Target {
+    .target(name: name, dependencies: modules, path: "Sources/\(group.rawValue)/\(name)", swiftSettings: .house)
 }
 
 func library(_ name: String, pkgConfig: String, apt package: String) -> Target {
-    .systemLibrary(name: name, pkgConfig: pkgConfig, providers: [.apt([package])])
+    .systemLibrary(name: name, path: "Sources/Base/\(name)", pkgConfig: pkgConfig, providers: [.apt([package])])
 }
 
 /// `inputs`: the folder `Inputs` holds saved inputs, which tests read by path. `except`: files of another target.

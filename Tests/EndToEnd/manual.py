@@ -16,7 +16,7 @@ FENCE = re.compile(r'^ *```(\w*)\n(.*?)^ *```$', re.M | re.S)
 
 
 def pages():
-    others = ('README.md', 'Sources/README.md', 'cluster-config/README.md', 'benchmarks/RESULTS.md')
+    others = ('README.md', 'cluster-config/README.md', 'benchmarks/RESULTS.md')
     return sorted(MANUAL.glob('*.md')) + [ROOT / name for name in others]
 
 
@@ -77,7 +77,8 @@ def test_pages_cited_in_comments_exist(world):
 def test_source_files_named_in_the_manual_exist(world):
     named = [(page, path) for page in MANUAL.glob('*.md') for path in re.findall(r'`(\w+/[\w/+*]+\.swift)`', prose(page))]
     assert named, 'the paths were not found'
-    missing = [f'{page.name}: {path}' for page, path in named if not [*(ROOT / 'Sources').glob(path), *ROOT.glob(path)]]
+    places = (ROOT, ROOT / 'Sources', *(ROOT / 'Sources').iterdir())
+    missing = [f'{page.name}: {path}' for page, path in named if not any(any(place.glob(path)) for place in places)]
     assert not missing, missing
 
 

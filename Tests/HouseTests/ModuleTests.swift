@@ -93,7 +93,7 @@ import Testing
         let users = SourceTree.sources.filter {
             !$0.imports.filter { $0.hasPrefix("Foundation") }.isEmpty && $0.module != "weft"
         }
-        .map { $0.path.replacingOccurrences(of: "Sources/", with: "") }
+        .map(\.pathInGroup)
         #expect(Set(users).subtracting(Self.foundation.keys).sorted() == [])
         #expect(Set(Self.foundation.keys).subtracting(users).sorted() == [], "listed and not used")
     }

@@ -19,8 +19,13 @@ struct SourceFile: CustomStringConvertible {
 
     var description: String { path }
     var name: String { path.split(separator: "/").last.map(String.init) ?? path }
-    /// `Mesh` of `Sources/Mesh/Worker.swift`, `MeshTests` of `Tests/MeshTests/Seeds.swift`.
-    var module: String { path.split(separator: "/").dropFirst().first.map(String.init) ?? "" }
+    /// `Git` of `Sources/Content/Git/Commit.swift`, `GitTests` of `Tests/GitTests/Clones.swift`.
+    var module: String { pathInGroup.split(separator: "/").first.map(String.init) ?? "" }
+    /// The path from the module's directory on. The executable and the tests belong to no group.
+    var pathInGroup: String {
+        let isGrouped = path.hasPrefix("Sources/") && !path.hasPrefix("Sources/weft/")
+        return path.split(separator: "/").dropFirst(isGrouped ? 2 : 1).joined(separator: "/")
+    }
     var isSwift: Bool { path.hasSuffix(".swift") }
 
     private static func code(of lines: [String]) -> [(number: Int, text: String)] {
