@@ -22,6 +22,8 @@ package struct StageOrder: Sendable {
     package let holders: [BlobDigest: [Scheduler.NodeID]]
     /// What its contents miss; the order can't be run before `filled(by:)`.
     package let awaited: [AwaitedLayer]
+    /// The step runs whatever caches hold, and its result replaces theirs.
+    package var ignoresCache = false
 
     package init(
         stage: StageIndex, title: StageTitle, digest: StageDigest?, work: StageWork, parent: StageContent,
@@ -73,6 +75,11 @@ package struct PublishOrder: Sendable {
     package let sources: [StageID]
     /// By diff id, the nodes that have a layer which no repo has.
     package let holders: [BlobDigest: [Scheduler.NodeID]]
+    /// Applied again under the lock: another builder may have published meanwhile.
+    package var selection: Selection
+    /// Whether the stage had today's inputs at a commit; true where that can't be told. Asked about candidates without a
+    /// record.
+    package var isCurrent: @Sendable (_ commit: String) async -> Bool = { _ in true }
 
     package init(
         stage: StageIndex, title: StageTitle, digest: StageDigest, content: StageContent, labels: [String: String],
@@ -86,5 +93,6 @@ package struct PublishOrder: Sendable {
         self.parent = parent
         self.sources = sources
         self.holders = holders
+        selection = Selection(parent: parent)
     }
 }

@@ -16,10 +16,13 @@ package struct PublishedStage: Sendable {
     package let facts: StageFacts
     /// Label `werf-stage-content-digest`; nil without it.
     package let contentDigest: String?
+    /// Its service labels (`StageLabel.isService`).
+    package let labels: [String: String]
 
-    package init(facts: StageFacts, contentDigest: String?) {
+    package init(facts: StageFacts, contentDigest: String?, labels: [String: String] = [:]) {
         self.facts = facts
         self.contentDigest = contentDigest
+        self.labels = labels
     }
 
     package var id: StageID { facts.id }

@@ -69,6 +69,14 @@ package struct Stage: Sendable {
     package let rule: NameRule
     /// Of a step: what names it beside its work.
     package let origins: StepOrigins?
+    /// Of a published stage, beside its record.
+    package var labels: [String: StageLabel] = [:]
+    /// Of a published stage: which of the repo's stages with its digest may stand for it.
+    package var selection = Selection()
+    /// It is built again whatever repos and step caches hold.
+    package var ignoresCache = false
+    /// A published stage that can only be looked up. On a cache miss its frontend is asked for what builds it.
+    package var isDeferred = false
 
     package init(
         title: StageTitle, publicity: Publicity, parent: StageIndex?, sources: [StageIndex] = [], work: StageWork,

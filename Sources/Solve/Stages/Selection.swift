@@ -1,0 +1,112 @@
+// The rule that chooses among the published stages of one digest (Publishing.md#choosing-a-stage).
+package import Digests
+
+/// A published stage that may be chosen, with what is known about it so far. Rejected tags are no candidates.
+package struct Candidate: Sendable {
+    package enum State: Sendable {
+        case unread
+        /// Deleted or broken.
+        case unusable
+        case read(labels: [String: String])
+    }
+
+    package let id: StageID
+    /// 0 is the build's own repo; secondary repos follow in their order.
+    package let repo: Int
+    package var state: State
+
+    package init(id: StageID, repo: Int = 0, state: State = .unread) {
+        self.id = id
+        self.repo = repo
+        self.state = state
+    }
+}
+
+/// A frontend sets `inputs` and `base`; the solver adds the rest.
+package struct Selection: Hashable, Sendable {
+    package enum Choice: Hashable, Sendable {
+        case stage(StageID)
+        /// These candidates must be read first; never empty.
+        case read([StageID])
+        /// The candidate has no record. It is chosen unless the stage had other inputs at `commit`.
+        case verify(StageID, commit: String)
+        case none
+    }
+
+    /// The hash of `InputRecord`. Nil: the digest covers all inputs, and the oldest candidate is chosen as in werf.
+    package var inputs: BlobDigest?
+    /// Only written to the record.
+    package var base: BlobDigest?
+    /// The published stage that was chosen below.
+    package var parent: StageID?
+    /// Set when the cache is ignored: candidates up to this timestamp are superseded.
+    package var supersedes: Int64?
+    /// `inputs` may change when the stage is expanded, and a record that differs now may match then.
+    package var isProvisional = false
+
+    package init(inputs: BlobDigest? = nil, base: BlobDigest? = nil, parent: StageID? = nil, supersedes: Int64? = nil) {
+        self.inputs = inputs
+        self.base = base
+        self.parent = parent
+        self.supersedes = supersedes
+    }
+
+    /// The record of a stage that is published under this rule.
+    package func record(of digest: StageDigest) -> InputRecord? {
+        inputs.map { InputRecord(digest: digest, base: base, inputs: $0, supersedes: supersedes) }
+    }
+
+    /// A matching record goes before none, then an earlier repo before a later one, then the stage that supersedes the
+    /// most, then the oldest. Callers learn what the answer asks for and call again.
+    ///
+    /// - Parameter isCurrent: whether the stage had today's inputs at a commit; nil while that is not known.
+    package func choose(among candidates: [Candidate], isCurrent: (String) -> Bool?) -> Choice {
+        let earliest = max(parent?.timestamp ?? 0, supersedes.map { $0 + 1 } ?? 0)
+        var eligible = candidates.filter { candidate in
+            if case .unusable = candidate.state { false } else { candidate.id.timestamp >= earliest }
+        }
+        if eligible.count > 1 { eligible.sort { ($0.repo, $0.id) < ($1.repo, $1.id) } }
+        guard let inputs else {
+            guard let oldest = eligible.first else { return .none }
+            return if case .unread = oldest.state { .read([oldest.id]) } else { .stage(oldest.id) }
+        }
+        var unrecorded: [(id: StageID, commit: String)] = []
+        var hasOtherRecords = false
+        var rest = eligible[...]
+        while let repo = rest.first?.repo {
+            let group = rest.prefix { $0.repo == repo }
+            rest = rest.dropFirst(group.count)
+            // Any later one may supersede the first match.
+            let unread = group.compactMap { if case .unread = $0.state { $0.id } else { nil } }
+            guard unread.isEmpty else { return .read(unread) }
+            var best: (id: StageID, supersedes: Int64)?
+            for candidate in group {
+                guard case .read(let labels) = candidate.state, !hasOtherParent(labels) else { continue }
+                guard let record = InputRecord(labels: labels, of: candidate.id.digest) else {
+                    unrecorded.append((candidate.id, labels[StageLabel.commitName] ?? ""))
+                    continue
+                }
+                let superseded = record.supersedes ?? -1
+                if record.inputs != inputs {
+                    hasOtherRecords = true
+                } else if superseded >= supersedes ?? -1, superseded > best?.supersedes ?? .min {
+                    best = (candidate.id, superseded)
+                }
+            }
+            if let best { return .stage(best.id) }
+        }
+        guard supersedes == nil, !(isProvisional && hasOtherRecords) else { return .none }
+        for (id, commit) in unrecorded {
+            guard let isCurrent = commit.isEmpty ? true : isCurrent(commit) else { return .verify(id, commit: commit) }
+            if isCurrent { return .stage(id) }
+        }
+        return .none
+    }
+
+    /// werf builds on the oldest variant of a parent, which need not be the chosen one. A label that names another
+    /// digest may be inherited, and says nothing.
+    private func hasOtherParent(_ labels: [String: String]) -> Bool {
+        guard let parent, let named = labels[StageLabel.parentName].flatMap({ StageID(tag: $0) }) else { return false }
+        return named.digest == parent.digest && named != parent
+    }
+}
