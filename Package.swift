@@ -19,6 +19,7 @@ let modules: [Target] = [
     module("Dockerfiles", in: .frontend),
     module("Templates", in: .frontend),
     module("YAML", in: .base, uses: ["CYAML"]),
+    module("Wire", in: .base),
     module("Projects", in: .frontend, uses: ["Images", "Templates", "YAML"]),
     module("Stages", in: .solve, uses: ["Digests", "Dockerfiles", "Images", "Projects"]),
     module("Reports", in: .solve, uses: ["Digests", "Stages"]),
@@ -29,7 +30,7 @@ let modules: [Target] = [
     module("Naming", in: .solve, uses: ["Digests", "Stages"]),
     module("Planning", in: .solve, uses: ["Digests", "Stages"]),
     module("Scheduling", in: .solve),
-    module("Membership", in: .mesh),
+    module("Membership", in: .mesh, uses: ["Wire"]),
     module("Availability", in: .mesh, uses: ["Membership"]),
     module("Cleaning", in: .content),
 
@@ -38,7 +39,7 @@ let modules: [Target] = [
         "Mesh", in: .mesh,
         uses: [
             "Availability", "Digests", "Images", "Membership", "Naming", "Planning", "Projects", "Reports",
-            "Scheduling", "Stages",
+            "Scheduling", "Stages", "Wire",
         ]),
 
     // World: each fulfils a protocol that Mesh declares.
@@ -57,7 +58,7 @@ let modules: [Target] = [
         uses: ["Digests", "HTTPClient", "HTTPMessages", "Images", "TLS", .httpTypes, .logging, .subprocess, .system]),
     module("HTTP2", in: .network, uses: ["CNghttp2", .httpTypes]),
     // Before whoever keeps agreed records: it knows of etcd, and nothing of stages.
-    module("Etcd", in: .publish, uses: ["CLinux", "HTTP2", "TLS", .httpTypes, .nioCore, .nioPosix, .system]),
+    module("Etcd", in: .publish, uses: ["CLinux", "HTTP2", "TLS", "Wire", .httpTypes, .nioCore, .nioPosix, .system]),
     // Before Publishing: voters keep the records of repos that they publish nothing to.
     module("Ledgers", in: .publish, uses: ["Digests", "Etcd", "Flocks", "Settings", .system]),
     module(
@@ -121,6 +122,7 @@ let modules: [Target] = [
     tests(of: "Dockerfiles", inputs: true),
     tests(of: "Templates", inputs: true),
     tests(of: "YAML"),
+    tests(of: "Wire"),
     tests(of: "Projects", with: ["Images", "Templates"], inputs: true),
     tests(of: "Reports", with: ["Digests", "Stages"], inputs: true),
     tests(of: "Stages", with: ["Digests", "Dockerfiles", "Images", "Projects"]),

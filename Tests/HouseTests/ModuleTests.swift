@@ -9,7 +9,7 @@ import Testing
     ]
 
     static let values: Set = [
-        "Digests", "Images", "Dockerfiles", "Templates", "Projects", "Stages", "Reports", "Settings", "YAML",
+        "Digests", "Images", "Dockerfiles", "Templates", "Projects", "Stages", "Reports", "Settings", "Wire", "YAML",
     ]
     static let machines: Set = ["Naming", "Planning", "Scheduling", "Membership", "Availability", "Cleaning"]
 

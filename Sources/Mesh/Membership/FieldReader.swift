@@ -1,4 +1,5 @@
 // Bytes to tagged fields, within limits.
+import Wire
 
 /// Why bytes are no packet.
 package enum Unreadable: Error, Hashable, Sendable, CustomStringConvertible {
@@ -14,6 +15,13 @@ package enum Unreadable: Error, Hashable, Sendable, CustomStringConvertible {
     package enum StaticName: String, Sendable {
         case packet, number, text, signed, name, address, key, hashes, buckets, news, record, accusation, names, owner
         case sequence, incarnation, versions
+    }
+
+    fileprivate init(_ error: WireError) {
+        switch error {
+        case .truncated: self = .cutShort
+        case .malformed: self = .wrong(.number)
+        }
     }
 
     package var description: String {
@@ -34,55 +42,38 @@ package struct FieldReader {
         case data(Range<Int>)
     }
 
-    private let bytes: [UInt8]
-    private var place: Int
-    private let end: Int
+    private var input: ByteReader
 
-    package init(_ bytes: [UInt8]) { self.init(bytes, in: 0..<bytes.count) }
+    package init(_ bytes: [UInt8]) { input = ByteReader(bytes[...], varints: .padded) }
 
-    /// `range` lies in `bytes`.
-    package init(_ bytes: [UInt8], in range: Range<Int>) {
-        self.bytes = bytes
-        place = range.lowerBound
-        end = range.upperBound
-    }
+    private init(input: ByteReader) { self.input = input }
 
-    package var isAtEnd: Bool { place == end }
+    package var isAtEnd: Bool { input.isAtEnd }
 
     package mutating func byte() throws(Unreadable) -> UInt8 {
-        guard place < end else { throw .cutShort }
-        defer { place += 1 }
-        return bytes[place]
+        do { return try input.byte() } catch { throw Unreadable(error) }
     }
 
     /// The next field; nil at the end.
     package mutating func next() throws(Unreadable) -> (tag: UInt8, value: Value)? {
-        guard place < end else { return nil }
-        let key = try byte()
-        let number = try number()
-        guard key & 1 == 1 else { return (key >> 1, .number(number)) }
-        guard number <= UInt64(end - place) else { throw .cutShort }
-        let range = place..<place + Int(number)
-        place = range.upperBound
-        return (key >> 1, .data(range))
+        guard !input.isAtEnd else { return nil }
+        do throws(WireError) {
+            let key = try input.byte()
+            return (key >> 1, key & 1 == 1 ? .data(try input.lengthPrefixed()) : .number(try input.varint()))
+        } catch {
+            throw Unreadable(error)
+        }
     }
 
-    /// LEB128 of at most 64 bits.
+    /// A number without a key.
     package mutating func number() throws(Unreadable) -> UInt64 {
-        var value: UInt64 = 0
-        for shift in stride(from: UInt64(0), through: 63, by: 7) {
-            let byte = try byte()
-            guard shift < 63 || byte < 2 else { throw .wrong(.number) }
-            value |= UInt64(byte & 127) << shift
-            if byte < 128 { return value }
-        }
-        throw .wrong(.number)
+        do { return try input.varint() } catch { throw Unreadable(error) }
     }
 
     // MARK: Values
 
     package func reader(of value: Value) throws(Unreadable) -> FieldReader {
-        FieldReader(bytes, in: try range(of: value))
+        FieldReader(input: input.reader(of: try range(of: value)))
     }
 
     package func number(_ value: Value) throws(Unreadable) -> UInt64 {
@@ -93,7 +84,7 @@ package struct FieldReader {
     package func data(_ value: Value, max limit: Int, _ name: Unreadable.StaticName) throws(Unreadable) -> [UInt8] {
         let range = try range(of: value)
         guard range.count <= limit else { throw .tooMuch(name, limit: limit) }
-        return Array(bytes[range])
+        return Array(input[range])
     }
 
     package func text(_ value: Value, max limit: Int) throws(Unreadable) -> String {
@@ -117,6 +108,7 @@ package struct FieldReader {
         let range = try range(of: value)
         guard range.count.isMultiple(of: 8) else { throw .wrong(name) }
         guard range.count / 8 <= limit else { throw .tooMuch(name, limit: limit) }
+        let bytes = input[range]
         return stride(from: range.lowerBound, to: range.upperBound, by: 8).map { start in
             (0..<8).reduce(UInt64(0)) { $0 | UInt64(bytes[start + $1]) << UInt64(8 * $1) }
         }

@@ -1,4 +1,5 @@
 // Tagged fields to bytes: the form of every packet.
+import Wire
 
 /// A field is a key byte (tag * 2 + form), then a number (form 0, LEB128) or a length and so many bytes (form 1).
 /// A reader passes over tags that it doesn't know, so that newer peers may add some.
@@ -17,8 +18,7 @@ package struct FieldWriter {
 
     package mutating func data(_ tag: UInt8, _ content: some Collection<UInt8>) {
         bytes.append(tag << 1 | 1)
-        append(UInt64(content.count))
-        bytes += content
+        bytes.append(lengthPrefixed: content)
     }
 
     package mutating func text(_ tag: UInt8, _ text: String) { data(tag, text.utf8) }
@@ -41,32 +41,14 @@ package struct FieldWriter {
         for shift in stride(from: UInt64(0), to: 64, by: 8) { bytes.append(UInt8(truncatingIfNeeded: word >> shift)) }
     }
 
-    package mutating func append(_ value: UInt64) {
-        var rest = value
-        while rest > 127 {
-            bytes.append(UInt8(truncatingIfNeeded: rest) | 128)
-            rest >>= 7
-        }
-        bytes.append(UInt8(rest))
-    }
-
-    /// Bytes that a number takes after its key byte.
-    package static func numberCount(_ value: UInt64) -> Int {
-        max((64 - value.leadingZeroBitCount + 6) / 7, 1)
-    }
+    /// A number without a key.
+    package mutating func append(_ value: UInt64) { bytes.append(varint: value) }
 
     /// Bytes of a whole field of `count` bytes.
-    package static func bytesCount(_ count: Int) -> Int { 1 + numberCount(UInt64(count)) + count }
+    package static func bytesCount(_ count: Int) -> Int { 1 + UInt64(count).varintCount + count }
 }
 
 enum SignedTag {
     static let body: UInt8 = 1
     static let signature: UInt8 = 2
-}
-
-extension Int64 {
-    /// Small numbers of either sign as small numbers without one.
-    package var zigzag: UInt64 { UInt64(bitPattern: (self << 1) ^ (self >> 63)) }
-
-    package init(zigzag value: UInt64) { self = Int64(bitPattern: value >> 1) ^ -Int64(bitPattern: value & 1) }
 }

@@ -1,4 +1,5 @@
 // Bytes to packets: whatever the bytes, a packet within its limits or a reason.
+import Wire
 
 extension Packet {
     /// What the fields of a packet said.

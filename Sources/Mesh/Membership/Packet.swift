@@ -1,4 +1,5 @@
 // What members send to each other, as values and as bytes.
+import Wire
 
 package enum News: Sendable {
     case record(MemberRecord)

@@ -1,4 +1,5 @@
 // Reads what etcd answers in the wire format of Protocol Buffers: fields in any order, and unknown ones passed over.
+import Wire
 
 /// A message of etcd's, filled field by field. What no field says is zero.
 protocol AnswerMessage {
@@ -24,34 +25,24 @@ struct AnswerField {
     private let content: Content
     private let depth: Int
 
-    /// Takes the first field from `bytes`, which are not empty.
-    fileprivate init(_ bytes: inout ArraySlice<UInt8>, depth: Int) throws(NoAnswer) {
-        let key = try Self.number(&bytes)
-        tag = key >> 3
+    /// Reads the next field of `input`.
+    fileprivate init(_ input: inout ByteReader, depth: Int) throws(NoAnswer) {
         self.depth = depth
-        switch key & 7 {
-        case 0: content = .number(try Self.number(&bytes))
-        case 1: (content, _) = (.skipped, try Self.run(&bytes, 8))
-        case 2: content = .bytes(try Self.run(&bytes, try Self.number(&bytes)))
-        case 5: (content, _) = (.skipped, try Self.run(&bytes, 4))
-        default: throw NoAnswer()
+        do throws(WireError) {
+            let key = try input.key()
+            tag = key.tag
+            switch key.type {
+            case .varint: content = .number(try input.varint())
+            case .lengthPrefixed:
+                let range = try input.lengthPrefixed()
+                content = .bytes(input[range])
+            case .fixed64, .fixed32:
+                try input.skip(key.type)
+                content = .skipped
+            }
+        } catch {
+            throw NoAnswer()
         }
-    }
-
-    private static func number(_ bytes: inout ArraySlice<UInt8>) throws(NoAnswer) -> UInt64 {
-        var value: UInt64 = 0
-        for shift in stride(from: UInt64(0), to: 64, by: 7) {
-            guard let byte = bytes.popFirst() else { throw NoAnswer() }
-            value |= UInt64(byte & 0x7f) << shift
-            if byte < 0x80 { return value }
-        }
-        throw NoAnswer()
-    }
-
-    private static func run(_ bytes: inout ArraySlice<UInt8>, _ count: UInt64) throws(NoAnswer) -> ArraySlice<UInt8> {
-        guard count <= UInt64(bytes.count) else { throw NoAnswer() }
-        defer { bytes.removeFirst(Int(count)) }
-        return bytes.prefix(Int(count))
     }
 
     // MARK: Values
@@ -88,7 +79,7 @@ extension AnswerMessage {
 
     fileprivate init(_ bytes: ArraySlice<UInt8>, depth: Int) throws(NoAnswer) {
         self.init()
-        var rest = bytes
-        while !rest.isEmpty { try take(AnswerField(&rest, depth: depth)) }
+        var input = ByteReader(bytes, varints: .truncating)
+        while !input.isAtEnd { try take(AnswerField(&input, depth: depth)) }
     }
 }

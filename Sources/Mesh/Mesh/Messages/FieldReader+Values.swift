@@ -1,4 +1,5 @@
 // What the fields of a message mean: numbers, texts, bytes, messages and lists of them, each within its bound.
+import Wire
 
 extension FieldReader {
     // MARK: Numbers
@@ -23,8 +24,7 @@ extension FieldReader {
     }
 
     mutating func signed(_ tag: Int, _ name: String) throws(MessageError) -> Int64 {
-        let number = try number(tag, name)
-        return Int64(bitPattern: number >> 1) ^ -Int64(bitPattern: number & 1)
+        Int64(zigzag: try number(tag, name))
     }
 
     mutating func flag(_ tag: Int, _ name: String) throws(MessageError) -> Bool {

@@ -1,4 +1,5 @@
 // Writes tagged fields: a varint of tag and kind, then a number or a length with bytes.
+import Wire
 
 /// Zeros, empty texts and false are left out: they are what a missing field means. `present` values are written
 /// whenever they are not nil, so that "" and nil differ.
@@ -16,8 +17,8 @@ package struct FieldWriter: Sendable {
 
     mutating func number(_ tag: Int, present value: UInt64?) {
         guard let value else { return }
-        key(tag, .number)
-        varint(value)
+        key(tag, .varint)
+        bytes.append(varint: value)
     }
 
     mutating func number(_ tag: Int, present value: UInt32?) { number(tag, present: value.map(UInt64.init)) }
@@ -30,7 +31,7 @@ package struct FieldWriter: Sendable {
     }
 
     /// Small numbers of both signs are short (zigzag).
-    mutating func signed(_ tag: Int, _ value: Int64) { number(tag, UInt64(bitPattern: value << 1 ^ value >> 63)) }
+    mutating func signed(_ tag: Int, _ value: Int64) { number(tag, value.zigzag) }
 
     mutating func flag(_ tag: Int, _ value: Bool) { number(tag, value ? 1 : 0) }
 
@@ -42,9 +43,8 @@ package struct FieldWriter: Sendable {
 
     mutating func text(_ tag: Int, present value: String?) {
         guard let value else { return }
-        key(tag, .bytes)
-        varint(UInt64(value.utf8.count))
-        bytes.append(contentsOf: value.utf8)
+        key(tag, .lengthPrefixed)
+        bytes.append(lengthPrefixed: value.utf8)
     }
 
     mutating func texts(_ tag: Int, _ values: [String]) {
@@ -57,9 +57,8 @@ package struct FieldWriter: Sendable {
 
     mutating func data(_ tag: Int, present value: [UInt8]?) {
         guard let value else { return }
-        key(tag, .bytes)
-        varint(UInt64(value.count))
-        bytes.append(contentsOf: value)
+        key(tag, .lengthPrefixed)
+        bytes.append(lengthPrefixed: value)
     }
 
     // MARK: Messages
@@ -81,26 +80,9 @@ package struct FieldWriter: Sendable {
 
     // MARK: The wire
 
-    private mutating func key(_ tag: Int, _ kind: FieldKind) {
+    private mutating func key(_ tag: Int, _ type: WireType) {
         precondition(tag >= lastTag && tag <= MessageLimits.tagMax, "fields are written with rising tags")
         lastTag = tag
-        varint(UInt64(tag) << 3 | UInt64(kind.rawValue))
+        bytes.append(key: UInt64(tag), type)
     }
-
-    private mutating func varint(_ value: UInt64) {
-        var rest = value
-        while rest >= 0x80 {
-            bytes.append(UInt8(truncatingIfNeeded: rest) | 0x80)
-            rest >>= 7
-        }
-        bytes.append(UInt8(truncatingIfNeeded: rest))
-    }
-}
-
-/// Numbers as in Protocol Buffers' wire format; the two of fixed width are only skipped.
-enum FieldKind: UInt8 {
-    case number = 0
-    case eightBytes = 1
-    case bytes = 2
-    case fourBytes = 5
 }
