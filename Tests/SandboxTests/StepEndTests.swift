@@ -175,3 +175,44 @@ import Testing
         #expect(try step.world.tree("cache") == [file])
     }
 }
+
+@Suite(.tags(.io), .enabled(if: Ground.isReady, Ground.need)) struct `The state of a killed runtime` {
+    /// Shell commands that leave a bound file, as `runc init` 1.1 does, two stacked mounts, and a partial file.
+    private static func leftovers(of id: String, in step: StepWorld) throws -> String {
+        try step.world.write("shown/file", "kept")
+        let (state, shown) = (step.runtime.stateDirectory(of: id, in: step.stateRoot), step.world.path + "/shown")
+        return """
+            set -e
+            mkdir -p \(state)/deep/directory
+            touch \(state)/runc.ohYNQd \(state)/state-partial
+            mount --bind \(shown)/file \(state)/runc.ohYNQd
+            mount -t tmpfs none \(state)/deep/directory
+            mount -t tmpfs none \(state)/deep/directory
+            """
+    }
+
+    @Test(arguments: Ground.ways) func `is gone, with its mounts, when the step ends`(_ name: String) async throws {
+        let step = try StepWorld(name)
+        let request = step.request
+        let script = """
+            #!/bin/sh
+            case " $* " in *" run "*) ;; *) exec \(step.runtime.path) "$@" ;; esac
+            \(try Self.leftovers(of: request.id, in: step))
+            kill -KILL $$
+            """
+        try step.world.write("runtime", script, mode: 0o755)
+        let outcome = try await Runtime.probe(preferred: step.world.path + "/runtime").run(request) { _, _ in }
+        #expect(outcome.signal == 9)
+        #expect(try step.containers().isEmpty)
+        #expect(try step.world.read("shown/file") == "kept")
+    }
+
+    @Test(arguments: Ground.runtimes) func `is gone, with its mounts, after reaping`(_ name: String) throws {
+        let step = try StepWorld(name)
+        let id = step.request.id
+        try #require(try ChildProcess.run(["/bin/sh", "-c", Self.leftovers(of: id, in: step)]).code == 0)
+        #expect(try Runtime.reap(stateRoot: step.stateRoot) == [id])
+        #expect(try step.world.status("state") == nil)
+        #expect(try step.world.read("shown/file") == "kept")
+    }
+}

@@ -86,7 +86,7 @@ extension Runtime {
         try Kernel.ensureDirectory(stateRoot)
         let command = command(stateRoot: stateRoot)
         defer {
-            _ = try? ChildProcess.run(command + ["delete", "--force", id])
+            delete(id, stateRoot: stateRoot)
             Cgroup(id: id).remove()
         }
         let created = try ChildProcess.run(command + ["create", "--bundle", folder, id])
@@ -94,7 +94,7 @@ extension Runtime {
             throw SandboxError.runtime("crun could not compile the seccomp filter: \(created.text)")
         }
         let file = try Kernel.open(
-            try FileName("\(stateRoot)/\(kind.rawValue)/\(id)/seccomp.bpf"), flags: O_RDONLY | O_NOFOLLOW)
+            try FileName(stateDirectory(of: id, in: stateRoot) + "/seccomp.bpf"), flags: O_RDONLY | O_NOFOLLOW)
         let filter = try Kernel.readAll(file, limit: Self.filterBytesMax)
         guard Self.isFilter(filter) else { throw SandboxError.runtime("crun produced no seccomp filter") }
         return filter

@@ -35,14 +35,13 @@ extension Runtime {
                 ended.append(id)
             }
         }
-        try Kernel.removeTree(try FileName(stateRoot))
+        try removeState(stateRoot)
         return ended
     }
 
     private func reap(_ id: String, stateRoot: String) {
-        let command = command(stateRoot: stateRoot)
-        _ = try? ChildProcess.run(command + ["kill", id, "KILL"])
-        _ = try? ChildProcess.run(command + ["delete", "--force", id])
+        _ = try? ChildProcess.run(command(stateRoot: stateRoot) + ["kill", id, "KILL"])
+        delete(id, stateRoot: stateRoot)
     }
 
     /// What the runtime's own state no longer told of still sits in its group.

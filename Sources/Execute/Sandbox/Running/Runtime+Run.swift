@@ -141,10 +141,8 @@ extension Runtime {
 
     /// `run` deletes the container when it ends well; otherwise it is done here.
     private func forget(_ request: RunRequest, force: Bool) {
-        let state = request.stateRoot + "/" + kind.rawValue + "/" + request.id
-        let known = unsafe access(state, F_OK) == 0
-        guard force || known else { return }
-        _ = try? ChildProcess.run(command(stateRoot: request.stateRoot) + ["delete", "--force", request.id])
+        let known = unsafe access(stateDirectory(of: request.id, in: request.stateRoot), F_OK) == 0
+        if force || known { delete(request.id, stateRoot: request.stateRoot) }
     }
 
     /// The runtime's own complaint, if it has one: the step's exit code is then not the step's.
