@@ -1,6 +1,5 @@
 // The development mode's commit: the work tree as it is, without touching the user's index, files or branches.
 package import FileTrees
-import SystemPackage
 
 extension Repository {
     /// Branch of the development mode, as in werf.
@@ -30,31 +29,17 @@ extension Repository {
     /// The tree of the work tree, made in an index of our own that begins as a copy of the user's: unchanged files
     /// are then not read again.
     private func workTreeTree(ignore: [String]) throws -> ObjectID {
-        let scratch = try ScratchFolder(for: git.owner)
-        defer { scratch.remove() }
-        let index = scratch.path.appending("index")
-        let variables = ["GIT_INDEX_FILE=\(index.string)"]
-        let isCopied: Bool
-        do {
-            isCopied = try Self.copy(gitDirectory.appending("index"), to: index)
-        } catch let error as Errno {
-            throw GitError.system(operation: "copying git's index", path: index.string, code: error)
-        }
-        if isCopied {
-            try git.owner?.take(index)
-        } else {
-            _ = try git.run(["read-tree", head.hex], in: workTree, variables: variables)
-        }
+        let index = try PrivateIndex(of: self, readsAssumedUnchanged: true)
         if !ignore.isEmpty {
             // Staged changes of ignored files are taken back.
             let patterns = Self.pathspecs(ignore.map { ":(top,glob)" + $0 } + ignore.map { ":(top)" + $0 })
             let reset = ["reset", "--quiet", head.hex, "--pathspec-from-file=-", "--pathspec-file-nul"]
-            _ = try git.run(reset, in: workTree, input: patterns, variables: variables)
+            _ = try index.run(reset, input: patterns)
         }
         let add = ["add", "--all", "--pathspec-from-file=-", "--pathspec-file-nul"]
         let everything = Self.pathspecs([":."] + ignore.map { ":!" + $0 })
-        _ = try git.run(add, in: workTree, input: everything, variables: variables)
-        return try id(git.run(["write-tree"], in: workTree, variables: variables), of: "write-tree")
+        _ = try index.run(add, input: everything)
+        return try id(index.run(["write-tree"]), of: "write-tree")
     }
 
     private func commitTree(_ tree: ObjectID, parents: [ObjectID]) throws -> ObjectID {
@@ -99,18 +84,4 @@ extension Repository {
     }
 
     private static func pathspecs(_ specs: [String]) -> [UInt8] { Array(specs.joined(separator: "\0").utf8) }
-
-    /// False when there is no `source`.
-    private static func copy(_ source: FilePath, to target: FilePath) throws -> Bool {
-        guard let from = try? FileDescriptor.open(source, .readOnly, options: [.closeOnExec]) else { return false }
-        defer { try? from.close() }
-        let options: FileDescriptor.OpenOptions = [.create, .exclusiveCreate, .closeOnExec]
-        let to = try FileDescriptor.open(target, .writeOnly, options: options, permissions: .ownerReadWrite)
-        defer { try? to.close() }
-        var buffer = [UInt8](repeating: 0, count: 1_024 * 1_024)
-        while case let count = try unsafe buffer.withUnsafeMutableBytes({ try unsafe from.read(into: $0) }), count > 0 {
-            _ = try to.writeAll(buffer[..<count])
-        }
-        return true
-    }
 }

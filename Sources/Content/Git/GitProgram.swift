@@ -82,6 +82,8 @@ package struct GitProgram: Sendable {
     func commandLine(_ arguments: [String], in directory: FilePath) -> [String] {
         let settings = [
             "status.showStash=false", "core.fsmonitor=false", "core.hooksPath=/dev/null", "core.quotePath=false",
+            // Only the ctime shows an edit that restores size and mtime.
+            "core.trustctime=true", "core.checkStat=default", "core.ignoreStat=false",
         ]
         return ["git", "-C", directory.string] + settings.flatMap { ["-c", $0] } + arguments
     }

@@ -12,7 +12,16 @@ package struct WorkTreeChange: Sendable, Equatable {
 extension Repository {
     /// All differences between HEAD, index and work tree, in git's order.
     package func changes() throws(GitError) -> [WorkTreeChange] {
-        try Self.changes(git.run(Self.statusArguments, in: workTree))
+        if let changes = try changesWithPrivateIndex() { return changes }
+        return try Self.changes(git.run(Self.statusArguments, in: workTree))
+    }
+
+    /// All changes, when the user's index may hide some from git; nil otherwise.
+    private func changesWithPrivateIndex() throws(GitError) -> [WorkTreeChange]? {
+        guard let entries = indexEntries(at: indexPath),
+            entries.isSplit || entries.unreliable(in: workTree).contains(where: { !$0.isAssumedUnchanged })
+        else { return nil }
+        return try Self.changes(PrivateIndex(of: self, readsAssumedUnchanged: false).run(Self.statusArguments))
     }
 
     private static let statusArguments = ["status", "--porcelain=v2", "-z", "--untracked-files=all", "--no-renames"]
@@ -22,9 +31,10 @@ extension Repository {
 
     /// What `begun` found.
     func changes(_ begun: RunningGit) throws -> [WorkTreeChange] {
+        let rechecked = Result { try changesWithPrivateIndex() }
         let answer = try begun.answer()
         guard answer.status == .exited(0) else { throw git.failure(Self.statusArguments, answer, in: workTree) }
-        return try Self.changes(answer.output)
+        return try rechecked.get() ?? Self.changes(answer.output)
     }
 
     private static func changes(_ output: [UInt8]) throws(GitError) -> [WorkTreeChange] {
