@@ -21,29 +21,31 @@ let modules: [Target] = [
     module("YAML", in: .base, uses: ["CYAML"]),
     module("Wire", in: .base),
     module("Projects", in: .frontend, uses: ["Images", "Templates", "YAML"]),
-    module("Stages", in: .solve, uses: ["Digests", "Dockerfiles", "Images", "Projects"]),
+    module("Stages", in: .solve, uses: ["Digests", "Images"]),
+    module("DockerfileStages", in: .frontend, uses: ["Digests", "Dockerfiles", "Images", "Projects", "Stages"]),
     module("Reports", in: .solve, uses: ["Digests", "Stages"]),
     module("Settings", in: .mesh, uses: ["YAML"]),
     module("HTTPMessages", in: .network, uses: [.httpTypes]),
 
     // Machines: decisions, as `step(event) -> [effect]`.
-    module("Naming", in: .solve, uses: ["Digests", "Stages"]),
-    module("Planning", in: .solve, uses: ["Digests", "Stages"]),
     module("Scheduling", in: .solve),
     module("Membership", in: .mesh, uses: ["Wire"]),
     module("Availability", in: .mesh, uses: ["Membership"]),
     module("Cleaning", in: .content),
 
     // Actors: the machines, running. They ask for the world through protocols.
+    module("Tasks", in: .base),
+    module(
+        "Solver", in: .solve, uses: ["Digests", "Membership", "Projects", "Reports", "Scheduling", "Stages", "Tasks"]),
     module(
         "Mesh", in: .mesh,
         uses: [
-            "Availability", "Digests", "Images", "Membership", "Naming", "Planning", "Projects", "Reports",
-            "Scheduling", "Stages", "Wire",
+            "Availability", "Digests", "Images", "Membership", "Reports", "Scheduling", "Solver", "Stages", "Tasks",
+            "Wire",
         ]),
 
-    // World: each fulfils a protocol that Mesh declares.
-    module("Threads", in: .base),
+    // World: disks, processes and sockets.
+    module("Threads", in: .base, uses: [.system]),
     module("Flocks", in: .base, uses: [.system]),
     module("Removal", in: .base, uses: ["CLinux", .system]),
     module("FileTrees", in: .content, uses: ["CLinux", "Digests", "Threads", .system]),
@@ -65,16 +67,28 @@ let modules: [Target] = [
         "Locks", in: .publish,
         uses: ["Digests", "Flocks", "HTTPClient", "TLS", "YAML", .httpTypes, .subprocess, .system]),
     module(
-        "Building", in: .execute,
+        "Fetching", in: .content,
         uses: [
-            "BlobStore", "Digests", "Dockerfiles", "FileTrees", "Git", "Images", "Layers", "Mesh", "Projects",
-            "Registry", "Removal", "Reports", "Sandbox", "Stages", "Threads", .system,
+            "BlobStore", "Digests", "FileTrees", "Images", "Layers", "Registry", "Removal", "Reports", "Solver",
+            "Stages", "Tasks", .system,
+        ]),
+    module(
+        "DockerfileFrontend", in: .frontend,
+        uses: [
+            "Digests", "DockerfileStages", "Dockerfiles", "Fetching", "FileTrees", "Git", "Images", "Projects",
+            "Solver", "Stages", "Tasks", .system,
+        ]),
+    module(
+        "Executor", in: .execute,
+        uses: [
+            "BlobStore", "Digests", "DockerfileStages", "Dockerfiles", "Fetching", "Images", "Layers", "Mesh",
+            "Registry", "Reports", "Sandbox", "Solver", "Stages", "Tasks", "Threads", .system,
         ]),
     module(
         "Publishing", in: .publish,
         uses: [
-            "BlobStore", "Building", "Cleaning", "Digests", "Images", "Layers", "Ledgers", "Locks", "Mesh",
-            "Planning", "Registry", "Reports", "Stages", .system,
+            "BlobStore", "Cleaning", "Digests", "DockerfileStages", "Fetching", "Images", "Layers", "Ledgers", "Locks",
+            "Registry", "Reports", "Solver", "Stages", "Tasks", .system,
         ]),
 
     module(
@@ -89,10 +103,10 @@ let modules: [Target] = [
     module(
         "Peering", in: .mesh,
         uses: [
-            "Authority", "Availability", "BlobStore", "Building", "Digests", "FileTrees", "HTTPMessages", "Images",
-            "Ledgers", "Membership", "Mesh", "Registry", "RegistryServer", "Reports", "Scheduling", "Settings",
-            "Stages", "TLS",
-            "Transport", .httpTypes, .logging, .system,
+            "Authority", "Availability", "BlobStore", "Digests", "DockerfileFrontend", "Executor", "Fetching",
+            "FileTrees", "Git", "HTTPMessages", "Images", "Ledgers", "Membership", "Mesh", "Registry", "RegistryServer",
+            "Reports", "Scheduling", "Settings", "Solver", "Stages", "TLS", "Tasks", "Threads", "Transport", .httpTypes,
+            .logging, .system,
         ]),
 
     // The commit that `weft --version` prints.
@@ -103,14 +117,11 @@ let modules: [Target] = [
     .executableTarget(
         name: "weft",
         dependencies: [
-            "Authority", "Availability", "BlobStore", "Building", "Cleaning", "Digests", "Etcd", "FileTrees", "Git",
-            "HTTPMessages", "Images", "Ledgers", "LockServer", "Locks", "Membership", "Mesh", "Naming", "Settings",
-            "Peering",
-            "Planning", "Projects", "Publishing", "Registry",
-            "RegistryServer", "Reports", "Sandbox", "Scheduling", "Stages", "TLS", "Templates", "Transport", .arguments,
-            "Commit", "Threads",
-            .httpTypes, .logging,
-            .system,
+            "Authority", "Availability", "BlobStore", "Cleaning", "Commit", "Digests", "DockerfileFrontend",
+            "DockerfileStages", "Etcd", "Executor", "Fetching", "FileTrees", "Git", "HTTPMessages", "Images", "Ledgers",
+            "LockServer", "Locks", "Membership", "Mesh", "Peering", "Projects", "Publishing", "Registry",
+            "RegistryServer", "Reports", "Sandbox", "Scheduling", "Settings", "Solver", "Stages", "TLS", "Tasks",
+            "Templates", "Threads", "Transport", .arguments, .httpTypes, .logging, .system,
         ],
         swiftSettings: .house, linkerSettings: .program
     ),
@@ -123,10 +134,9 @@ let modules: [Target] = [
     tests(of: "Templates", inputs: true),
     tests(of: "YAML"),
     tests(of: "Wire"),
-    tests(of: "Projects", with: ["Images", "Templates"], inputs: true),
+    tests(of: "Projects", with: ["Images"], inputs: true),
     tests(of: "Reports", with: ["Digests", "Stages"], inputs: true),
-    tests(of: "Stages", with: ["Digests", "Dockerfiles", "Images", "Projects"]),
-    tests(of: "Planning", with: ["Digests", "Images", "Stages"]),
+    tests(of: "DockerfileStages", with: ["Digests", "Dockerfiles", "Images", "Projects", "Stages"]),
     tests(of: "Scheduling"),
     tests(of: "Cleaning"),
     .target(
@@ -135,20 +145,26 @@ let modules: [Target] = [
     .target(
         name: "MeshSimulation",
         dependencies: [
-            "Availability", "Digests", "Images", "Membership", "MembershipSimulation", "Mesh", "Naming", "Planning",
-            "Projects", "Reports", "Scheduling", "Stages",
+            "Availability", "Digests", "Images", "Membership", "MembershipSimulation", "Mesh", "Projects", "Reports",
+            "Scheduling", "Solver", "Stages",
         ],
         path: "Tests/MeshSimulation", swiftSettings: .house),
     .testTarget(name: "HouseTests", swiftSettings: .house),
     .testTarget(
         name: "WeftTests",
         dependencies: [
-            "weft", "Authority", "Building", "Digests", "FileTrees", "Images", "Ledgers", "Mesh", "Naming", "Peering",
-            "Projects",
-            "Registry", "Reports", "Scheduling", "Settings", "TLS", "TestSupport", .arguments, .logging, .system,
+            "Authority", "Digests", "Fetching", "FileTrees", "Images", "Ledgers", "Mesh", "Peering", "Projects",
+            "Registry", "Reports", "Scheduling", "Settings", "Solver", "TLS", "TestSupport", "weft", .arguments,
+            .logging, .system,
         ],
         swiftSettings: .house),
-    tests(of: "Naming", with: ["Digests", "Dockerfiles", "Images", "Projects", "Stages"]),
+    tests(of: "Tasks", with: ["MeshSimulation"]),
+    tests(
+        of: "Solver",
+        with: [
+            "Digests", "DockerfileStages", "Dockerfiles", "Images", "Mesh", "MeshSimulation", "Projects", "Reports",
+            "Scheduling", "Stages",
+        ]),
     tests(of: "Threads"),
     tests(of: "Flocks", with: [.system]),
     tests(of: "Removal", with: ["CLinux", .system]),
@@ -177,7 +193,8 @@ let modules: [Target] = [
     tests(
         of: "Ledgers",
         with: ["Digests", "Etcd", "EtcdTesting", "LedgerTesting", "MeshSimulation", "Settings", .system]),
-    tests(of: "Building", with: ["Dockerfiles", "FileTrees", "Sandbox"]),
+    tests(of: "DockerfileFrontend", with: ["Dockerfiles", "Sandbox"]),
+    tests(of: "Executor", with: ["Sandbox", "Threads"]),
     tests(
         of: "Locks",
         with: ["Digests", "HTTPMessages", "LinkTesting", "TLS", "Transport", .httpTypes, .logging]),
@@ -185,18 +202,18 @@ let modules: [Target] = [
     tests(
         of: "Publishing",
         with: [
-            "Digests", "Images", "LedgerTesting", "Ledgers", "Locks", "Mesh", "MeshSimulation", "Planning", "Reports",
-            "Stages",
+            "Digests", "Images", "LedgerTesting", "Ledgers", "Locks", "MeshSimulation", "Reports", "Solver", "Stages",
         ], except: ["Simulation/StoryTeller.swift"]),
     tests(
         of: "Peering",
         with: [
-            "Authority", "Availability", "BlobStore", "Building", "Digests", "Etcd", "EtcdTesting", "HTTPMessages",
-            "Images", "Ledgers", "Membership", "Mesh", "Registry", "RegistryServer", "Reports", "Settings", "Stages",
-            "TLS", "Transport", .httpTypes, .logging, .system,
+            "Authority", "Availability", "BlobStore", "Digests", "DockerfileFrontend", "Etcd", "EtcdTesting",
+            "Executor", "Fetching", "HTTPMessages", "Images", "Ledgers", "Membership", "Mesh", "Registry",
+            "RegistryServer", "Reports", "Settings", "Solver", "Stages", "TLS", "Threads", "Transport", .httpTypes,
+            .logging, .system,
         ]),
     tests(of: "Settings", inputs: true),
-    tests(of: "HTTPMessages", with: [.httpTypes]),
+    tests(of: "HTTPMessages"),
     .target(name: "LinkTesting", dependencies: ["TLS"], path: "Tests/LinkTesting", swiftSettings: .house),
     tests(of: "TLS", with: ["LinkTesting"]),
     tests(of: "HTTP2", with: ["LinkTesting", .httpTypes]),
@@ -217,9 +234,8 @@ let modules: [Target] = [
     .testTarget(
         name: "RegistryClientsTests",
         dependencies: [
-            "RegistryServer", "BlobStore", "Digests", "HTTPMessages", "Images", "Layers", "Settings", "Transport",
-            "TLS", "TestSupport",
-            .httpTypes, .logging, .system,
+            "BlobStore", "Digests", "HTTPMessages", "Images", "Layers", "RegistryServer", "Settings", "TestSupport",
+            "Transport", .logging, .system,
         ], swiftSettings: .house),
     tests(of: "Authority", with: ["COpenSSL", "Digests", .system], inputs: true),
 
@@ -227,9 +243,9 @@ let modules: [Target] = [
     .target(
         name: "FuzzTargets",
         dependencies: [
-            "Availability", "BlobStore", "Digests", "Dockerfiles", "HTTP2", "HTTPMessages", "Images", "Layers",
-            "LinkTesting", "Membership", "Mesh", "MeshSimulation", "Projects", "RegistryServer", "Reports", "Settings",
-            "Stages", "TLS", "Templates", .httpTypes, .system,
+            "Availability", "BlobStore", "Digests", "DockerfileStages", "Dockerfiles", "HTTP2", "HTTPMessages",
+            "Images", "Layers", "LinkTesting", "Membership", "Mesh", "MeshSimulation", "Projects", "RegistryServer",
+            "Reports", "Settings", "Solver", "Stages", "TLS", "Templates", .httpTypes, .system,
         ],
         path: "Tests/FuzzTargets", swiftSettings: .house),
     tests(of: "FuzzTargets"),
@@ -237,7 +253,7 @@ let modules: [Target] = [
         of: "Mesh",
         with: [
             "Availability", "Digests", "FuzzTargets", "Images", "Membership", "MembershipSimulation", "MeshSimulation",
-            "Naming", "Planning", "Projects", "Reports", "Scheduling", "Stages",
+            "Reports", "Scheduling", "Solver", "Stages",
         ], inputs: true),
 ]
 
@@ -260,8 +276,8 @@ let stories: [Target] =
         .executableTarget(
             name: "StoryTeller",
             dependencies: [
-                "Digests", "Images", "LedgerTesting", "Ledgers", "Locks", "Mesh", "MeshSimulation", "Planning",
-                "Publishing", "Reports", "Stages",
+                "Digests", "Images", "LedgerTesting", "Ledgers", "Locks", "MeshSimulation", "Publishing", "Reports",
+                "Solver", "Stages",
             ],
             path: "Tests/PublishingTests/Simulation", swiftSettings: .house)
     ]
@@ -287,8 +303,8 @@ let benchmarks: [Target] =
         .executableTarget(
             name: "MeshLoad",
             dependencies: [
-                "Authority", "BlobStore", "Building", "Digests", "Images", "LoadMeasuring", "Mesh", "Peering",
-                "Registry", "Settings", "TLS", .arguments, .logging, .system,
+                "Authority", "BlobStore", "Digests", "Images", "LoadMeasuring", "Mesh", "Peering", "Registry",
+                "Settings", "TLS", "Threads", .arguments, .logging, .system,
             ],
             path: "benchmarks/MeshLoad", swiftSettings: .house),
         .target(name: "GrowthTables", path: "benchmarks/GrowthTables", swiftSettings: .house),

@@ -1,13 +1,14 @@
 // The parts of this node that commands join: store, registry client, repo, runner, coordinator.
 import BlobStore
-import Building
 import Digests
+import DockerfileFrontend
+import Executor
+import Fetching
 import FileTrees
 import FoundationEssentials
 import Images
 import Ledgers
 import Logging
-import Mesh
 import Peering
 import Projects
 import Publishing
@@ -16,8 +17,8 @@ import Reports
 import Sandbox
 import Scheduling
 import Settings
-import Stages
 import SystemPackage
+import Threads
 
 /// Everything that a build on this node needs beside the project.
 struct NodeParts {

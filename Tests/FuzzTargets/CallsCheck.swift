@@ -2,6 +2,7 @@
 import Mesh
 import MeshSimulation
 import Reports
+import Solver
 import Synchronization
 
 /// The first byte says who the peer is, and whether it begins with a hello as it should; frames follow.

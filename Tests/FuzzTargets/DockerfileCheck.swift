@@ -1,4 +1,5 @@
 // Dockerfiles: parsed to values with places inside the file, and lowered to stages that stand on earlier ones.
+import DockerfileStages
 import Dockerfiles
 import Images
 import Projects

@@ -23,12 +23,20 @@ import Testing
         return false
     }
 
-    static func files(of modules: Set<String>) -> [SourceFile] {
-        SourceTree.sources.filter { modules.contains($0.module) && $0.isSwift }
+    /// - Parameter places: modules, or paths that begin with a module.
+    static func files(of places: Set<String>) -> [SourceFile] {
+        SourceTree.sources.filter { file in
+            file.isSwift && places.contains { (file.pathInGroup + "/").hasPrefix($0 + "/") }
+        }
     }
 
-    static let pure = files(of: `Modules`.values.union(`Modules`.machines))
-    static let simulated = pure + files(of: ["Mesh"])
+    static let purePlaces = `Modules`.values.union(`Modules`.machines)
+    static let pure = files(of: purePlaces)
+    static let simulated = files(of: purePlaces.union(`Modules`.actors))
+
+    @Test func `has files in every place that a rule names`() {
+        #expect(Self.purePlaces.union(`Modules`.actors).filter { Self.files(of: [$0]).isEmpty } == [])
+    }
 
     @Test func `begins with a sentence that says what the file is for`() {
         #expect(Self.all.count > 100, "the repository was not found")

@@ -9,9 +9,14 @@ import Testing
     ]
 
     static let values: Set = [
-        "Digests", "Images", "Dockerfiles", "Templates", "Projects", "Stages", "Reports", "Settings", "Wire", "YAML",
+        "Digests", "Images", "Dockerfiles", "Templates", "Projects", "Stages", "DockerfileStages", "Reports",
+        "Settings", "Wire", "YAML",
     ]
-    static let machines: Set = ["Naming", "Planning", "Scheduling", "Membership", "Availability", "Cleaning"]
+    static let machines: Set = [
+        "Solver/Naming", "Solver/Planning", "Scheduling", "Membership", "Availability", "Cleaning",
+    ]
+    /// What runs in the simulation, beside values and machines.
+    static let actors: Set = ["Solver", "Mesh", "Tasks/JobStopper.swift"]
 
     /// Where Foundation is used, and for what.
     static let foundation: [String: String] = [

@@ -1,8 +1,7 @@
 // One build of a drawn project in a simulated world: the real actors, over simulated parts.
-package import Mesh
 package import Reports
 package import Scheduling
-import Stages
+package import Solver
 
 /// A builder: its view of the project, its node, and its door to the registry. For one build.
 package struct BuildRun: Sendable {

@@ -1,7 +1,6 @@
 // Drawn images as lowering makes them of Dockerfiles: the rules of names are those of `Stages`.
 import Digests
 import Images
-import Mesh
 package import Stages
 
 extension DrawnImage {

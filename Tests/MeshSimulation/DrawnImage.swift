@@ -1,8 +1,7 @@
 // Images and their stages as tests draw them: as lowering would make them, named by the same rules.
-package import Mesh
-import Planning
 package import Projects
 import Scheduling
+package import Solver
 import Stages
 
 /// One instruction. Numbers are places in `DrawnImage.stages`.

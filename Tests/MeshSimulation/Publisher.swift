@@ -1,6 +1,6 @@
 // Who says which publication of a stage counts, where that is more than one registry under one lock.
 package import Digests
-package import Mesh
+package import Solver
 
 package protocol Publisher: Sendable {
     func tags() async throws -> [String]

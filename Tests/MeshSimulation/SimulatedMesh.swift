@@ -1,7 +1,7 @@
 // Nodes beside the coordinator's own: they share layers, die, come back and drain while a build runs.
 import Digests
-package import Mesh
 package import Scheduling
+package import Solver
 import Stages
 import Synchronization
 

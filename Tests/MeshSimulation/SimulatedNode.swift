@@ -1,8 +1,9 @@
 // A node that makes layers: each says what it was made by and on, so that a wrong parent is seen at once.
 package import Digests
-package import Mesh
+import Mesh
 package import Reports
 package import Scheduling
+package import Solver
 package import Stages
 import Synchronization
 

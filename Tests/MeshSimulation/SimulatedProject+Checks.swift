@@ -1,9 +1,8 @@
 // What must hold of a build that says that all is done: every name is computed again from what was chosen.
 import Digests
-import Mesh
-import Naming
 import Projects
 import Reports
+import Solver
 import Stages
 
 extension SimulatedProject {

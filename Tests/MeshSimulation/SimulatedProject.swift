@@ -1,8 +1,7 @@
 // The project as one builder reads it; it knows what each stage is built on, and checks orders against that.
 import Digests
-import Mesh
-import Naming
 import Reports
+import Solver
 package import Stages
 import Synchronization
 

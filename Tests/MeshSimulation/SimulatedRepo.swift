@@ -1,9 +1,8 @@
 // The registry as one builder sees it: it chooses under a lock, and never overwrites.
 package import Digests
-package import Mesh
-import Planning
 import Reports
 package import Scheduling
+package import Solver
 package import Stages
 import Synchronization
 

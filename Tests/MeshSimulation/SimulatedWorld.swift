@@ -1,8 +1,8 @@
 // The state that all parts of a simulated world share: what is published, what nodes hold, what was seen to happen.
 package import Digests
 import Images
-package import Mesh
 package import Scheduling
+package import Solver
 package import Stages
 import Synchronization
 

@@ -3,7 +3,7 @@ import Digests
 import Mesh
 import MeshSimulation
 import Reports
-import Stages
+import Solver
 import Synchronization
 
 /// Counts what runs, so that a test sees what goes on after it should have ended.

@@ -1,5 +1,4 @@
 // Calls in drawn worlds, seed by seed: whatever the link does, each call ends in one of the few ways that there are.
-import Mesh
 import MeshSimulation
 import Synchronization
 import TestSupport

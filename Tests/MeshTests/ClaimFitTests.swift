@@ -2,6 +2,7 @@
 import Digests
 import Images
 import Mesh
+import Solver
 import Stages
 import Testing
 

@@ -1,5 +1,4 @@
 // All short stories of a home, and many long ones, under its rules.
-import Mesh
 import MeshSimulation
 import TestSupport
 import Testing

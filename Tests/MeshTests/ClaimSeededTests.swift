@@ -1,5 +1,4 @@
 // Claims in drawn meshes, seed by seed: stages are built once where all agree, and every order ends where nobody does.
-import Mesh
 import MeshSimulation
 import Synchronization
 import TestSupport

@@ -1,5 +1,4 @@
 // What happens to the mesh in a story of claims.
-import Mesh
 import MeshSimulation
 import Synchronization
 

@@ -2,7 +2,6 @@
 import Membership
 import Mesh
 import MeshSimulation
-import Stages
 import Synchronization
 
 final class ClaimStory: Sendable {

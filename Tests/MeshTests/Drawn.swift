@@ -2,6 +2,7 @@
 import Digests
 import Mesh
 import Reports
+import Solver
 import Stages
 
 enum Drawn {

@@ -6,6 +6,7 @@ import Reports
 import Stages
 
 @testable import Mesh
+@testable import Solver
 
 enum GoldenMessages {
     static let blob = BlobDigest(of: [1])

@@ -2,6 +2,7 @@
 import Mesh
 import MeshSimulation
 import Scheduling
+import Solver
 import Synchronization
 import Testing
 

@@ -4,6 +4,7 @@ import Digests
 import Mesh
 import MeshSimulation
 import Reports
+import Solver
 import Stages
 
 extension MessageDrawing {

@@ -1,9 +1,9 @@
 // Draws values of every message from a seed.
 import Digests
 import Images
-import Mesh
 import MeshSimulation
 import Reports
+import Solver
 import Stages
 
 struct MessageDrawing {

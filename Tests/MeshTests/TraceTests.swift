@@ -1,6 +1,5 @@
 // A seed tells the same story in every process, though each has hash tables of its own order.
 import Foundation
-import Mesh
 import MeshSimulation
 import Synchronization
 import TestSupport

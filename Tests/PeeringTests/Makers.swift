@@ -4,7 +4,6 @@ import Digests
 import Foundation
 import Logging
 import Membership
-import Stages
 import Synchronization
 import Testing
 

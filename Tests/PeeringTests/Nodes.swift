@@ -2,7 +2,6 @@
 import Authority
 import Availability
 import BlobStore
-import Building
 import Digests
 import Foundation
 import HTTPMessages
@@ -15,6 +14,7 @@ import Synchronization
 import SystemPackage
 import TLS
 import Testing
+import Threads
 import Transport
 
 @testable import Peering

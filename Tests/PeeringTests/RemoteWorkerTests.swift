@@ -1,7 +1,8 @@
 // How a client gets stages made by a node that lacks something, or can't reach who has it.
-import Building
 import Digests
+import Fetching
 import Mesh
+import Solver
 import Stages
 import Synchronization
 import TestSupport

@@ -4,11 +4,14 @@ import Images
 import Mesh
 import Registry
 import Reports
+import Solver
 import Stages
 import Synchronization
 
-@testable import Building
+@testable import DockerfileFrontend
+@testable import Fetching
 @testable import Peering
+@testable import Threads
 
 struct ScriptedNode: NodeServices {
     var lacks: @Sendable (NeedsQuery) async -> Lacking = { _ in Lacking(objects: [], layers: []) }

@@ -1,9 +1,11 @@
 // Files of a context that came from another node: their bytes must be those that the order's digest speaks of.
 import BlobStore
-import Building
 import Digests
+import Fetching
 import Foundation
 import Mesh
+import Peering
+import Solver
 import Stages
 import SystemPackage
 import TestSupport

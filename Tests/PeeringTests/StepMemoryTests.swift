@@ -1,7 +1,7 @@
 // What a node keeps of results: given on as their makers stand for them, and to nobody when they stand for them no more.
 import BlobStore
-import Building
 import Digests
+import Executor
 import Mesh
 import Stages
 import TestSupport

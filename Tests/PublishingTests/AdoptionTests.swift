@@ -3,9 +3,8 @@ import Digests
 import Images
 import LedgerTesting
 import Ledgers
-import Mesh
 import MeshSimulation
-import Planning
+import Solver
 import Testing
 
 @testable import Publishing

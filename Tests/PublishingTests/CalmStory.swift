@@ -1,8 +1,8 @@
 // A repo in which nothing fails, for stories of a few stages.
 import Digests
 import LedgerTesting
-import Mesh
 import MeshSimulation
+import Solver
 import Stages
 
 enum CalmStory {

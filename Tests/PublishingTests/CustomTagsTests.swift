@@ -1,7 +1,7 @@
 // Further tags of final images, and what reports say of images that were copied (Tags.md, Output.md).
 import Digests
-import Planning
 import Reports
+import Solver
 import Testing
 
 @Suite struct `Custom tags` {

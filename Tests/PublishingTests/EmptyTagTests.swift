@@ -1,8 +1,7 @@
 // A tag that is listed and holds nothing: its publisher may be in the middle of making it.
 import Digests
-import Mesh
 import MeshSimulation
-import Planning
+import Solver
 import Testing
 
 @testable import Publishing

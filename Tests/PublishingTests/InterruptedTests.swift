@@ -2,8 +2,8 @@
 import Digests
 import LedgerTesting
 import Ledgers
-import Mesh
 import MeshSimulation
+import Solver
 import Testing
 
 @testable import Publishing

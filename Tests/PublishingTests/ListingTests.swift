@@ -2,7 +2,7 @@
 import Digests
 import LedgerTesting
 import Ledgers
-import Mesh
+import Solver
 import Testing
 
 @Suite struct `A repo of one ledger` {

@@ -2,10 +2,9 @@
 import Digests
 import LedgerTesting
 import Ledgers
-import Mesh
 import MeshSimulation
-import Planning
 import Reports
+import Solver
 import Testing
 
 @testable import Publishing

@@ -1,7 +1,6 @@
 // The report files to the byte, and the names that an env file can't tell apart.
 import Foundation
 import Reports
-import Stages
 import Testing
 
 @Suite struct `Build reports` {

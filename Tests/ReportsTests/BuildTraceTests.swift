@@ -2,7 +2,6 @@
 import Digests
 import Foundation
 import Reports
-import Stages
 import Testing
 
 @Suite struct `Build traces` {

@@ -1,7 +1,6 @@
 // The plain log: small builds and all that is said of them.
 import Digests
 import Reports
-import Stages
 import Testing
 
 @Suite struct `The console log` {

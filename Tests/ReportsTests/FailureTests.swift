@@ -1,6 +1,5 @@
 // What the log says of stages that fail, and what it says again at the end.
 import Reports
-import Stages
 import Testing
 
 @Suite struct `Failures in the log` {

@@ -1,5 +1,4 @@
 // The live view, drawn: its bytes go to a small terminal, and the terminal's screen is what counts.
-import Stages
 import TestSupport
 import Testing
 

@@ -1,7 +1,7 @@
 // What a build keeps of its digests, and how stages of then and now are matched.
 import Digests
 import Foundation
-import Naming
+import Solver
 import SystemPackage
 import Testing
 

@@ -1,6 +1,6 @@
 // The names of repos beside --repo: what can't be one is refused, what would be asked twice is not.
 import ArgumentParser
-import Building
+import Fetching
 import Images
 import Registry
 import Reports

@@ -1,7 +1,6 @@
 // The cheapest call of a node over one open link, again and again.
 import ArgumentParser
 import LoadMeasuring
-import Mesh
 import Peering
 
 struct Calls: AsyncParsableCommand {

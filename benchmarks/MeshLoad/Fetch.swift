@@ -1,7 +1,6 @@
 // Fetches a blob as weft does, from a node or from a registry, and says how long it took until all of it was verified.
 import ArgumentParser
 import BlobStore
-import Building
 import Digests
 import Images
 import Mesh
@@ -9,6 +8,7 @@ import Peering
 import Registry
 import SystemPackage
 import TLS
+import Threads
 
 struct Fetch: AsyncParsableCommand {
     static let configuration = CommandConfiguration(

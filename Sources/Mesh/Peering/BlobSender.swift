@@ -1,9 +1,9 @@
 // Puts a blob of the store into a body.
 import BlobStore
-import Building
 import Digests
 import HTTPMessages
 import SystemPackage
+import Threads
 
 struct BlobSender {
     private static let pieceBytes = 256 << 10

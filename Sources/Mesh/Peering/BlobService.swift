@@ -1,10 +1,10 @@
 // Blobs of the store for peers: layers whole or from an offset, files of contexts many at a time.
 package import BlobStore
-package import Building
 import Digests
 import HTTPMessages
 import HTTPTypes
 import SystemPackage
+package import Threads
 
 package struct BlobService: Sendable {
     let store: Store

@@ -2,7 +2,6 @@
 import Digests
 package import Ledgers
 package import Mesh
-import Stages
 package import Transport
 
 /// Who proposes, and for which class, is taken from the link's certificate and never from the proposal (Security.md).

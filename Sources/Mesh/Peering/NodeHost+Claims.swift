@@ -1,10 +1,11 @@
 // A node's part in sharing work: it asks before its stages run, takes what others made, and is a home.
 import Availability
-import Building
+import Executor
 import Logging
 import Membership
 package import Mesh
 import Reports
+import Solver
 import Stages
 import Synchronization
 

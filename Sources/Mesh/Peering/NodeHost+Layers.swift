@@ -1,6 +1,5 @@
 // A node's layers and files for who asks: what it has, what it lacks, and how it gets that.
 import BlobStore
-import Building
 import Digests
 import Logging
 package import Mesh

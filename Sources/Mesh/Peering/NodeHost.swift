@@ -1,7 +1,7 @@
 // What a node does when it is asked: makes stages, says what it has, gets what it lacks from its peers.
 package import BlobStore
-package import Building
 import Digests
+package import Executor
 import HTTPMessages
 import HTTPTypes
 package import Logging
@@ -10,6 +10,7 @@ import Reports
 package import Stages
 import Synchronization
 import SystemPackage
+package import Threads
 package import Transport
 
 package final class NodeHost: NodeServices {

@@ -1,10 +1,10 @@
 // Digests of the parts of blobs that are here whole: computed when a fetcher first asks, and remembered for the others.
 import BlobStore
-import Building
 import Digests
 import HTTPMessages
 import Synchronization
 import SystemPackage
+import Threads
 
 final class PartDigests: Sendable {
     /// Blobs whose digests are remembered.

@@ -1,7 +1,6 @@
 // A big blob in order from one who has it, as long as nobody else fetches it: parts cost more, and are of use to others only.
 import BlobStore
 import Digests
-import Mesh
 import Reports
 
 extension PeerLayers {

@@ -1,7 +1,6 @@
 // What one source gives of a blob: part after part, each checked before it is written.
 import Availability
 import BlobStore
-import Building
 import Digests
 import HTTPMessages
 import HTTPTypes

@@ -1,7 +1,6 @@
 // A big blob in parts, from holders that have it and from nodes that fetch it at the same time.
 import Availability
 import BlobStore
-import Building
 import Digests
 import HTTPMessages
 import HTTPTypes

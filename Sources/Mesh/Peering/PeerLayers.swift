@@ -1,8 +1,8 @@
 // Layers from other nodes: the likeliest holder first, on from where one breaks off, and nothing believed unseen.
 import Availability
 package import BlobStore
-package import Building
 package import Digests
+import Fetching
 import HTTPMessages
 import HTTPTypes
 package import Images
@@ -11,6 +11,7 @@ package import Mesh
 package import Reports
 package import Stages
 import Synchronization
+package import Threads
 import Transport
 
 package final class PeerLayers: LayersElsewhere {

@@ -1,7 +1,7 @@
 // A host that is cut off from all nodes at once was away itself: its links are made again, and nobody hears that they ended.
-import Building
 import Mesh
 import Synchronization
+import Tasks
 
 extension PeerLinks {
     /// A link may break while both of its ends are well.

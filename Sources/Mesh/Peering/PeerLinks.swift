@@ -1,11 +1,11 @@
 // Connections to other nodes: one for calls and one for bytes each, made when first asked for, made anew when they end.
-import Building
 import HTTPMessages
 import HTTPTypes
 package import Logging
 package import Mesh
 import Synchronization
 package import TLS
+import Tasks
 package import Transport
 
 package final class PeerLinks: NodeLinks {

@@ -1,6 +1,5 @@
 // What a node answers on its peers listener: calls, blobs and files of contexts; only to certificates of its mesh.
 import BlobStore
-import Building
 import Digests
 package import HTTPMessages
 import HTTPTypes

@@ -1,14 +1,17 @@
 // What a remote worker gives its node before the order: layers and files of contexts that nobody there has.
 import BlobStore
-import Building
 import Digests
+import DockerfileFrontend
+import Fetching
 import HTTPMessages
 import HTTPTypes
 import Images
 import Mesh
 import Reports
 import Scheduling
+import Solver
 import Stages
+import Threads
 import Transport
 
 extension RemoteWorker {

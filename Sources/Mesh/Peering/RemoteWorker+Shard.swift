@@ -1,8 +1,9 @@
 // How a remote worker gets a shard made: as many of its stages as can go together in one order, then the next ones.
-import Building
+import DockerfileFrontend
 import HTTPMessages
-package import Mesh
+import Mesh
 package import Reports
+package import Solver
 import Stages
 import Transport
 

@@ -1,7 +1,8 @@
 // The way to the worker of another node: gives it what it lacks, hands the order over, and hears what it says.
 package import BlobStore
-package import Building
 package import Digests
+package import DockerfileFrontend
+package import Fetching
 import FileTrees
 import HTTPMessages
 import HTTPTypes
@@ -9,7 +10,9 @@ import Images
 package import Mesh
 import Reports
 import Scheduling
+package import Solver
 package import Stages
+package import Threads
 import Transport
 
 /// The node did not take the order.

@@ -1,7 +1,7 @@
 // Signs the results that this node makes, and checks those of others: by keys that certificates of the mesh bind to names.
 package import Authority
-import Building
 package import Digests
+import Executor
 package import Logging
 package import Stages
 import Synchronization

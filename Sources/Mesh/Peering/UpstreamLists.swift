@@ -1,6 +1,6 @@
 // Lists as upstreams gave them a moment ago: the pages of one list cost one question.
-import Building
 import Synchronization
+import Tasks
 
 enum UpstreamListLimits {
     /// How long pages come from the list that the first one was of.

@@ -1,7 +1,6 @@
 // A repo that can take over a stage of another repo, under its own name.
 package import Digests
-package import Mesh
-package import Planning
+package import Solver
 
 package protocol AdoptingRepo: RejectingRepo {
     /// Makes the repo have the stage as `other` has it; nothing is built. Nil where somebody rejected it here, or published

@@ -2,8 +2,7 @@
 import Digests
 import Images
 import Ledgers
-import Mesh
-import Planning
+import Solver
 import Stages
 
 extension Agreement {

@@ -3,10 +3,9 @@
 import Digests
 import Images
 import Ledgers
-import Mesh
-import Planning
 import Registry
 import Reports
+import Solver
 
 extension Agreement {
     /// A publication without its tag is another builder's, who may be at it: for 5 s it is left to that one.

@@ -1,9 +1,9 @@
 // Records of stages that the repo has lost: they count no more until their tags are back, and are forgotten in time.
-import Building
 import Digests
 import Ledgers
 import Locks
-import Planning
+import Solver
+import Tasks
 
 /// What became of one page of records.
 struct SweptPage {

@@ -3,9 +3,8 @@ import Digests
 import Images
 import Ledgers
 import Locks
-import Mesh
-import Planning
 import Reports
+import Solver
 
 struct Agreement: Sendable {
     let tags: any StageTags

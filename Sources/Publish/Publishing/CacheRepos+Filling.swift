@@ -1,11 +1,12 @@
 // Copies stages to cache repos that lack them: their blobs, and the manifest under the stage's own tag.
 package import BlobStore
-package import Building
 import Digests
+package import Fetching
 import Images
 import Registry
 import Reports
 import Stages
+import Tasks
 
 extension CacheRepos {
     /// Stages that are copied at once.

@@ -1,9 +1,9 @@
 // Gives images their further tags, and tells werf's cleanup whose they are (Tags.md#custom-tags).
 import Digests
 import Images
-package import Planning
 import Registry
 import Reports
+package import Solver
 
 package struct CustomTagger: Sendable {
     private let tags: CustomTags

@@ -1,7 +1,8 @@
 // What becomes of final images when all are built: they are copied to the final repo, and get their further tags.
-import Building
+import DockerfileStages
 package import Reports
 import Stages
+import Tasks
 
 package struct FinalImages: Sendable {
     /// Nil where they stay in the build's own repo only.

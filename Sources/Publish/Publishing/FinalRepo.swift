@@ -1,11 +1,11 @@
 // The repo that final images are copied to (`--final-repo`): each under the name of its last stage (Registries.md).
 import BlobStore
-import Building
 import Digests
+import Fetching
 package import Images
-import Mesh
 import Registry
 import Reports
+import Solver
 import Stages
 
 package struct FinalRepo: Sendable {

@@ -1,9 +1,8 @@
 // From the content of a stage to the config and manifest of an image.
 import BlobStore
-import Building
 import Digests
 import Images
-import Mesh
+import Solver
 import Stages
 
 /// What a stage's image will be: its configuration, and its layers from the lowest to the highest.

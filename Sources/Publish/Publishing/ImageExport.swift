@@ -1,7 +1,7 @@
 // Copies images out of the repo: to any registry, or with their blobs into files.
 package import BlobStore
-package import Building
 package import Digests
+package import Fetching
 package import Images
 package import Registry
 package import Reports

@@ -1,13 +1,12 @@
 // The repo of a node without a registry: tags are files, images lie in the store, nothing is compressed.
 package import BlobStore
-package import Building
 package import Digests
+package import Fetching
 package import Images
 package import Ledgers
 package import Locks
-package import Mesh
-package import Planning
 package import Reports
+package import Solver
 package import Stages
 import Synchronization
 

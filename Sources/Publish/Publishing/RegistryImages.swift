@@ -1,7 +1,7 @@
 // Images of stages in a registry's repository; manifests are immutable, so each is fetched once per node.
 package import BlobStore
-import Building
 package import Digests
+import Fetching
 package import Images
 package import Registry
 package import Stages

@@ -1,14 +1,14 @@
 // Stages of other repos: copied with their layers, recorded like what this repo had before its ledger, and tagged as there.
 import BlobStore
-import Building
 package import Digests
+import Fetching
 import Images
 import Ledgers
 import Locks
-package import Mesh
-package import Planning
 import Registry
+package import Solver
 import Stages
+import Tasks
 
 extension RegistryRepo: AdoptingRepo {
     package func adopt(

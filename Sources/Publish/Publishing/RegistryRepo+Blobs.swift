@@ -1,11 +1,11 @@
 // The blobs of a publication: inherited layers are mounted or fetched, new ones are compressed; what is there stays there.
 import BlobStore
-import Building
 import Digests
+import Fetching
 import Images
-import Mesh
 import Registry
 import Reports
+import Solver
 import Stages
 
 extension RegistryRepo {

@@ -1,12 +1,12 @@
 // A registry's repository and this node's store, as those see them who agree on a stage.
 import BlobStore
-import Building
 import Digests
+import Fetching
 import Images
 import Ledgers
 import Locks
-import Planning
 import Registry
+import Solver
 
 extension RegistryRepo: StageTags {
     func listed() async throws -> TagListing { try await list().listing }

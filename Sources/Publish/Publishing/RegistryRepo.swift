@@ -1,16 +1,16 @@
 // A repository of a registry as the place of stages: blobs first, then one publication under the lock, then its tag.
 package import BlobStore
-package import Building
 package import Digests
+package import Fetching
 package import Images
 package import Ledgers
 package import Locks
-package import Mesh
-import Planning
 package import Registry
 package import Reports
+package import Solver
 import Stages
 import Synchronization
+import Tasks
 
 package final class RegistryRepo: RejectingRepo {
     let client: RegistryClient

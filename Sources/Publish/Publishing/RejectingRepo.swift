@@ -1,7 +1,7 @@
 // A repo that can be told that one of its stages is of no use.
 package import Digests
 package import Ledgers
-package import Mesh
+package import Solver
 
 package protocol RejectingRepo: StageRepo {
     /// Marks the stage, so that nobody chooses it any more; `reason` is a sentence for people. One that was cleaned away may

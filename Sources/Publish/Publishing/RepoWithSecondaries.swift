@@ -1,16 +1,15 @@
 // A repo beside which others are looked at (werf's secondary repos): a stage of theirs that is chosen is copied first.
 package import BlobStore
-import Building
 package import Digests
 package import Images
 import Layers
 package import Ledgers
-package import Mesh
-import Planning
 package import Registry
 package import Reports
+package import Solver
 package import Stages
 import Synchronization
+import Tasks
 
 /// Nothing is written to the secondary repos. One that does not answer has no stages, and the build goes on.
 package final class RepoWithSecondaries: RejectingRepo {

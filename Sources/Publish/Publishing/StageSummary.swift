@@ -1,8 +1,7 @@
 // What a build must know of a stage that it only reuses, kept with the stage's name: its documents are not read then.
 import Digests
-import Mesh
 import Reports
-import Stages
+import Solver
 
 /// Drawn from a manifest and its config, which never change under one stage id.
 struct StageSummary: Hashable, Sendable {

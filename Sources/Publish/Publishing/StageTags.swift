@@ -2,7 +2,7 @@
 import Digests
 import Images
 import Ledgers
-import Planning
+import Solver
 
 protocol StageTags: Sendable {
     /// As the user wrote it: the report's and the dependents' name of the repo.

@@ -1,7 +1,7 @@
 // Images of local repos, and what is remembered of registries, as those who clean the store see them.
 package import BlobStore
 package import Cleaning
-import Planning
+import Solver
 
 package struct TagClaims: StoreClaims {
     private let store: Store

@@ -1,5 +1,4 @@
 // The log on a terminal: finished lines scroll by, a block below shows what goes on.
-import Stages
 
 /// Told of events and of time, answers the bytes to write, one chunk for each update. Between two updates lie at
 /// least `frameInterval`: what is said in between waits for the next `step` or `tick`, so whoever uses a view ticks

@@ -25,6 +25,11 @@ package struct LoweredImage: Sendable {
 package struct RemoteUse: Hashable, Sendable {
     package let url: String
     package let place: String
+
+    package init(url: String, place: String) {
+        self.url = url
+        self.place = place
+    }
 }
 
 package struct InternalImage: Hashable, Sendable {

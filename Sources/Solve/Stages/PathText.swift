@@ -19,7 +19,7 @@ package enum PathText {
 
     /// What WORKDIR leaves in the configuration: an absolute path exactly as it was written, `//a/` too; a relative one
     /// joined to the directory before and cleaned.
-    static func workingDirectory(_ path: String, from directory: String) -> String {
+    package static func workingDirectory(_ path: String, from directory: String) -> String {
         if path.utf8.first == slash { return path }
         return path.isEmpty && directory.utf8.first == slash ? directory : absolute(path, from: directory)
     }

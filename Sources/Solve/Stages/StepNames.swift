@@ -65,7 +65,7 @@ extension StepOrigins {
         }
     }
 
-    static let scratch = "scratch"
+    package static let scratch = "scratch"
 }
 
 extension NameInput {

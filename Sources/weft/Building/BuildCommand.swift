@@ -1,7 +1,7 @@
 // `weft build`: builds the images of a project and publishes their stages.
 import ArgumentParser
-import Mesh
 import Reports
+import Solver
 
 struct BuildCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(

@@ -2,8 +2,7 @@
 import BlobStore
 import Digests
 import FoundationEssentials
-import Naming
-import Planning
+import Solver
 import Stages
 import SystemPackage
 

@@ -1,9 +1,9 @@
 // The sets of images that a build prints before it begins, with the images inside staged ones (Output.md#build-plan).
-import Building
-import Mesh
+import DockerfileFrontend
+import DockerfileStages
 import Projects
 import Reports
-import Stages
+import Solver
 
 struct BuildPlan {
     let project: Project

@@ -1,14 +1,15 @@
 // What a build that starts now would find and do: read and named as a build does it, nothing made and nothing changed.
-import Building
 import Digests
+import DockerfileFrontend
+import Executor
+import Fetching
 import Images
-import Mesh
-import Naming
-import Planning
 import Projects
 import Publishing
 import Registry
+import Solver
 import Stages
+import Tasks
 
 /// How far one image could be looked at.
 struct PreviewedImage: Sendable {

@@ -1,11 +1,10 @@
 // A build and what follows it: final images are copied and tagged, a command uses them, what is lost by then is built again.
-import Building
+import Fetching
 import Images
-import Mesh
-import Planning
 import Projects
 import Publishing
 import Reports
+import Solver
 
 extension BuildSession {
     /// Builds the images that `patterns` select and everything that they need, copies final ones to `finalRepo`, gives them

@@ -1,9 +1,9 @@
 // After a build: what its digests were made of is kept for `weft explain`.
 import BlobStore
 import Digests
-import Mesh
 import Projects
 import Reports
+import Solver
 import Stages
 
 extension BuildSession {

@@ -1,7 +1,9 @@
 // One build from opened project to outcome: the same for `build`, `run` and `export`.
 import BlobStore
-import Building
 import Digests
+import DockerfileFrontend
+import Executor
+import Fetching
 import FoundationEssentials
 import Git
 import Images
@@ -12,6 +14,7 @@ import Publishing
 import Reports
 import Scheduling
 import Settings
+import Solver
 import Stages
 
 struct BuildSession {

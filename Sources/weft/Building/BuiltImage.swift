@@ -1,7 +1,7 @@
 // Finds an image that must be built already.
 import ArgumentParser
-import Mesh
 import Reports
+import Solver
 
 enum BuiltImage {
     /// The record of the image `name`; an error when something of it is missing.

@@ -1,8 +1,8 @@
 // How long a project's stages took, kept beside the blobs from build to build: the scheduler asks what is slow.
 import FoundationEssentials
-import Planning
 import Reports
 import Scheduling
+import Solver
 import SystemPackage
 
 /// A build is right without them, so that nothing here fails: what is wrong is said in the log.

@@ -1,7 +1,8 @@
 // The mesh's part in one build: its nodes as workers, their layers at hand, what they were given remembered.
 import BlobStore
-import Building
 import Digests
+import DockerfileFrontend
+import Fetching
 import FoundationEssentials
 import Images
 import Ledgers
@@ -14,8 +15,10 @@ import Registry
 import Reports
 import Scheduling
 import Settings
+import Solver
 import Stages
 import SystemPackage
+import Tasks
 
 struct MeshBuild {
     let client: MeshClient

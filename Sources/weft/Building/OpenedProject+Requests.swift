@@ -1,7 +1,7 @@
 // The images of a build in the order of their dependencies.
 import Images
-import Mesh
 import Projects
+import Solver
 
 extension OpenedProject {
     /// Dependencies before those that need them.

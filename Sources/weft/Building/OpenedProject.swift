@@ -1,6 +1,6 @@
 // A project as a command finds it: the repository, the files that count, and the checked configuration.
-import Building
 import Digests
+import DockerfileFrontend
 import FileTrees
 import FoundationEssentials
 import Git

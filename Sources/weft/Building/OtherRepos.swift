@@ -1,8 +1,7 @@
 // The repos beside --repo: those whose stages are used, too, and those near this host that have layers.
-import Building
 import Digests
+import Fetching
 import Images
-import Mesh
 import Publishing
 import Registry
 import Reports

@@ -1,13 +1,14 @@
 // `weft run`: starts a program in an image of the project.
 import ArgumentParser
 import BlobStore
-import Building
+import Executor
+import Fetching
 import FoundationEssentials
 import Images
-import Mesh
 import Projects
 import Reports
 import Sandbox
+import Solver
 import Stages
 import SystemPackage
 

@@ -1,9 +1,9 @@
 // `weft explain`: the value at any arrow from configuration to plan, and why a stage is rebuilt.
 import ArgumentParser
 import BlobStore
-import Naming
 import Projects
 import Reports
+import Solver
 
 struct ExplainCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(

@@ -1,13 +1,13 @@
 // One image, looked at as a build would: its names, and what the repo and this node have of it.
-import Building
 import Digests
+import DockerfileFrontend
+import Executor
+import Fetching
 import Images
-import Mesh
-import Naming
-import Planning
 import Projects
 import Publishing
 import Registry
+import Solver
 import Stages
 
 struct ImageLook: Sendable {

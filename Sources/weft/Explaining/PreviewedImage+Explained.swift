@@ -1,9 +1,8 @@
 // From what was seen of an image to what is said of it.
 import Digests
-import Naming
-import Planning
 import Projects
 import Reports
+import Solver
 import Stages
 
 extension PreviewedImage {

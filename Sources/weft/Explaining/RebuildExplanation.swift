@@ -1,9 +1,8 @@
 // Why a stage is rebuilt: its inputs now beside those of the last build, down to where the difference begins.
 import Digests
-import Naming
-import Planning
 import Projects
 import Reports
+import Solver
 import Stages
 
 struct RebuildExplanation {

@@ -1,5 +1,5 @@
 // Remembers what a build read of its images, so that it can be explained afterwards without reading it again.
-import Mesh
+import Solver
 import Stages
 import Synchronization
 

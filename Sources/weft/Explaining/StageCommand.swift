@@ -1,6 +1,5 @@
 // `weft stage`: names of published stages.
 import ArgumentParser
-import Mesh
 import Projects
 import Reports
 

@@ -1,9 +1,9 @@
 // `weft export`: copies images to where others use them, without what only builds need.
 import ArgumentParser
-import Mesh
 import Projects
 import Publishing
 import Reports
+import Solver
 
 struct ExportCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(

@@ -1,7 +1,6 @@
 // The copying of one `weft export`: everything is built, and every name is known.
 import Digests
 import Publishing
-import Stages
 
 struct ExportJob: Sendable {
     struct Item: Sendable {

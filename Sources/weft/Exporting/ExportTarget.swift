@@ -1,6 +1,6 @@
 // Where `weft export` puts images, and what it calls them there.
 import Images
-import Planning
+import Solver
 import SystemPackage
 
 enum ExportTarget {

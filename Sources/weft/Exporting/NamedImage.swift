@@ -1,6 +1,6 @@
 // The stages of one image with their digests, the inputs of each, and what stands before a name.
 import Digests
-import Naming
+import Solver
 import Stages
 
 struct NamedImage: Sendable {

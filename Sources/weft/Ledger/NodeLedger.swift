@@ -3,7 +3,6 @@ import Etcd
 import FoundationEssentials
 import Ledgers
 import Logging
-import Mesh
 import Peering
 import Settings
 import Synchronization

@@ -1,11 +1,11 @@
 // How an administrator's command sees the voters and changes them: each step may be done again, so a command that was cut
 // short is simply repeated.
 import Authority
-import Building
 import Ledgers
 import Mesh
 import Peering
 import Settings
+import Tasks
 
 struct VoterChanges {
     private let client: MeshClient

@@ -1,11 +1,11 @@
 // `weft mesh`: what a mesh looks like from its nodes.
 import ArgumentParser
-import Building
 import Digests
 import Logging
 import Membership
 import Mesh
 import Peering
+import Tasks
 
 struct MeshCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(

@@ -1,8 +1,9 @@
 // What a node's host needs of the other parts: who it is, how it runs steps, and whom it asks and tells.
 import Availability
 import BlobStore
-import Building
 import Digests
+import Executor
+import Fetching
 import FoundationEssentials
 import Images
 import Logging
@@ -13,6 +14,7 @@ import Registry
 import Settings
 import Stages
 import SystemPackage
+import Threads
 import Transport
 
 extension NodeProcess {

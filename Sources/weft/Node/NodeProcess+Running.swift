@@ -2,7 +2,7 @@
 import Authority
 import Availability
 import BlobStore
-import Building
+import Executor
 import FoundationEssentials
 import HTTPMessages
 import Logging

@@ -2,7 +2,6 @@
 import Authority
 import Availability
 import BlobStore
-import Building
 import Digests
 import FoundationEssentials
 import Images
@@ -16,9 +15,9 @@ import RegistryServer
 import Reports
 import Sandbox
 import Settings
-import Stages
 import SystemPackage
 import TLS
+import Threads
 import Transport
 
 struct NodeProcess {

@@ -1,7 +1,6 @@
 // The registry that a node is: its contents, who may do what, and what peers are asked for.
 import Authority
 import BlobStore
-import Building
 import HTTPMessages
 import Logging
 import Peering
@@ -9,6 +8,7 @@ import RegistryServer
 import Settings
 import SystemPackage
 import TLS
+import Threads
 import Transport
 
 struct NodeRegistry {

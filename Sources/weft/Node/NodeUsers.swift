@@ -1,5 +1,4 @@
 // Who the steps of a node's builds are: users of their own, or the host's where the config lets them be.
-import Building
 import FoundationEssentials
 import Logging
 import Sandbox

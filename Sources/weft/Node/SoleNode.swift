@@ -1,6 +1,5 @@
 // A node without a mesh: the registry of one host, and a cache of others. Nobody gives it stages to build.
 import BlobStore
-import Building
 import FoundationEssentials
 import HTTPMessages
 import HTTPTypes
@@ -10,6 +9,7 @@ import Registry
 import RegistryServer
 import Settings
 import SystemPackage
+import Threads
 import Transport
 
 struct SoleNode {

@@ -1,6 +1,6 @@
 // Cleaning of this host's store, with all that says what must stay: of the command, and of a node now and then.
 import BlobStore
-import Building
+import Executor
 import FoundationEssentials
 import Publishing
 import RegistryServer

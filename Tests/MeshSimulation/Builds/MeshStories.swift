@@ -1,8 +1,7 @@
 // Stories of builds over several nodes, which die, come back, drain and join while the build runs.
-import Mesh
 import Reports
 import Scheduling
-import Stages
+import Solver
 
 enum MeshStories {
     /// Builds after a build that lost what only a new plan can mend.

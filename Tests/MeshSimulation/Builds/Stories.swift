@@ -1,7 +1,7 @@
 // The stories that seeds tell: builds after builds in one world.
-import Mesh
 import Reports
 import Scheduling
+import Solver
 import Stages
 
 enum Stories {

@@ -1,5 +1,4 @@
 // A clock that can jump ahead of all others.
-import Mesh
 import Synchronization
 
 package struct JumpingClock: Clock {

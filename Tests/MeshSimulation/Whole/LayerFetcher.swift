@@ -2,6 +2,7 @@
 import Availability
 import Digests
 import Mesh
+import Solver
 import Synchronization
 
 /// Layers that a stage stands on, and nobody gives.

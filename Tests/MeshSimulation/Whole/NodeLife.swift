@@ -5,6 +5,7 @@ import Membership
 import MembershipSimulation
 import Mesh
 import Reports
+import Solver
 import Stages
 import Synchronization
 

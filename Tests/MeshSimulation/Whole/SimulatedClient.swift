@@ -4,6 +4,7 @@ import Digests
 import Mesh
 import Reports
 import Scheduling
+import Solver
 import Stages
 import Synchronization
 

@@ -2,6 +2,7 @@
 import Availability
 import Digests
 import Mesh
+import Solver
 import Stages
 import Synchronization
 

@@ -2,6 +2,7 @@
 import Digests
 import Membership
 import Mesh
+import Solver
 import Stages
 import Synchronization
 

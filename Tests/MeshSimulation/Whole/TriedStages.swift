@@ -1,6 +1,6 @@
 // When a build may fail: by a stage's own failure, or after as many tries of one stage as there are, all in vain.
-package import Mesh
 package import Reports
+package import Solver
 import Synchronization
 
 package final class TriedStages: Sendable {

@@ -1,5 +1,6 @@
 // Several people build the same project with one mesh, to which things happen; then all is calm, and they build again.
 package import Mesh
+import Solver
 import Synchronization
 
 package struct WholeStory: Sendable {

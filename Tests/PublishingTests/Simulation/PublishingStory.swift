@@ -3,9 +3,9 @@
 import Digests
 import LedgerTesting
 import Ledgers
-import Mesh
 import MeshSimulation
 import Reports
+import Solver
 
 struct PublishingStory: Sendable {
     enum Death: Sendable {

@@ -3,10 +3,9 @@ import Digests
 import Images
 import Ledgers
 import Locks
-import Mesh
 import MeshSimulation
-import Planning
 import Reports
+import Solver
 import Stages
 
 @testable import Publishing

@@ -3,7 +3,7 @@ import Digests
 import LedgerTesting
 import Ledgers
 import MeshSimulation
-import Planning
+import Solver
 import Stages
 import Synchronization
 

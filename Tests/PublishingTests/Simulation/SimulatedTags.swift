@@ -3,7 +3,7 @@ import Digests
 import Images
 import Ledgers
 import MeshSimulation
-import Planning
+import Solver
 import Synchronization
 
 @testable import Publishing

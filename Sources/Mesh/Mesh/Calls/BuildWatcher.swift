@@ -1,6 +1,7 @@
 // The coordinator's ear: it hears what the stages of its build say on other nodes.
 package import Distributed
 package import Reports
+package import Solver
 
 package distributed actor BuildWatcher {
     package typealias ActorSystem = MeshSystem

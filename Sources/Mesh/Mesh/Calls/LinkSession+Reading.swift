@@ -1,5 +1,6 @@
 // What the peer says: answers go to those who wait, calls become child tasks, and nonsense ends the link.
 import Synchronization
+import Tasks
 
 extension LinkSession {
     /// Reads until the link ends. The peer's calls run in `group`.

@@ -1,6 +1,7 @@
 // Calls of the peer: checked against the table of targets, run within their time, answered once.
 import Distributed
 import Synchronization
+import Tasks
 
 extension LinkSession {
     /// A call that may not run is answered at once; one that may becomes a child of `group`.

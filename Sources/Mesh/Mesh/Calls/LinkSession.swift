@@ -1,5 +1,6 @@
 // One link while it lives: own calls that wait, the peer's calls that run, and what is to be written.
 import Synchronization
+import Tasks
 
 final class LinkSession: Sendable {
     struct Waiter {

@@ -1,6 +1,7 @@
 // What a node can be asked over a link: a thin shell over its services.
 package import Distributed
 import Reports
+import Solver
 
 /// Every node has one, named `NodeDesk.name`.
 package distributed actor NodeDesk {

@@ -1,6 +1,7 @@
 // A node's part in claims: the home of some digests, and the one who asks before its stages run.
 package import Digests
 package import Membership
+import Solver
 package import Stages
 import Synchronization
 

@@ -1,5 +1,6 @@
 // What is said about claims: which stage, who builds it, what a home answers.
 package import Digests
+import Solver
 
 /// Names a stage: what one class builds is not shared with another by its claims.
 package struct ClaimKey: Hashable, Comparable, Sendable, CustomStringConvertible {
@@ -19,7 +20,7 @@ package struct ClaimKey: Hashable, Comparable, Sendable, CustomStringConvertible
     package var description: String { buildClass.isEmpty ? "\(digest)" : "\(digest) of \(buildClass)" }
 
     /// What its home is chosen by: builds of all classes have one home for a digest.
-    package var homeBytes: [UInt8] { Array(digest.hex.utf8) }
+    package var homeBytes: [UInt8] { digest.homeBytes }
 }
 
 /// One order on one node: its number is never used again by that node.

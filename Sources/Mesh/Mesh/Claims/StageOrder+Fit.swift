@@ -1,6 +1,7 @@
 // What an order wants to be alone with, and whether what another made can stand for it.
 package import Digests
 import Images
+package import Solver
 package import Stages
 
 extension StageOrder {

@@ -1,6 +1,6 @@
 // A change of an image's configuration as a message: one field, whose tag is the case.
 import Images
-import Stages
+package import Stages
 
 extension ConfigChange: Message {
     package func write(to fields: inout FieldWriter) {

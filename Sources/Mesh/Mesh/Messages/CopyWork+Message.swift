@@ -1,6 +1,6 @@
 // A COPY or ADD as a message.
 import Digests
-import Stages
+package import Stages
 
 extension CopyWork: Message {
     package func write(to fields: inout FieldWriter) {

@@ -1,5 +1,5 @@
 // A process to run and its mounts as messages.
-import Stages
+package import Stages
 
 extension RunWork: Message {
     package func write(to fields: inout FieldWriter) {

@@ -1,7 +1,7 @@
 // What a stage stands on, and base images, as messages: documents travel as they are stored, and are parsed anew.
 import Digests
 import Images
-import Stages
+package import Stages
 
 extension StageContent: Message {
     package func write(to fields: inout FieldWriter) {

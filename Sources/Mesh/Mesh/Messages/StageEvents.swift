@@ -2,6 +2,7 @@
 import Digests
 package import Reports
 import Scheduling
+package import Solver
 package import Stages
 
 /// Only `stageStarted`, `stageOutput`, `transferred`, `warning` and `detail`; others are left out.

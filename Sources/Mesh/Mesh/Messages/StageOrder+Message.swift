@@ -2,7 +2,8 @@
 import Digests
 import Images
 import Reports
-import Stages
+package import Solver
+package import Stages
 
 extension StageOrder: Message {
     package func write(to fields: inout FieldWriter) {
@@ -45,11 +46,11 @@ extension AwaitedLayer: Message {
     }
 
     package init(from fields: inout FieldReader) throws(MessageError) {
-        maker = try fields.message(1, "maker")
-        source = try fields.optionalMessage(2, "source")
-        below = try fields.count(3, "below")
+        let maker: StageIndex = try fields.message(1, "maker")
+        let source: StageIndex? = try fields.optionalMessage(2, "source")
+        let below: Int = try fields.count(3, "below")
         guard (0...Manifest.layersMax).contains(below) else { throw MessageError("below", .outOfRange) }
-        line = try fields.optionalCount(4, "line")
+        self.init(maker: maker, source: source, below: below, line: try fields.optionalCount(4, "line"))
     }
 }
 

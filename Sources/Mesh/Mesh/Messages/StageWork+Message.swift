@@ -1,6 +1,6 @@
 // What has to be done for a stage as a message: one field, whose tag is the case.
 import Digests
-import Stages
+package import Stages
 
 extension StageWork: Message {
     package func write(to fields: inout FieldWriter) {

@@ -1,6 +1,8 @@
 // The stages of a node that outlive their calls: a caller whose link broke finds them going on when it orders them again.
+import Solver
 import Stages
 import Synchronization
+import Tasks
 
 /// A stage that has begun goes on for `absenceMax` without a link to whoever ordered it. It ends at once when its caller
 /// wants that, when its caller is denied, and when nobody could find it again because it has no name. One that others wait

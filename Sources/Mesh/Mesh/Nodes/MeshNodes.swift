@@ -1,5 +1,6 @@
 // The nodes that work for a client's build: found through any of them, watched until the build's end.
 import Scheduling
+package import Solver
 import Synchronization
 
 /// Numbers for nodes, ways to their workers, and news of who came and went.

@@ -1,4 +1,5 @@
 // The ways from this process to nodes, whoever makes them: over sockets, or in a simulation.
+import Solver
 
 /// A node as it is asked.
 package struct NodePlace: Hashable, Sendable {

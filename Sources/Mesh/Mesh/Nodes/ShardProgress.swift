@@ -1,4 +1,5 @@
 // How far a shard is that another node works on: what is made, and what the next stages stand on.
+package import Solver
 import Stages
 import Synchronization
 

@@ -1,0 +1,19 @@
+// What stages take from the project: read from the project itself, or sent by the coordinator.
+package import Stages
+package import SystemPackage
+
+package protocol StageInputs: Sendable {
+    /// Writes what `patterns` take of the context of the stage's image into `directory`, which is made.
+    func writeContext(of stage: StageIndex, _ patterns: [String], into directory: FilePath) throws
+    /// What ADD takes from the web: where this process has it, or written into `directory`, which is made then.
+    func file(_ remote: RemoteFile, of stage: StageIndex, into directory: FilePath) async throws -> FetchedFile
+    /// The bytes of a secret; nil when the image has none with that id.
+    func secret(_ id: String, of stage: StageIndex) throws -> [UInt8]?
+    /// Whether the step, or all of its image, is to have the network of the host that builds it.
+    func wantsHostNetwork(_ step: StageTitle, of stage: StageIndex) -> Bool
+}
+
+extension StageInputs {
+    /// Of who sends stages to others it is no matter what he wants.
+    package func wantsHostNetwork(_ step: StageTitle, of stage: StageIndex) -> Bool { false }
+}

@@ -1,0 +1,66 @@
+// Differences between the files of a stage that was made twice, in words.
+package import BlobStore
+package import Fetching
+import Layers
+package import Reports
+package import Solver
+import Stages
+package import Threads
+
+package struct CopyComparison: Sendable {
+    private let store: Store
+    private let supply: LayerSupply
+    private let threads: BlockingThreads
+
+    package init(store: Store, supply: LayerSupply, threads: BlockingThreads) {
+        (self.store, self.supply, self.threads) = (store, supply, threads)
+    }
+
+    /// Empty when both times gave the same files; times are set aside.
+    package func differences(
+        of copies: StageCopies, report: @escaping @Sendable (BuildEvent) -> Void
+    ) async throws -> [String] {
+        let (first, second) = (copies.first, copies.second)
+        guard first.layer?.diffID != second.layer?.diffID else { return [] }
+        let (here, there) = (Self.place(first, "the first time"), Self.place(second, "the second time"))
+        guard let one = first.layer, let other = second.layer else {
+            return ["files were changed \(first.layer == nil ? there : here) only"]
+        }
+        try await supply.bring([one, other], report: report)
+        let hold = try store.layers.hold([one.diffID, other.diffID])
+        defer { withExtendedLifetime(hold) {} }
+        let found = try await withTaskExecutorPreference(threads) { [store] in
+            try LayerComparison.differences(
+                of: store.layers.path(one.diffID), store.layers.path(other.diffID)
+            ) { try Task.checkCancellation() }
+        }
+        let rest = found.count - found.first.count
+        return found.first.map { $0.text(here, there) } + (rest > 0 ? ["and \(rest) more"] : [])
+    }
+
+    /// Two copies of one node are told apart by their order.
+    private static func place(_ copy: StageCopies.Copy, _ time: String) -> String {
+        copy.nodeName.isEmpty ? time : "on \(copy.nodeName)"
+    }
+}
+
+extension FileDifference {
+    fileprivate func text(_ here: String, _ there: String) -> String {
+        func both(_ one: String, _ other: String) -> String { "\(one) \(here), \(other) \(there)" }
+        let words =
+            switch aspect {
+            case .onlyFirst: "\(here) only"
+            case .onlySecond: "\(there) only"
+            case .kind: "different file type"
+            case .permissions(let one, let other): both("mode \(String(one, radix: 8))", String(other, radix: 8))
+            case .owner(let one, let other): both("owner \(one)", other)
+            case .attributes: "different extended attributes"
+            case .link(let one, let other): both("links to \(one)", "to \(other)")
+            case .device: "different device number"
+            case .size(let one, let other): both("\(one) bytes", "\(other) bytes")
+            case .contents(let offset): "contents differ from byte \(offset)"
+            case .hidesLower: "the directory is opaque in only one of them"
+            }
+        return "\(path): \(words)"
+    }
+}

@@ -1,0 +1,107 @@
+// RUN: the process in its container.
+import BlobStore
+import Digests
+import Fetching
+import Reports
+import Sandbox
+import Solver
+import Stages
+import SystemPackage
+
+extension NodeRunner {
+    func run(
+        _ work: RunWork, _ order: StageOrder, _ merged: String, _ place: StagePlace,
+        report: @escaping @Sendable (BuildEvent) -> Void
+    ) async throws {
+        let runtime = try runtimes.runtime()
+        await runtime.warmUp(
+            workDirectory: store.work.path.string, stateRoot: stateRoot, cache: RuntimeChoice.filterFolder)
+        let bundle = try place.makeFolder("bundle")
+        var request = RunRequest(
+            rootfs: merged, workDirectory: try place.seen(bundle), stateRoot: stateRoot, id: identifier(place),
+            arguments: work.arguments)
+        request.environment = work.environment + work.proxies
+        request.workingDirectory = work.workingDirectory
+        request.user = work.user
+        request.limits = policy.limits
+        request.users = place.users
+        request.extraHosts = try work.hosts.map(Self.host)
+        let mounts = try await StepMountMaker(runner: self, order: order, place: place, report: report).make(work)
+        request.mounts = mounts.mounts
+        request.secretEnvironment = mounts.secretEnvironment
+        let lines = OutputLines(title: order.title, secrets: mounts.secrets, report: report)
+        // The last words of a step that was stopped say where it hung.
+        defer { lines.finish() }
+        // Last: mounts may wait for other steps.
+        request.network = try await network(for: work, order)
+        let outcome = try await watched(place) { [request] in
+            try await runtime.run(request) { kind, bytes in lines.append(bytes, isError: kind.isError) }
+        }
+        withExtendedLifetime(mounts) {}
+        try check(outcome, work, order)
+    }
+
+    private func network(for work: RunWork, _ order: StageOrder) async throws -> RunRequest.Network {
+        guard work.network != .none else { return .none }
+        switch policy.network {
+        case .host: return .host
+        case .none: return .none
+        case .own(let pool): return .nat(try await pool.take())
+        case .ownOrHost: return try await ownNetworks(for: work, order)?.take() ?? .host
+        }
+    }
+
+    /// Nil for a step that has none of those.
+    func ownNetworks(for work: RunWork, _ order: StageOrder) -> BuildNetworks? {
+        guard work.network != .none, case .ownOrHost(let networks) = policy.network,
+            !inputs.wantsHostNetwork(order.title, of: order.stage),
+            !networks.mustShare(with: work.environment + work.proxies)
+        else { return nil }
+        return networks
+    }
+
+    /// Runs a step, on a node only as long as the disk has room for it.
+    private func watched(
+        _ place: StagePlace, _ step: @escaping @Sendable () async throws -> RunOutcome
+    ) async throws -> RunOutcome {
+        guard let room = policy.room else { return try await step() }
+        let outcome = try await room.watching(place.upper.string, step)
+        if outcome.exitCode != 0, let fault = await room.fault(of: place.upper.string) { throw fault }
+        return outcome
+    }
+
+    private func check(_ outcome: RunOutcome, _ work: RunWork, _ order: StageOrder) throws {
+        guard outcome.exitCode != 0 else { return }
+        guard !outcome.outOfSharedMemory else { throw FullMemory() }
+        let reason =
+            outcome.outOfMemory
+            ? "ran out of memory"
+            : outcome.outOfProcesses
+                ? "ran out of processes"
+                : outcome.signal.map { "was killed by signal \($0)" } ?? "ended with exit code \(outcome.exitCode)"
+        throw BuildingError("the command \(reason): \(order.title.text)")
+    }
+
+    /// Unique on this host: the work area and the stage's folder in it are.
+    private func identifier(_ place: StagePlace) -> String {
+        let name = BlobDigest(of: Array(place.path.string.utf8))
+        return "weft-" + name.hex.prefix(24)
+    }
+
+    /// `host:address`; the address may itself hold colons.
+    private static func host(_ text: String) throws -> ExtraHost {
+        guard let colon = text.utf8.firstIndex(of: UInt8(ascii: ":")) else {
+            throw BuildingError("\"\(text)\" in addHost is invalid: write host:address")
+        }
+        return ExtraHost(address: String(text[text.utf8.index(after: colon)...]), name: String(text[..<colon]))
+    }
+}
+
+/// Not the command's fault: with fewer beside it, or elsewhere, there may be enough.
+struct FullMemory: RetryableFailure, CustomStringConvertible {
+    let description = "the memory limit shared by all stages on this host was reached"
+}
+
+extension StepOutput {
+    var isError: Bool { if case .error = self { true } else { false } }
+}

@@ -1,0 +1,315 @@
+// The build context of one image: which files belong to it, what they are called in digests, and how they get to disk.
+import Digests
+import DockerfileStages
+import Dockerfiles
+import Fetching
+import FileTrees
+import Git
+import Glibc
+import Images
+import Projects
+import Stages
+import SystemPackage
+import Tasks
+
+package final class ImageContext: ContextNames, Sendable {
+    private let tree: ProjectTree
+    private let hashes: BlobHashes
+    private let scope: PathBytes
+    /// What builders leave out.
+    private let ignore: any PathMatcher
+    /// What werf leaves out of digests: it asks the patterns in an older way (Digests.md#tree-checksum).
+    private let digestIgnore: any PathMatcher
+    /// Builders may take files that werf's digests leave out.
+    private let hasDeepExceptions: Bool
+    private let added: AddedFiles?
+    private let addedPaths: [String]
+    private let listed = OnceValue<[TreeFile]>()
+    private let named = OnceValue<ContextFiles>()
+    /// Of committed links, by their paths from the top of the work tree.
+    private let targets = OnceValue<[PathBytes: PathBytes]>()
+
+    init(
+        _ image: DockerfileImage, tree: ProjectTree, ignore: any PathMatcher, digestIgnore: any PathMatcher,
+        hasDeepExceptions: Bool, hashes: BlobHashes, hasher: TreeHasher
+    ) {
+        self.tree = tree
+        self.hashes = hashes
+        self.ignore = ignore
+        self.digestIgnore = digestIgnore
+        self.hasDeepExceptions = hasDeepExceptions
+        scope = tree.contextPath(image.context)
+        addedPaths = image.contextAddFiles
+        added =
+            image.contextAddFiles.isEmpty
+            ? nil
+            : AddedFiles(
+                project: tree.projectDirectory, context: image.context, paths: image.contextAddFiles, hasher: hasher)
+    }
+
+    /// Throws when something that contextAddFiles names is not there, whether an instruction takes it or not.
+    func checkAddedFiles() throws { try added?.checkPresence() }
+
+    // MARK: Names
+
+    package func unstagedChecksum(sources: [String]) throws -> String {
+        try checkCommitted(sources.map(Self.pattern))
+        return try checksum(sources: sources)
+    }
+
+    func isCommitted(_ sources: [String]) -> Bool { (try? checkCommitted(sources.map(Self.pattern))) != nil }
+
+    /// The same, committed or not.
+    func checksum(sources: [String]) throws -> String {
+        let checksum = try TreeChecksum.files(
+            of: tree.tree, context: scope, ignore: digestIgnore, sources: sources, added: added)
+        let patterns = sources.map(Self.pattern)
+        let isWhole = try !takesMore(patterns) && !patterns.contains(where: leadsThroughLink)
+        return isWhole ? checksum : try completed(checksum, patterns)
+    }
+
+    // MARK: What werf's digests leave out
+
+    /// Two results must not share a name: `checksum` with the name of all that the patterns take.
+    private func completed(_ checksum: String, _ patterns: [String]) throws -> String {
+        JoinedHash.sha256([checksum, try name(of: patterns)])
+    }
+
+    /// An exception of the ignore file such as `!**/src` brings back files that werf's digest leaves out.
+    private func takesMore(_ patterns: [String]) throws -> Bool {
+        guard hasDeepExceptions else { return false }
+        let globs = try ContextSelection.globs(patterns)
+        return try files().contains { file in
+            let path = GoPath.relative(file.path, to: scope)
+            return globs?.isMatched(path) ?? true && !digestIgnore.isMatched(path)
+        }
+    }
+
+    /// werf's digest has a committed link's own target then, and not what is there. Wildcards look through no link but a
+    /// last one.
+    private func leadsThroughLink(_ pattern: String) throws -> Bool {
+        let path = GoPath.formatted((scope.isEmpty ? [] : scope + [slash]) + pattern.utf8)
+        guard let found = try tree.tree.lookUp(path) else { return true }
+        if case .found(let node) = found { return node.kind == .link }
+        guard pattern.contains(where: "*?[".contains), let globs = try ContextSelection.globs([pattern]) else {
+            return false
+        }
+        let depth = pattern.count { $0 == "/" }
+        return try files().contains { file in
+            guard file.kind == .link else { return false }
+            let path = GoPath.relative(file.path, to: scope)
+            return path.count { $0 == slash } == depth && globs.isMatched(path)
+        }
+    }
+
+    package func stagedChecksum(globs: [String]) throws -> String {
+        let patterns = globs.map(Self.pattern)
+        try checkCommitted(patterns)
+        return try staged(patterns) { try $0.sources(globs: globs) }
+    }
+
+    package func stagedChecksum(paths: [String]) throws -> String {
+        let patterns = paths.map(Self.pattern)
+        try checkCommitted(patterns)
+        return try staged(patterns) { try $0.sources(paths: patterns.map { Array($0.utf8) }) }
+    }
+
+    package func contentName(patterns: [String]) throws -> String {
+        try checkCommitted(patterns)
+        return try name(of: patterns)
+    }
+
+    private func name(of patterns: [String]) throws -> String {
+        let selection = try selected(patterns)
+        var filtered = try hashes.digests(of: selection.files.filter(\.isFiltered), from: tree.contents).makeIterator()
+        var name = ContextName()
+        for file in selection.files {
+            let path = GoPath.relative(file.path, to: scope)
+            let digest = file.isFiltered ? filtered.next() : nil
+            name.add(
+                path: path, kind: file.kind.shipped, content: digest?.blob.rawBytes ?? file.id.bytes,
+                isGit: digest == nil)
+        }
+        for (file, content) in zip(selection.added, try added?.contents(of: selection.added) ?? []) {
+            guard let digest = content.digest else { continue }
+            name.add(path: file.path, kind: file.kind.shipped, content: digest.blob.rawBytes, isGit: false)
+        }
+        return name.finish()
+    }
+
+    /// werf's checksum; the name of all files where that knows some of them only, or none.
+    private func staged(_ patterns: [String], _ checksum: (ContextChecksumBox) throws -> String) throws -> String {
+        guard try takesMore(patterns) else { return try staged(checksum) }
+        do {
+            return try completed(staged(checksum), patterns)
+        } catch FileTreeError.noMatch {
+            return try completed("", patterns)
+        }
+    }
+
+    private func staged(_ body: (ContextChecksumBox) throws -> String) throws -> String {
+        let files = try named.value {
+            let committed = try tree.checkedOut(tree.tree.files(scope: scope, matcher: BasePath(scope, digestIgnore)))
+            var files = try ContextFiles(committed, below: scope, contents: tree.contents)
+            for (file, content) in try added?.contents() ?? [] { files.add(file.path, content) }
+            return files
+        }
+        return try body(ContextChecksumBox(files: files, contents: tree.contents, hashes: hashes))
+    }
+
+    // MARK: Files
+
+    /// Every committed file of the context that is not ignored, by its path from the top of the work tree.
+    private func files() throws -> [TreeFile] {
+        try listed.value { try tree.tree.files(scope: scope, matcher: BasePath(scope, ignore)) }
+    }
+
+    private struct Selection {
+        var files: [TreeFile]
+        var added: [AddedFiles.File]
+    }
+
+    /// The files that `patterns` take, and those that links on the way lead to.
+    private func selected(_ patterns: [String]) throws -> Selection {
+        let added = try added?.files() ?? []
+        let all = Selection(files: notReplaced(try files(), by: added), added: added)
+        guard let selection = try ContextSelection(patterns, links: links(of: all)) else {
+            return Selection(files: try tree.checkedOut(all.files), added: all.added)
+        }
+        let paths = all.files.map { GoPath.relative($0.path, to: scope) } + all.added.map(\.path)
+        let chosen = selection.choose(among: paths)
+        return Selection(
+            files: try tree.checkedOut(zip(all.files, chosen).filter(\.1).map(\.0)),
+            added: zip(all.added, chosen[all.files.count...]).filter(\.1).map(\.0))
+    }
+
+    /// The targets of links by the links' paths in the context.
+    private func links(of all: Selection) throws -> [PathBytes: PathBytes] {
+        let files = all.files.filter { $0.kind == .link }
+        var links: [PathBytes: PathBytes] = [:]
+        if !files.isEmpty {
+            let targets = try targets.value {
+                let files = try self.files().filter { $0.kind == .link }
+                return Dictionary(
+                    zip(files.map(\.path), try tree.contents.linkTargets(of: files)), uniquingKeysWith: { $1 })
+            }
+            for file in files { links[GoPath.relative(file.path, to: scope)] = targets[file.path] }
+        }
+        for file in all.added where file.kind == .link { links[file.path] = try added?.linkTarget(of: file) }
+        return links
+    }
+
+    /// An added file takes the place of a committed one: of the same name, of a file or link where it needs a folder, and
+    /// of all that a folder of its name holds.
+    private func notReplaced(_ files: [TreeFile], by added: [AddedFiles.File]) -> [TreeFile] {
+        if added.isEmpty { return files }
+        let paths = Set(added.map(\.path))
+        let folders = Set(added.flatMap { ContextSelection.folders(of: $0.path) })
+        return files.filter { file in
+            let path = GoPath.relative(file.path, to: scope)
+            return !paths.contains(path) && !folders.contains(path)
+                && !ContextSelection.folders(of: path).contains(where: paths.contains)
+        }
+    }
+
+    /// Writes what `patterns` take into `directory`, which is made.
+    func write(_ patterns: [String], into directory: FilePath) throws {
+        let selection = try selected(patterns)
+        let times = times(of: selection)
+        try Materialiser.write(
+            selection.files, below: scope, from: tree.contents, into: directory, times: times.files,
+            folders: times.folders)
+        guard let added, !selection.added.isEmpty else { return }
+        try Materialiser.write(
+            selection.added, of: added, into: directory, times: times.added, folders: times.folders)
+    }
+
+    /// Unix seconds, as `CheckoutTimes` gives them.
+    private struct Times {
+        let files: [Int64]
+        let added: [Int64]
+        /// Of all folders that those lie in, by their paths in the context.
+        let folders: [PathBytes: Int64]
+    }
+
+    private func times(of selection: Selection) -> Times {
+        let times = CheckoutTimes(workTree: tree.workTree)
+        let prefix = scope.isEmpty ? [] : scope + [slash]
+        let paths = selection.files.map { GoPath.relative($0.path, to: scope) } + selection.added.map(\.path)
+        let folders = Array(ContextSelection.folders(holding: paths))
+        let folderTimes = times.times(of: folders.map { $0.isEmpty ? scope : prefix + $0 })
+        return Times(
+            files: times.times(of: selection.files.map(\.path)),
+            added: times.times(of: selection.added.map { prefix + $0.path }),
+            folders: Dictionary(uniqueKeysWithValues: zip(folders, folderTimes)))
+    }
+
+    // MARK: For other nodes
+
+    /// What `patterns` take, by the digests of the bytes, and the folders that hold it.
+    func shipped(_ patterns: [String]) throws -> (files: [ShippedFile], folders: [ContextFolder]) {
+        let selection = try selected(patterns)
+        let digests = try hashes.digests(of: selection.files, from: tree.contents)
+        let times = times(of: selection)
+        var shipped: [ShippedFile] = []
+        for ((file, digest), time) in zip(zip(selection.files, digests), times.files) {
+            let path = GoPath.relative(file.path, to: scope)
+            let entry = ContextEntry(
+                path: path, kind: file.kind.shipped, digest: digest.blob,
+                objectID: file.isFiltered ? nil : file.id.bytes, modified: time)
+            shipped.append(ShippedFile(entry: entry, source: .committed(file, tree.contents)))
+        }
+        let contents = try added?.contents(of: selection.added) ?? []
+        for ((file, content), time) in zip(zip(selection.added, contents), times.added) {
+            guard let digest = content.digest, let added else { continue }
+            let entry = ContextEntry(path: file.path, kind: file.kind.shipped, digest: digest.blob, modified: time)
+            shipped.append(ShippedFile(entry: entry, source: .onDisk(file, added)))
+        }
+        let folders = times.folders.map { ContextFolder(path: $0.key, modified: $0.value) }
+        return (shipped, folders.sorted { $0.path.lexicographicallyPrecedes($1.path) })
+    }
+
+    // MARK: Giterminism
+
+    private func checkCommitted(_ patterns: [String]) throws {
+        try tree.checkCommitted {
+            let globs = try ContextSelection.globs(patterns)
+            let exceptions = try ExcludeGlobs(addedPaths)
+            let included: any PathMatcher = globs.map { $0 as any PathMatcher } ?? AllPaths()
+            return BasePath(scope, AllOf([ignore, included, exceptions]))
+        }
+    }
+
+    /// A source as a path relative to the context.
+    private static func pattern(_ source: String) -> String { PathText.relative(source) }
+}
+
+private let slash = UInt8(ascii: "/")
+
+extension FileKind {
+    fileprivate var shipped: ContextEntry.Kind {
+        switch self {
+        case .link: .link
+        case .executable: .executable
+        default: .file
+        }
+    }
+}
+
+/// Opens the existential so that the generic checksum can be asked.
+private struct ContextChecksumBox {
+    let files: ContextFiles
+    let contents: any FileContents
+    let hashes: BlobHashes
+
+    func sources(globs: [String]) throws -> String { try Self.globs(contents, self, globs) }
+    func sources(paths: [PathBytes]) throws -> String { try Self.paths(contents, self, paths) }
+
+    private static func globs(_ contents: some FileContents, _ box: Self, _ globs: [String]) throws -> String {
+        try ContextChecksum(box.files, contents: contents, hashes: box.hashes).sources(globs: globs)
+    }
+
+    private static func paths(_ contents: some FileContents, _ box: Self, _ paths: [PathBytes]) throws -> String {
+        try ContextChecksum(box.files, contents: contents, hashes: box.hashes).sources(paths: paths)
+    }
+}

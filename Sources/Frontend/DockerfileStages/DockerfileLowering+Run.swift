@@ -1,0 +1,95 @@
+// RUN: the process, its variables and its mounts.
+import Dockerfiles
+import Images
+import Projects
+package import Stages
+
+extension DockerfileLowering {
+    /// Where a script with an interpreter line of its own appears inside the step.
+    static let scriptDirectory = "/dev/pipes/"
+
+    func run(_ run: RunInstruction, _ located: LocatedInstruction, _ walk: Walk) throws -> Made {
+        try checkRun(run, located, walk)
+        let executable = run.executableHeredoc
+        let arguments: [String]
+        if let executable {
+            // BuildKit hands the script's path to the shell, too.
+            let path = Self.scriptDirectory + executable.name
+            arguments = walk.scope.arguments(CommandLine([path], prependsShell: true))
+        } else if let script = run.script {
+            arguments = walk.scope.arguments(CommandLine([script], prependsShell: true))
+        } else {
+            arguments = run.command.arguments
+        }
+        var sources: [StageIndex] = []
+        var mounts: [Stages.RunMount] = []
+        for written in run.mounts {
+            if let mount = try self.mount(written, located, walk, &sources) { mounts.append(mount) }
+        }
+        let work = RunWork(
+            arguments: arguments, environment: walk.scope.variables.entries, proxies: proxies(walk),
+            workingDirectory: walk.scope.workingDirectory, user: walk.scope.config.user, mounts: mounts,
+            network: network(run),
+            hosts: recipe.image.addHost, script: executable.map { Array($0.chompedContent.utf8) },
+            scriptName: executable?.name)
+        return Made(work: .run(work), sources: sources, history: "RUN " + arguments.joined(separator: " "))
+    }
+
+    private func checkRun(
+        _ run: RunInstruction, _ located: LocatedInstruction, _ walk: Walk
+    ) throws(StagingError) {
+        let place = located.location.description
+        if walk.platform != recipe.platform {
+            throw StagingError(
+                place: place,
+                reason: "RUN can't execute programs for \(walk.platform), the stage's platform: this version runs "
+                    + "steps for \(recipe.platform) only")
+        }
+        if run.security == .insecure {
+            throw StagingError(
+                place: place, reason: "RUN --security=insecure is not supported: it would give the step host privileges"
+            )
+        }
+        if !run.devices.isEmpty {
+            throw StagingError(place: place, reason: "RUN --device is not supported by this version")
+        }
+        if let name = run.executableHeredoc?.name, !RunWork.isScriptName(name) {
+            throw StagingError(
+                place: place,
+                reason:
+                    "a heredoc that begins with #! becomes a file named after its delimiter, and \"\(name)\" is not "
+                    + "a valid file name: use EOF"
+            )
+        }
+        // In shell form nothing is a command, too: the shell gets an empty text.
+        if run.command.arguments.isEmpty, !run.command.prependsShell {
+            throw StagingError(place: place, reason: "RUN has no command")
+        }
+    }
+
+    /// The host's network unless the step or werf.yaml wants none.
+    private func network(_ run: RunInstruction) -> RunNetwork {
+        switch run.network {
+        case .none: .none
+        case .host: .host
+        case .standard: recipe.image.network == "none" ? .none : .host
+        }
+    }
+
+    /// Proxy settings given as arguments reach a process without being declared, and stay out of names. Each has two
+    /// spellings, whichever of them was given; of two values that of the lower-case one counts.
+    private func proxies(_ walk: Walk) -> [String] {
+        RunWork.proxyNames.flatMap { name -> [String] in
+            let given = recipe.givenArguments.filter { $0.key.lowercased() == name }
+            guard let value = given.max(by: { $0.key < $1.key })?.value, !value.isEmpty else { return [] }
+            return [name.uppercased(), name].filter { walk.scope.environment[$0] == nil }.map { $0 + "=" + value }
+        }
+    }
+}
+
+extension RunWork {
+    /// Whether a file with that name lies in the folder of scripts, and nowhere else.
+    package static func isScriptName(_ name: String) -> Bool {
+        !["", ".", ".."].contains(name) && !name.utf8.contains { $0 == 0 || $0 == UInt8(ascii: "/") }
+    }
+}

@@ -1,0 +1,235 @@
+// Jobs: orders for workers and for the repo, and what came of them.
+import Digests
+import Reports
+import Scheduling
+import Stages
+
+extension BuildMachine {
+    /// The orders of one shard; nil when what it is built on is not there, which is never the case.
+    mutating func assign(_ jobs: [Job]) -> [Effect]? {
+        guard case .publish(let index) = vertices[jobs[0].vertex] else { return assignRuns(jobs) }
+        return (index.isWhole ? wholeOrder(index.image) : stagedOrder(index)).map { order in
+            noteUser(jobs[0].vertex, of: [order.content])
+            return [
+                assigned(jobs[0], order.title, .publish, order.digest),
+                .report(.publishStarted(order.title, repo: request.repo)), .publish(jobs[0], order),
+            ]
+        }
+    }
+
+    private mutating func assignRuns(_ jobs: [Job]) -> [Effect]? {
+        var orders: [StageOrder] = []
+        for job in jobs {
+            guard case .run(let index) = vertices[job.vertex],
+                let order = stageOrder(index, after: orders.map(\.stage))
+            else { return nil }
+            noteUser(job.vertex, of: [order.parent] + order.sources.values)
+            orders.append(order)
+        }
+        return begun(jobs[0]) + [.run(jobs, orders)]
+    }
+
+    /// Said of each stage of a shard when its turn comes.
+    private func begun(_ job: Job) -> [Effect] {
+        guard case .run(let index) = vertices[job.vertex] else { return [] }
+        let stage = images[index.image].stages[index.number]
+        let digest = images[index.image].states[index.number].digest
+        return [assigned(job, stage.title, StageAssignment.Kind(stage.work), digest)]
+    }
+
+    private func assigned(
+        _ job: Job, _ title: StageTitle, _ kind: StageAssignment.Kind, _ digest: StageDigest?
+    ) -> Effect {
+        .report(
+            .assigned(
+                title,
+                StageAssignment(
+                    kind: kind, node: job.node.raw, nodeName: nodeNames[job.node] ?? "", digest: digest)))
+    }
+
+    /// - Parameter shard: the stages that the same node makes before it.
+    private func stageOrder(_ index: StageIndex, after shard: [StageIndex]) -> StageOrder? {
+        let stage = images[index.image].stages[index.number]
+        var (parent, awaited) = (StageContent(root: .scratch), [AwaitedLayer]())
+        if let below = stage.parent {
+            guard let open = openContent(of: below, after: shard) else { return nil }
+            (parent, awaited) = open
+        }
+        var sources: [StageIndex: StageContent] = [:]
+        for source in stage.sources {
+            guard let open = openContent(of: source, after: shard, source: source) else { return nil }
+            sources[source] = open.content
+            awaited += open.awaited
+        }
+        return StageOrder(
+            stage: index, title: stage.title, digest: images[index.image].states[index.number].digest,
+            work: stage.work, parent: parent, sources: sources, isRemembered: stage.publicity == .step,
+            origins: stage.origins?.resolved(images[index.image].namer.text)
+                ?? StepOrigins(platform: stage.rule.platform, below: [], sources: [:]),
+            holders: places.holders(of: [parent] + sources.values), awaited: awaited)
+    }
+
+    private func wholeOrder(_ image: Int) -> PublishOrder? {
+        guard let whole = images[image].whole, let last = images[image].last, let content = content(of: last) else {
+            return nil
+        }
+        return PublishOrder(
+            stage: .whole(of: image), title: wholeTitle(image), digest: whole.digest, content: content,
+            labels: labels(image, whole.digest, whole.rule, parent: nil), parent: nil,
+            sources: publications(behind: [], of: image, but: nil), holders: places.holders(of: [content]))
+    }
+
+    private func stagedOrder(_ index: StageIndex) -> PublishOrder? {
+        let state = images[index.image].states[index.number]
+        let stage = images[index.image].stages[index.number]
+        guard let digest = state.digest, let below = contentBelow(stage) else { return nil }
+        let parent = stage.parent.flatMap { images[$0.image].states[$0.number].id }
+        let content = below.adding(layer: state.result?.layer, of: stage)
+        return PublishOrder(
+            stage: index, title: stage.title, digest: digest, content: content,
+            labels: labels(index.image, digest, stage.rule, parent: parent), parent: parent,
+            sources: publications(behind: stage.sources, of: index.image, but: parent),
+            holders: places.holders(of: [content]))
+    }
+
+    /// The labels that werf reads (Tags.md#labels).
+    private func labels(
+        _ image: Int, _ digest: StageDigest, _ rule: NameRule, parent: StageID?
+    ) -> [String: String] {
+        var labels = [
+            "werf": request.project, "werf-version": request.builder,
+            "werf-stage-content-digest": DigestFormat.content(of: digest, rule: rule).hex,
+        ]
+        if !request.commit.isEmpty { labels["werf-project-repo-commit"] = request.commit }
+        if let parent { labels["werf.io/parent-stage-id"] = parent.description }
+        for dependency in request.images[image].dependencies {
+            guard let id = images[dependency].published?.id.description else { continue }
+            labels["werf-dependency-stage-id-" + JoinedHash.sha256([id])] = id
+        }
+        return labels
+    }
+
+    // MARK: Results
+
+    mutating func ran(_ job: Job, _ result: StageResult) -> [Effect] {
+        guard !outdated.contains(job) else { return jobFailed(job, "", .stopped) }
+        guard case .run(let index) = vertices[job.vertex], running.remove(job) != nil else { return [] }
+        noteLayers(of: job, index, result)
+        forgetMisses(below: index)
+        let follower = upNext.removeValue(forKey: job)
+        guard images[index.image].states[index.number].result == nil else {
+            return overtaken(job, before: follower)
+        }
+        let next = follower.map(begun) ?? []
+        let stage = images[index.image].stages[index.number]
+        images[index.image].states[index.number].result = result
+        images[index.image].states[index.number].node = nodeNames[job.node] ?? ""
+        let report = Effect.report(
+            .stageRan(stage.title, duration: result.duration, layerByteCount: result.layer?.byteCount))
+        if stage.publicity == .step, let digest = images[index.image].states[index.number].digest {
+            // On a layer that was lost with its node something may stand already.
+            if let known = layers[digest], known != result.layer, known.map({ places.isUsed($0.diffID) }) ?? false {
+                return [report] + planAgain("rebuilding \(stage.title) produced a different layer") + next
+                    + finished(job, .done)
+            }
+            layers[digest] = .some(result.layer)
+        }
+        images[index.image].underWay -= 1
+        measured[runKey(index)] = result.duration.wholeNanoseconds
+        if hasOtherNodes { measured[DurationKey.bytes(runKey(index))] = result.layer?.byteCount ?? 0 }
+        return [report] + next + finished(job, .done) + closeIfFailed(index.image)
+    }
+
+    /// A copy of it was faster: what its node makes next of the shard stands on other bytes than those that count.
+    private mutating func overtaken(_ job: Job, before follower: Job?) -> [Effect] {
+        let effects = finished(job, .done)
+        guard let follower, drop(follower) else { return effects }
+        return effects + [.stop(follower)] + finished(follower, .stopped)
+    }
+
+    mutating func published(_ job: Job, _ outcome: PublishOutcome) -> [Effect] {
+        guard case .publish(let index) = vertices[job.vertex], running.remove(job) != nil else { return [] }
+        let published = outcome.published
+        notePublished(index, by: job.vertex)
+        var effects: [Effect] = [
+            .report(
+                .stagePublished(
+                    title(of: index), published.facts, duration: outcome.duration, adopted: outcome.isAdopted))
+        ]
+        let record = record(of: index, outcome)
+        images[index.image].underWay -= 1
+        if !outcome.isAdopted { measured[publishKey(index)] = outcome.duration.wholeNanoseconds }
+        if index.isWhole {
+            images[index.image].isNew = true
+            effects += done(index.image, published, [record])
+        } else {
+            // The layer may have been made again while this one was being published.
+            let made = [images[index.image].states[index.number].result?.layer].compactMap { $0 }
+            effects += take(index, published, record, isAsMade: outcome.layers == made)
+        }
+        for follower in followers.removeValue(forKey: index) ?? [] {
+            images[follower.image].underWay -= 1
+            effects +=
+                follower.isWhole
+                ? takeWhole(follower.image, published)
+                : take(follower, published, StageRecord(reused: published.facts, name: title(of: follower).keyword))
+        }
+        return effects + finished(job, .done)
+    }
+
+    /// A stage that was made and published; a whole image is all its steps.
+    private func record(of index: StageIndex, _ outcome: PublishOutcome) -> StageRecord {
+        let states = index.isWhole ? images[index.image].states : [images[index.image].states[index.number]]
+        let results = states.compactMap(\.result)
+        let nodes = outcome.isAdopted ? [] : Set(states.compactMap(\.node)).subtracting([""])
+        return StageRecord(
+            name: title(of: index).keyword, facts: outcome.published.facts,
+            pulledFrom: results.lazy.compactMap(\.pulledFrom).first ?? outcome.pulledFrom,
+            isRebuilt: !outcome.isAdopted, nodes: nodes.sorted(),
+            duration: results.reduce(outcome.duration) { $0 + $1.duration })
+    }
+
+    mutating func began(_ job: Job) -> [Effect] {
+        guard running.contains(job) else { return [] }
+        return schedule(.started(Self.build, job.node, job.attempt))
+    }
+
+    mutating func supply(_ job: Job, _ isUnderWay: Bool) -> [Effect] {
+        guard running.contains(job) else { return [] }
+        // Should the node die that made them, they are not lost.
+        if !isUnderWay, !outdated.contains(job), case .run(let index) = vertices[job.vertex] {
+            noteGround(of: index, at: job.node)
+        }
+        return schedule(.supply(Self.build, job.node, job.attempt, isUnderWay: isUnderWay))
+    }
+
+    func title(of vertex: Scheduler.StageIndex) -> StageTitle {
+        switch vertices[vertex] {
+        case .run(let index), .publish(let index): title(of: index)
+        }
+    }
+
+    mutating func finished(_ job: Job, _ outcome: Scheduler.Outcome) -> [Effect] {
+        schedule(.finished(Self.build, job.vertex, job.node, job.attempt, outcome))
+    }
+
+    func title(of index: StageIndex) -> StageTitle {
+        index.isWhole ? wholeTitle(index.image) : images[index.image].stages[index.number].title
+    }
+}
+
+extension StageAssignment.Kind {
+    init(_ work: StageWork) {
+        self =
+            switch work {
+            case .run: .run
+            case .copy: .copy
+            case .makeDirectory: .makeDirectory
+            case .config, .base, .collect: .config
+            }
+    }
+}
+
+extension Duration {
+    var wholeNanoseconds: Int64 { components.seconds * 1_000_000_000 + components.attoseconds / 1_000_000_000 }
+}

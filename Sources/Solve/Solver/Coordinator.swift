@@ -1,0 +1,279 @@
+// The actor that drives one build: it feeds the machine with what happened and carries out what it answers.
+import Digests
+package import Reports
+package import Scheduling
+import Stages
+import Synchronization
+import Tasks
+
+package actor Coordinator {
+    /// What a coordinator needs of the world.
+    package struct World: Sendable {
+        package let source: any ImageSource
+        package let repo: any StageRepo
+        package let nodes: Nodes
+        package let report: @Sendable (BuildEvent) -> Void
+        package let now: @Sendable () -> Scheduler.Moment
+
+        package init(
+            source: any ImageSource, repo: any StageRepo, nodes: Nodes,
+            report: @escaping @Sendable (BuildEvent) -> Void, now: @escaping @Sendable () -> Scheduler.Moment
+        ) {
+            self.source = source
+            self.repo = repo
+            self.nodes = nodes
+            self.report = report
+            self.now = now
+        }
+    }
+
+    /// The nodes that work for the build.
+    package struct Nodes: Sendable {
+        /// Those that are there when it begins; the coordinator's own process is one of them, if only to publish.
+        package let first: [NodeArrival]
+        package let changes: AsyncStream<NodeChange>?
+        package let sleep: @Sendable (Duration) async throws -> Void
+
+        /// - Parameter changes: nil where no other node can come or go.
+        package init(
+            _ first: [NodeArrival], changes: AsyncStream<NodeChange>? = nil,
+            sleep: @escaping @Sendable (Duration) async throws -> Void = { _ in }
+        ) {
+            self.first = first
+            self.changes = changes
+            self.sleep = sleep
+        }
+
+        /// Somebody else builds, too.
+        package var hasOthers: Bool { first.contains { $0.id != BuildMachine.ownNode && $0.capacity.run > 0 } }
+    }
+
+    /// Between two looks at what waits or takes too long.
+    private static let tickInterval = Duration.milliseconds(250)
+    /// Before a job is tried again: what it missed may have gone with a node of which the coordinator has yet to hear.
+    private static let retryPause = Duration.seconds(3)
+
+    /// Questions to the world at once: each may hold a connection, or the files of a context, open.
+    private static let questionsMax = 64
+
+    private var machine: BuildMachine
+    let world: World
+    private let inbox: AsyncStream<BuildMachine.Event>
+    private nonisolated let sender: AsyncStream<BuildMachine.Event>.Continuation
+    private(set) var nodes: [Scheduler.NodeID: NodeArrival] = [:]
+    /// Jobs that run, so that the machine can stop one.
+    private var stoppers: [BuildMachine.Job: JobStopper] = [:]
+    /// Those that their workers began with.
+    private var begun: Set<BuildMachine.Job> = []
+    private var recalled: Set<BuildMachine.Job> = []
+    private let isVerified: Bool
+    /// What was made, to be made again and compared, and the orders of what runs; both empty where that is not wanted.
+    private(set) var made: [StageIndex: MadeStage] = [:]
+    private var orders: [BuildMachine.Job: StageOrder] = [:]
+    /// Questions that are asked when another is answered, in order.
+    private var questions: ArraySlice<BuildMachine.Effect> = []
+    private var questionsUnderWay = 0
+
+    /// - Parameter isVerified: `verify` is called afterwards.
+    package init(_ request: BuildRequest, world: World, isVerified: Bool = false) {
+        self.world = world
+        self.isVerified = isVerified
+        machine = BuildMachine(request, nodes: world.nodes.first, now: world.now())
+        for node in world.nodes.first { nodes[node.id] = node }
+        // Never longer than the number of effects under way, each of which sends one event, and of calls of `stop`.
+        (inbox, sender) = AsyncStream.makeStream(bufferingPolicy: .unbounded)
+    }
+
+    /// Stops the build: what runs is ended, and `run` returns with the reason.
+    package nonisolated func stop(_ reason: Scheduler.StopReason) {
+        sender.yield(.cancelled(reason))
+    }
+
+    /// Builds. Called once; returns when nothing of the build runs any more.
+    package func run() async -> BuildOutcome {
+        await withDiscardingTaskGroup(returning: BuildOutcome.self) { group in
+            watchNodes(in: &group)
+            if let outcome = perform(machine.start(), in: &group) { return outcome }
+            for await event in inbox {
+                let event = corrected(event)
+                note(event, in: &group)
+                if let outcome = perform(machine.step(event, now: world.now()), in: &group) {
+                    // Questions may be under way that nobody waits for any more.
+                    group.cancelAll()
+                    return outcome
+                }
+            }
+            return abandoned()
+        }
+    }
+
+    /// The caller's task was cancelled: the stream ends at once, and so does everything in the group.
+    private func abandoned() -> BuildOutcome {
+        for effect in machine.step(.cancelled(.shutdown), now: world.now()) {
+            if case .end(let outcome) = effect { return outcome }
+        }
+        let outcome = machine.outcome()
+        return BuildOutcome(
+            records: outcome.records, missing: outcome.missing,
+            failure: outcome.failure ?? BuildMachine.text(.shutdown), durations: outcome.durations,
+            mustPlanAgain: false)
+    }
+
+    /// Hears of nodes, and of time where work may move between them.
+    private func watchNodes(in group: inout DiscardingTaskGroup) {
+        guard let changes = world.nodes.changes else { return }
+        let (sleep, sender) = (world.nodes.sleep, sender)
+        group.addTask {
+            for await change in changes {
+                switch change {
+                case .joined(let node): sender.yield(.nodeJoined(node))
+                case .left(let node, let departure, let reason):
+                    sender.yield(.nodeLeft(node, departure, reason: reason))
+                }
+            }
+        }
+        group.addTask {
+            while !Task.isCancelled, (try? await sleep(Self.tickInterval)) != nil { sender.yield(.tick) }
+        }
+    }
+
+    /// Carries out effects in their order; answers the outcome when the build is over.
+    private func perform(
+        _ effects: [BuildMachine.Effect], in group: inout DiscardingTaskGroup
+    ) -> BuildOutcome? {
+        for effect in effects {
+            switch effect {
+            case .report(let event): world.report(event)
+            case .stop(let job): stoppers[job]?.stop()
+            case .recall(let job): recall(job)
+            case .run(let jobs, let orders): run(jobs, orders, in: &group)
+            case .publish(let job, let order):
+                start([job], in: &group) { [world] end in end(.published(job, try await world.repo.publish(order))) }
+            case .end(let outcome): return outcome
+            case .list, .name, .lower, .remember, .describe, .keep:
+                questions.append(effect)
+                ask(in: &group)
+            }
+        }
+        return nil
+    }
+
+    // MARK: Questions
+
+    /// Asks the world as much as it may be asked at once; each question is answered with one event.
+    private func ask(in group: inout DiscardingTaskGroup) {
+        while questionsUnderWay < Self.questionsMax, let question = questions.popFirst() {
+            questionsUnderWay += 1
+            let (world, nodes, sender) = (world, nodes, sender)
+            group.addTask { sender.yield(await world.answer(question, nodes)) }
+        }
+    }
+
+    /// What an event says about the work that it ends.
+    private func note(_ event: BuildMachine.Event, in group: inout DiscardingTaskGroup) {
+        switch event {
+        case .ran(let job, let result):
+            if let order = orders[job] {
+                let name = nodes[job.node]?.name ?? ""
+                made[order.stage] = MadeStage(order: order, node: job.node, nodeName: name, result: result)
+            }
+            forget(job)
+        case .published(let job, _): forget(job)
+        // With it the rest of its shard has its end.
+        case .jobFailed(let job, _, _): stoppers.keys.filter { $0.attempt == job.attempt }.forEach(forget)
+        case .began(let job): begun.insert(job)
+        case .nodeJoined(let node): nodes[node.id] = node
+        case .nodeLeft(let node, .lost, _): nodes[node] = nil
+        // What it remembers is still asked for.
+        case .nodeLeft(let node, .draining, _): nodes[node]?.capacity.run = 0
+        case .supply, .tick, .cancelled: break
+        case .listed, .named, .lowered, .remembered, .described, .imageFailed, .kept, .failed:
+            questionsUnderWay -= 1
+            ask(in: &group)
+        }
+    }
+
+    // MARK: Jobs
+
+    private func forget(_ job: BuildMachine.Job) {
+        stoppers[job] = nil
+        orders[job] = nil
+        begun.remove(job)
+        recalled.remove(job)
+    }
+
+    private func recall(_ job: BuildMachine.Job) {
+        guard !begun.contains(job), let stopper = stoppers[job] else { return }
+        recalled.insert(job)
+        stopper.stop()
+    }
+
+    /// A job that was taken back did not fail, and nobody wanted it to end for good.
+    private func corrected(_ event: BuildMachine.Event) -> BuildMachine.Event {
+        // One that began after all was stopped, and is given to somebody again like any other.
+        guard case .jobFailed(let job, let message, .stopped) = event, recalled.contains(job), !begun.contains(job)
+        else { return event }
+        return .jobFailed(job, message: message, .returned)
+    }
+
+    private func run(_ jobs: [BuildMachine.Job], _ orders: [StageOrder], in group: inout DiscardingTaskGroup) {
+        guard let node = nodes[jobs[0].node] else {
+            sender.yield(.jobFailed(jobs[0], message: "its node was lost", .retryable))
+            return
+        }
+        if isVerified { for (job, order) in zip(jobs, orders) { self.orders[job] = order } }
+        let (report, sender) = (world.report, sender)
+        start(jobs, in: &group) { end in
+            try await node.worker.perform(orders) { event in
+                switch event {
+                case .stageSupply(_, let isUnderWay): sender.yield(.supply(jobs[0], isUnderWay: isUnderWay))
+                case .stageStarted: sender.yield(.began(jobs[0]))
+                default: break
+                }
+                report(event)
+            } made: { number, result in
+                end(.ran(jobs[number], result))
+            }
+        }
+    }
+
+    /// Runs jobs, one after the other, that the machine can stop; the end of each, whatever it is, becomes an event.
+    ///
+    /// - Parameter work: says the end of each job that has a result, in their order.
+    private func start(
+        _ jobs: [BuildMachine.Job], in group: inout DiscardingTaskGroup,
+        _ work: @escaping @Sendable (@escaping @Sendable (BuildMachine.Event) -> Void) async throws -> Void
+    ) {
+        let stopper = JobStopper()
+        for job in jobs { stoppers[job] = stopper }
+        let (sleep, sender) = (world.nodes.sleep, sender)
+        group.addTask {
+            let ended = Atomic(0)
+            let result = await stopper.run {
+                do {
+                    try await work { event in
+                        ended.add(1, ordering: .relaxed)
+                        sender.yield(event)
+                    }
+                } catch let failure as any RetryableFailure {
+                    try await sleep(Self.retryPause)
+                    throw failure
+                }
+            }
+            guard case .failure(let error) = result else { return }
+            // What a job that was stopped says about its end is a consequence of the stop.
+            let count = ended.load(ordering: .relaxed)
+            var end = end(error, isStopped: stopper.isStopped)
+            // A shard that was begun can't be given back as a whole.
+            if end == .refused, count > 0 { end = .retryable }
+            sender.yield(.jobFailed(jobs[min(count, jobs.count - 1)], message: Self.message(of: error), end))
+        }
+    }
+}
+
+private func end(_ error: any Error, isStopped: Bool) -> BuildMachine.JobEnd {
+    if isStopped { return .stopped }
+    if error is any RefusedOrder { return .refused }
+    if let missed = error as? any MissedLayer { return .missed(missed.layer) }
+    return error is any RetryableFailure ? .retryable : .failed
+}

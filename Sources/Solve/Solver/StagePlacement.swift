@@ -1,0 +1,86 @@
+// What speaks for a node when a stage is placed: bytes that it need not fetch, and whether it is the stage's home.
+package import Digests
+import Membership
+import Scheduling
+import Stages
+
+extension StageDigest {
+    /// What the home of a stage is chosen by, in the solver and in claims alike.
+    package var homeBytes: [UInt8] { Array(hex.utf8) }
+}
+
+/// The nodes of a build as homes: by their names and slots, as the nodes themselves see it.
+struct StageHomes: Sendable {
+    private var weights: [NodeName: (id: Scheduler.NodeID, slots: Int)] = [:]
+    private var homes = Homes.none
+
+    mutating func note(_ node: NodeArrival) {
+        // The coordinator's own process has no name, and is no member.
+        guard let name = NodeName(node.name), weights[name]?.slots != node.capacity.run else { return }
+        weights[name] = (node.id, node.capacity.run)
+        count()
+    }
+
+    mutating func forget(_ node: Scheduler.NodeID) {
+        weights = weights.filter { $0.value.id != node }
+        count()
+    }
+
+    func home(of digest: StageDigest) -> Scheduler.NodeID? {
+        homes.home(of: digest.homeBytes).flatMap { weights[$0]?.id }
+    }
+
+    private mutating func count() { homes = Homes(weights.map { (name: $0.key, weight: $0.value.slots) }) }
+}
+
+extension BuildMachine {
+    func home(of index: StageIndex) -> Scheduler.NodeID? {
+        images[index.image].states[index.number].digest.flatMap(homes.home)
+    }
+
+    /// Of a layer that was never made: nobody knows before it is.
+    private static let likelyLayerBytes: Int64 = 16 << 20
+
+    /// The layers that a stage looks at, but for those that a registry had before this build.
+    mutating func ground(below index: StageIndex) -> StageGround {
+        guard hasOtherNodes else { return StageGround() }
+        if let known = grounds[index.image] { return known[index.number] }
+        var below = [StageGround](repeating: StageGround(), count: images[index.image].stages.count)
+        for (number, stage) in images[index.image].stages.enumerated() {
+            for input in stage.inputs {
+                below[number].add(below[input.number])
+                below[number].add(layerGround(input))
+            }
+        }
+        grounds[index.image] = below
+        return below[index.number]
+    }
+
+    private mutating func layerGround(_ index: StageIndex) -> StageGround {
+        if let known = layer(of: index) {
+            guard let layer = known else { return StageGround() }
+            return StageGround(bytes: layer.byteCount, at: places.nodes(with: layer.diffID))
+        }
+        switch images[index.image].states[index.number].fate {
+        case .reused, .given: return StageGround()
+        case .unknown, .remembered, .made, .follows:
+            return StageGround(bytes: durations.known(DurationKey.bytes(runKey(index))) ?? Self.likelyLayerBytes)
+        }
+    }
+}
+
+/// Layers together: how much they are, and how much of that each node has.
+struct StageGround: Sendable {
+    private(set) var bytes: Int64
+    private(set) var held: [Scheduler.NodeID: Int64]
+
+    init(bytes: Int64 = 0, at nodes: Set<Scheduler.NodeID> = []) {
+        self.bytes = bytes
+        held = Dictionary(uniqueKeysWithValues: nodes.map { ($0, bytes) })
+    }
+
+    mutating func add(_ other: StageGround) {
+        bytes = bytes.addingWithoutOverflow(other.bytes)
+        held.merge(other.held) { $0.addingWithoutOverflow($1) }
+    }
+}

@@ -1,0 +1,59 @@
+// The files of a build context by their names and digests: what a node must have to COPY from it.
+package import Digests
+
+/// One entry of a context: path from the context's folder, `/` between parts, no `.` or `..`, not absolute.
+package struct ContextEntry: Hashable, Sendable {
+    package enum Kind: UInt8, Sendable {
+        case file = 1
+        case executable = 2
+        case link = 3
+    }
+
+    package let path: [UInt8]
+    package let kind: Kind
+    /// SHA-256 of the bytes, or of the link's target: a git id of SHA-1 is no name to trust between builders.
+    package let digest: BlobDigest
+    /// Git's name of the same bytes, 20 or 32 bytes, which is in the names of steps; nil for a file that is not git's.
+    package let objectID: [UInt8]?
+    /// Unix seconds of its last change where the client has it; in no name. Nil: not known.
+    package let modified: Int64?
+
+    /// The year 9999: whatever is later is no time.
+    package static let modifiedMax: Int64 = 253_402_300_799
+
+    /// `path` is checked where it comes from another node, not here.
+    package init(path: [UInt8], kind: Kind, digest: BlobDigest, objectID: [UInt8]? = nil, modified: Int64? = nil) {
+        self.path = path
+        self.kind = kind
+        self.digest = digest
+        self.objectID = objectID
+        self.modified = modified
+    }
+}
+
+/// A folder that holds entries.
+package struct ContextFolder: Hashable, Sendable {
+    /// As that of an entry; empty for the context's own folder.
+    package let path: [UInt8]
+    /// Unix seconds of its last change where the client has it; in no name.
+    package let modified: Int64
+
+    package init(path: [UInt8], modified: Int64) {
+        self.path = path
+        self.modified = modified
+    }
+}
+
+/// What the patterns of one instruction take from its context.
+package struct ShippedContext: Hashable, Sendable {
+    package let patterns: [String]
+    package let entries: [ContextEntry]
+    /// Those whose times are known.
+    package let folders: [ContextFolder]
+
+    package init(patterns: [String], entries: [ContextEntry], folders: [ContextFolder] = []) {
+        self.patterns = patterns
+        self.entries = entries
+        self.folders = folders
+    }
+}

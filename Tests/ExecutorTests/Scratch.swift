@@ -1,0 +1,1 @@
+../DockerfileFrontendTests/Scratch.swift

@@ -1,0 +1,1 @@
+../SolverTests/NoWorker.swift

@@ -1,1 +1,0 @@
-../StagesTests/Recipes.swift

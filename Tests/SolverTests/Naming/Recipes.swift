@@ -1,0 +1,1 @@
+../../DockerfileStagesTests/Recipes.swift

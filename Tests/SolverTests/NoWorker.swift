@@ -1,0 +1,14 @@
+// A worker for tests that never run a stage.
+import Digests
+import Reports
+import Solver
+import Stages
+
+/// The machine never asks a worker itself.
+struct NoWorker: WorkerLink {
+    func remembered(_ steps: [StageDigest]) async throws -> [StageDigest: RememberedStep] { [:] }
+    func perform(
+        _ shard: [StageOrder], report: @escaping @Sendable (BuildEvent) -> Void,
+        made: @escaping @Sendable (Int, StageResult) -> Void
+    ) async throws { throw CancellationError() }
+}
