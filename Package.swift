@@ -45,16 +45,14 @@ let modules: [Target] = [
         ]),
 
     // World: disks, processes and sockets.
-    module("Threads", in: .base, uses: [.system]),
-    module("Flocks", in: .base, uses: [.system]),
-    module("Removal", in: .base, uses: ["CLinux", .system]),
-    module("FileTrees", in: .content, uses: ["CLinux", "Digests", "Threads", .system]),
-    module("Git", in: .content, uses: ["CLinux", "FileTrees", "Removal", .system]),
-    module("Layers", in: .content, uses: ["CArchive", "CISAL", "CLinux", "Digests", "Removal", "Threads", .system]),
-    module("BlobStore", in: .content, uses: ["CLinux", "Cleaning", "Digests", "Flocks", "Layers", "Removal", .system]),
-    module("Sandbox", in: .execute, uses: ["CLinux", "Digests", "Flocks", "Removal", .system]),
+    module("Linux", in: .base, uses: ["CLinux", .system]),
+    module("FileTrees", in: .content, uses: ["CLinux", "Digests", "Linux", .system]),
+    module("Git", in: .content, uses: ["CLinux", "FileTrees", "Linux", .system]),
+    module("Layers", in: .content, uses: ["CArchive", "CISAL", "CLinux", "Digests", "Linux", .system]),
+    module("BlobStore", in: .content, uses: ["CLinux", "Cleaning", "Digests", "Layers", "Linux", .system]),
+    module("Sandbox", in: .execute, uses: ["CLinux", "Digests", "Linux", .system]),
     module("TLS", in: .network, uses: ["COpenSSL"]),
-    module("HTTPClient", in: .network, uses: ["CCurl", "HTTPMessages", "TLS", "Threads", .httpTypes]),
+    module("HTTPClient", in: .network, uses: ["CCurl", "HTTPMessages", "Linux", "TLS", .httpTypes]),
     module(
         "Registry", in: .publish,
         uses: ["Digests", "HTTPClient", "HTTPMessages", "Images", "TLS", .httpTypes, .logging, .subprocess, .system]),
@@ -62,15 +60,15 @@ let modules: [Target] = [
     // Before whoever keeps agreed records: it knows of etcd, and nothing of stages.
     module("Etcd", in: .publish, uses: ["CLinux", "HTTP2", "TLS", "Wire", .httpTypes, .nioCore, .nioPosix, .system]),
     // Before Publishing: voters keep the records of repos that they publish nothing to.
-    module("Ledgers", in: .publish, uses: ["Digests", "Etcd", "Flocks", "Settings", .system]),
+    module("Ledgers", in: .publish, uses: ["Digests", "Etcd", "Linux", "Settings", .system]),
     module(
         "Locks", in: .publish,
-        uses: ["Digests", "Flocks", "HTTPClient", "TLS", "YAML", .httpTypes, .subprocess, .system]),
+        uses: ["Digests", "HTTPClient", "Linux", "TLS", "YAML", .httpTypes, .subprocess, .system]),
     module(
         "Fetching", in: .content,
         uses: [
-            "BlobStore", "Digests", "FileTrees", "Images", "Layers", "Registry", "Removal", "Reports", "Solver",
-            "Stages", "Tasks", .system,
+            "BlobStore", "Digests", "FileTrees", "Images", "Layers", "Linux", "Registry", "Reports", "Solver", "Stages",
+            "Tasks", .system,
         ]),
     module(
         "DockerfileFrontend", in: .frontend,
@@ -81,8 +79,8 @@ let modules: [Target] = [
     module(
         "Executor", in: .execute,
         uses: [
-            "BlobStore", "Digests", "DockerfileStages", "Dockerfiles", "Fetching", "Images", "Layers", "Mesh",
-            "Registry", "Reports", "Sandbox", "Solver", "Stages", "Tasks", "Threads", .system,
+            "BlobStore", "Digests", "DockerfileStages", "Dockerfiles", "Fetching", "Images", "Layers", "Linux", "Mesh",
+            "Registry", "Reports", "Sandbox", "Solver", "Stages", "Tasks", .system,
         ]),
     module(
         "Publishing", in: .publish,
@@ -95,8 +93,8 @@ let modules: [Target] = [
         "RegistryServer", in: .mesh,
         uses: ["BlobStore", "Cleaning", "Digests", "HTTPMessages", "Images", "Layers", "Settings", .httpTypes, .system]),
     module(
-        "LockServer", in: .publish, uses: ["Digests", "Etcd", "Flocks", "HTTPMessages", "Locks", .httpTypes, .system]),
-    module("Authority", in: .mesh, uses: ["COpenSSL", "Digests", "Flocks", .system]),
+        "LockServer", in: .publish, uses: ["Digests", "Etcd", "HTTPMessages", "Linux", "Locks", .httpTypes, .system]),
+    module("Authority", in: .mesh, uses: ["COpenSSL", "Digests", "Linux", .system]),
     module(
         "Transport", in: .network,
         uses: ["HTTP2", "HTTPMessages", "Mesh", "TLS", .httpTypes, .logging, .nioCore, .nioHTTP1, .nioPosix]),
@@ -104,9 +102,9 @@ let modules: [Target] = [
         "Peering", in: .mesh,
         uses: [
             "Authority", "Availability", "BlobStore", "Digests", "DockerfileFrontend", "Executor", "Fetching",
-            "FileTrees", "Git", "HTTPMessages", "Images", "Ledgers", "Membership", "Mesh", "Registry", "RegistryServer",
-            "Reports", "Scheduling", "Settings", "Solver", "Stages", "TLS", "Tasks", "Threads", "Transport", .httpTypes,
-            .logging, .system,
+            "FileTrees", "Git", "HTTPMessages", "Images", "Ledgers", "Linux", "Membership", "Mesh", "Registry",
+            "RegistryServer", "Reports", "Scheduling", "Settings", "Solver", "Stages", "TLS", "Tasks", "Transport",
+            .httpTypes, .logging, .system,
         ]),
 
     // The commit that `weft --version` prints.
@@ -119,9 +117,9 @@ let modules: [Target] = [
         dependencies: [
             "Authority", "Availability", "BlobStore", "Cleaning", "Commit", "Digests", "DockerfileFrontend",
             "DockerfileStages", "Etcd", "Executor", "Fetching", "FileTrees", "Git", "HTTPMessages", "Images", "Ledgers",
-            "LockServer", "Locks", "Membership", "Mesh", "Peering", "Projects", "Publishing", "Registry",
+            "Linux", "LockServer", "Locks", "Membership", "Mesh", "Peering", "Projects", "Publishing", "Registry",
             "RegistryServer", "Reports", "Sandbox", "Scheduling", "Settings", "Solver", "Stages", "TLS", "Tasks",
-            "Templates", "Threads", "Transport", .arguments, .httpTypes, .logging, .system,
+            "Templates", "Transport", .arguments, .httpTypes, .logging, .system,
         ],
         swiftSettings: .house, linkerSettings: .program
     ),
@@ -165,13 +163,11 @@ let modules: [Target] = [
             "Digests", "DockerfileStages", "Dockerfiles", "Images", "Mesh", "MeshSimulation", "Projects", "Reports",
             "Scheduling", "Stages",
         ]),
-    tests(of: "Threads"),
-    tests(of: "Flocks", with: [.system]),
-    tests(of: "Removal", with: ["CLinux", .system]),
+    tests(of: "Linux", with: ["CLinux", .system]),
     tests(of: "FileTrees", with: ["Digests", .system]),
     tests(of: "Git", with: ["FileTrees", .system]),
     tests(of: "Layers", with: ["CISAL", "CLinux", "Digests", .system], inputs: true),
-    tests(of: "BlobStore", with: ["CLinux", "Cleaning", "Digests", "Flocks", "Layers", .system]),
+    tests(of: "BlobStore", with: ["CLinux", "Cleaning", "Digests", "Layers", "Linux", .system]),
     tests(of: "Sandbox", with: ["CLinux", "Digests", "Layers", .system]),
     tests(of: "HTTPClient", with: ["LinkTesting", "TLS", .httpTypes], inputs: true),
     tests(
@@ -194,7 +190,7 @@ let modules: [Target] = [
         of: "Ledgers",
         with: ["Digests", "Etcd", "EtcdTesting", "LedgerTesting", "MeshSimulation", "Settings", .system]),
     tests(of: "DockerfileFrontend", with: ["Dockerfiles", "Sandbox"]),
-    tests(of: "Executor", with: ["Sandbox", "Threads"]),
+    tests(of: "Executor", with: ["Linux", "Sandbox"]),
     tests(
         of: "Locks",
         with: ["Digests", "HTTPMessages", "LinkTesting", "TLS", "Transport", .httpTypes, .logging]),
@@ -208,9 +204,9 @@ let modules: [Target] = [
         of: "Peering",
         with: [
             "Authority", "Availability", "BlobStore", "Digests", "DockerfileFrontend", "Etcd", "EtcdTesting",
-            "Executor", "Fetching", "HTTPMessages", "Images", "Ledgers", "Membership", "Mesh", "Registry",
-            "RegistryServer", "Reports", "Settings", "Solver", "Stages", "TLS", "Threads", "Transport", .httpTypes,
-            .logging, .system,
+            "Executor", "Fetching", "HTTPMessages", "Images", "Ledgers", "Linux", "Membership", "Mesh", "Registry",
+            "RegistryServer", "Reports", "Settings", "Solver", "Stages", "TLS", "Transport", .httpTypes, .logging,
+            .system,
         ]),
     tests(of: "Settings", inputs: true),
     tests(of: "HTTPMessages"),
@@ -227,9 +223,8 @@ let modules: [Target] = [
     tests(
         of: "RegistryServer",
         with: [
-            "BlobStore", "CLinux", "Cleaning", "Digests", "HTTPMessages", "Images", "Layers", "Settings", "Threads",
-            .httpTypes,
-            .system,
+            "BlobStore", "CLinux", "Cleaning", "Digests", "HTTPMessages", "Images", "Layers", "Linux", "Settings",
+            .httpTypes, .system,
         ]),
     .testTarget(
         name: "RegistryClientsTests",
@@ -303,8 +298,8 @@ let benchmarks: [Target] =
         .executableTarget(
             name: "MeshLoad",
             dependencies: [
-                "Authority", "BlobStore", "Digests", "Images", "LoadMeasuring", "Mesh", "Peering", "Registry",
-                "Settings", "TLS", "Threads", .arguments, .logging, .system,
+                "Authority", "BlobStore", "Digests", "Images", "Linux", "LoadMeasuring", "Mesh", "Peering", "Registry",
+                "Settings", "TLS", .arguments, .logging, .system,
             ],
             path: "benchmarks/MeshLoad", swiftSettings: .house),
         .target(name: "GrowthTables", path: "benchmarks/GrowthTables", swiftSettings: .house),

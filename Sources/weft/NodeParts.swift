@@ -8,6 +8,7 @@ import FileTrees
 import FoundationEssentials
 import Images
 import Ledgers
+import Linux
 import Logging
 import Peering
 import Projects
@@ -18,7 +19,6 @@ import Sandbox
 import Scheduling
 import Settings
 import SystemPackage
-import Threads
 
 /// Everything that a build on this node needs beside the project.
 struct NodeParts {

@@ -2,10 +2,10 @@
 import CLinux
 import Cleaning
 import Digests
-import Flocks
 import Foundation
 import Glibc
 import Layers
+import Linux
 import Synchronization
 import SystemPackage
 import Testing

@@ -4,8 +4,8 @@ import TestSupport
 import Testing
 
 @testable import Executor
+@testable import Linux
 @testable import Sandbox
-@testable import Threads
 
 @Suite(.tags(.io)) struct `Room on the disk` {
     private static let floor: Int64 = 1_000

@@ -7,6 +7,7 @@ import Foundation
 import HTTPMessages
 import HTTPTypes
 import Images
+import Linux
 import Logging
 import Mesh
 import Reports
@@ -14,7 +15,6 @@ import Synchronization
 import SystemPackage
 import TLS
 import Testing
-import Threads
 import Transport
 
 @testable import Peering

@@ -10,8 +10,8 @@ import Synchronization
 
 @testable import DockerfileFrontend
 @testable import Fetching
+@testable import Linux
 @testable import Peering
-@testable import Threads
 
 struct ScriptedNode: NodeServices {
     var lacks: @Sendable (NeedsQuery) async -> Lacking = { _ in Lacking(objects: [], layers: []) }

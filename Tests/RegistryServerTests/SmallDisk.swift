@@ -1,10 +1,10 @@
 // A thread with a small disk that only it sees, on which a registry can run: to be filled.
 import CLinux
 import Glibc
+import Linux
 import Synchronization
 import SystemPackage
 import Testing
-import Threads
 
 /// The mount belongs to the thread and ends with it; so all that touches files runs there.
 // Safety: the jobs are read and written only while `signal` is locked; the thread is joined by who made it.

@@ -3,12 +3,12 @@ import ArgumentParser
 import BlobStore
 import Digests
 import Images
+import Linux
 import Mesh
 import Peering
 import Registry
 import SystemPackage
 import TLS
-import Threads
 
 struct Fetch: AsyncParsableCommand {
     static let configuration = CommandConfiguration(

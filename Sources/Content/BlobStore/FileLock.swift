@@ -1,6 +1,6 @@
-// A lock of the store, whose holder may remove its file.
-import Flocks
 import Glibc
+// A lock of the store, whose holder may remove its file.
+import Linux
 import SystemPackage
 
 /// Held as long as this value lives.

@@ -2,7 +2,7 @@
 import Cleaning
 package import Digests
 package import Layers
-import Removal
+import Linux
 package import SystemPackage
 
 extension LayerFolder {

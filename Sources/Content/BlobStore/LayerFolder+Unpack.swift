@@ -1,7 +1,7 @@
 // Layers and the blobs that they came in: a blob is believed to hold a layer only after it was seen to.
 package import Digests
 package import Layers
-import Removal
+import Linux
 package import SystemPackage
 
 extension LayerFolder {

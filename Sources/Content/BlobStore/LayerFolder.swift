@@ -2,7 +2,7 @@
 package import Digests
 import Glibc
 package import Layers
-import Removal
+import Linux
 package import SystemPackage
 
 package struct LayerFolder: Sendable {

@@ -1,6 +1,6 @@
 // A process's own folder for what is not finished: whatever a killed process leaves behind lies in one place.
 import Layers
-import Removal
+import Linux
 package import SystemPackage
 
 /// `run/<pid>-<random>/`, alive as long as the lock on its file `lock` is held.

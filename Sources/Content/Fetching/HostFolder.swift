@@ -1,6 +1,6 @@
 // Folders of this host that weft makes for itself.
 package import Glibc
-import Removal
+import Linux
 package import SystemPackage
 
 // Safety: paths are passed to system calls for the length of the call only.

@@ -1,8 +1,8 @@
 // Hashes files and trees on disk, on several threads, with or without an index of what was hashed before.
 import Glibc
+import Linux
 import Synchronization
 package import SystemPackage
-import Threads
 
 // Safety: C strings live only for the call.
 

@@ -1,7 +1,7 @@
 // Walks a folder on several threads: lists it, looks at its files, and hashes those that are wanted.
 import Glibc
+import Linux
 import Synchronization
-import Threads
 
 // Safety: names live in arrays of folders that outlive the walk; descriptors are closed by the one owner that they have.
 

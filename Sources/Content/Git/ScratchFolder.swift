@@ -1,6 +1,6 @@
 // A folder for a few files of one operation, only for this user, or for the one who runs git.
 import Glibc
-import Removal
+import Linux
 import SystemPackage
 
 // Safety: mkdtemp(3) gets a buffer of this call.

@@ -1,7 +1,7 @@
 // Making, linking and removing files relative to an open directory.
 import CLinux
 import Glibc
-import Removal
+import Linux
 import SystemPackage
 
 // Safety: C strings live for one call; no pointer is kept.

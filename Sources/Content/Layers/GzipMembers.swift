@@ -1,7 +1,7 @@
 // Hashes a stream and compresses it as gzip members of 1 MiB each, on several threads, to the same bytes on any number.
 package import Digests
 import Glibc
-import Threads
+import Linux
 
 // Safety: the ring's members are each touched by one thread at a time, handed over under its lock; all threads are
 // joined before the ring goes away.

@@ -2,10 +2,10 @@
 package import BlobStore
 package import Fetching
 import Layers
+package import Linux
 package import Reports
 package import Solver
 import Stages
-package import Threads
 
 package struct CopyComparison: Sendable {
     private let store: Store

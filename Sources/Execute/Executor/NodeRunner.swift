@@ -5,13 +5,13 @@ import Dockerfiles
 package import Fetching
 import Images
 import Layers
+package import Linux
 import Mesh
 package import Reports
 import Sandbox
 package import Solver
 package import Stages
 import SystemPackage
-package import Threads
 
 package struct NodeRunner: StageRunner {
     let store: Store

@@ -1,9 +1,9 @@
+package import Linux
 // Keeps room on a node's disk while steps of strangers run: where cleaning the store is not enough, they are ended.
 import Reports
 import Sandbox
 import Solver
 import Synchronization
-package import Threads
 
 /// Control groups hold memory, and nothing holds what a step writes. On the same disk may lie the records of the mesh.
 package final class RoomKeeper: Sendable {

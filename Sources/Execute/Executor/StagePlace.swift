@@ -1,10 +1,10 @@
 // The folders of one stage while it is made; everything in them is gone when the stage ends.
 import BlobStore
 import Fetching
+import Linux
 import Sandbox
 import Synchronization
 import SystemPackage
-import Threads
 
 /// Folders are few on purpose: making and removing them is most of what a small stage costs.
 final class StagePlace: Sendable {

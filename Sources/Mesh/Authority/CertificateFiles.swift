@@ -1,6 +1,6 @@
-// Certificates and keys as files: read bounded, written whole or not at all, keys for their owner only.
-import Flocks
 import Glibc
+// Certificates and keys as files: read bounded, written whole or not at all, keys for their owner only.
+import Linux
 package import SystemPackage
 
 // Safety: C strings and buffers live for one call.

@@ -2,8 +2,8 @@
 import BlobStore
 import Digests
 import HTTPMessages
+import Linux
 import SystemPackage
-import Threads
 
 struct BlobSender {
     private static let pieceBytes = 256 << 10

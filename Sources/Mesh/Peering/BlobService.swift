@@ -3,8 +3,8 @@ package import BlobStore
 import Digests
 import HTTPMessages
 import HTTPTypes
+package import Linux
 import SystemPackage
-package import Threads
 
 package struct BlobService: Sendable {
     let store: Store

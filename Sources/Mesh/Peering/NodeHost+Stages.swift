@@ -1,13 +1,13 @@
 // The stages that a node makes: for whom, whether it or another has the result already, and what came of each.
 import Digests
 import Executor
+import Linux
 import Logging
 package import Mesh
 import Reports
 import Solver
 import Stages
 import Synchronization
-import Threads
 import Transport
 
 extension NodeHost {

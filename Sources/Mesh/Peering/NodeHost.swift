@@ -4,13 +4,13 @@ import Digests
 package import Executor
 import HTTPMessages
 import HTTPTypes
+package import Linux
 package import Logging
 package import Mesh
 import Reports
 package import Stages
 import Synchronization
 import SystemPackage
-package import Threads
 package import Transport
 
 package final class NodeHost: NodeServices {

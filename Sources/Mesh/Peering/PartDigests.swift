@@ -2,9 +2,9 @@
 import BlobStore
 import Digests
 import HTTPMessages
+import Linux
 import Synchronization
 import SystemPackage
-import Threads
 
 final class PartDigests: Sendable {
     /// Blobs whose digests are remembered.

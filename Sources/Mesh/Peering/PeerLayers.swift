@@ -6,12 +6,12 @@ import Fetching
 import HTTPMessages
 import HTTPTypes
 package import Images
+package import Linux
 package import Logging
 package import Mesh
 package import Reports
 package import Stages
 import Synchronization
-package import Threads
 import Transport
 
 package final class PeerLayers: LayersElsewhere {

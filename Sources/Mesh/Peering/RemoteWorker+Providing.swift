@@ -6,12 +6,12 @@ import Fetching
 import HTTPMessages
 import HTTPTypes
 import Images
+import Linux
 import Mesh
 import Reports
 import Scheduling
 import Solver
 import Stages
-import Threads
 import Transport
 
 extension RemoteWorker {

@@ -7,12 +7,12 @@ import FileTrees
 import HTTPMessages
 import HTTPTypes
 import Images
+package import Linux
 package import Mesh
 import Reports
 import Scheduling
 package import Solver
 package import Stages
-package import Threads
 import Transport
 
 /// The node did not take the order.

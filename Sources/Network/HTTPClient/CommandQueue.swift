@@ -1,8 +1,8 @@
 // Carries commands from tasks to the thread that runs a pool's transfers, and starts that thread.
 import CCurl
 import Glibc
+import Linux
 import Synchronization
-import Threads
 
 final class CommandQueue: Sendable {
     enum Command: Sendable {

@@ -1,7 +1,7 @@
 // The ledger of one host: a small file per digest, changed under flock, on the disk before anybody hears of it.
 package import Digests
-import Flocks
 import Glibc
+import Linux
 package import SystemPackage
 
 // Safety: paths are passed to system calls for the length of the call only.

@@ -1,6 +1,6 @@
-// Who got and gave back which lock, a line each, on the disk before anybody hears of it.
-import Flocks
 import Glibc
+// Who got and gave back which lock, a line each, on the disk before anybody hears of it.
+import Linux
 import Locks
 import SystemPackage
 

@@ -1,7 +1,7 @@
 // Locks as files, which werf on the same host takes, too.
 package import Digests
-import Flocks
 import Glibc
+import Linux
 package import SystemPackage
 
 // Safety: paths are passed to system calls for the length of the call only.

@@ -1,7 +1,7 @@
 // What weft itself is given to read, for the command that `weft run` starts.
 import Glibc
+import Linux
 import SystemPackage
-import Threads
 
 /// A copy, not the descriptor itself: runtimes give what they get to the container's user, a file or a terminal too.
 struct CommandInput {

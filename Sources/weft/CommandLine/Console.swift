@@ -1,9 +1,9 @@
 // Shows a build's events: a live view on a terminal, plain lines elsewhere.
 import FoundationEssentials
 import Glibc
+import Linux
 import Reports
 import Synchronization
-import Threads
 
 /// Takes events from any thread; writes in order on one.
 final class Console: Sendable {

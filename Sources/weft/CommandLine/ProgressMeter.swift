@@ -1,8 +1,8 @@
 // One line on a terminal that says how far a hashing is, when it takes longer than a second.
 import FileTrees
 import Glibc
+import Linux
 import Synchronization
-import Threads
 
 final class ProgressMeter: Sendable {
     private static let delay = Duration.seconds(1)

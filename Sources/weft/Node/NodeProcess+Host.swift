@@ -6,6 +6,7 @@ import Executor
 import Fetching
 import FoundationEssentials
 import Images
+import Linux
 import Logging
 import Membership
 import Mesh
@@ -14,7 +15,6 @@ import Registry
 import Settings
 import Stages
 import SystemPackage
-import Threads
 import Transport
 
 extension NodeProcess {

@@ -6,6 +6,7 @@ import Digests
 import FoundationEssentials
 import Images
 import Ledgers
+import Linux
 import Logging
 import Membership
 import Mesh
@@ -17,7 +18,6 @@ import Sandbox
 import Settings
 import SystemPackage
 import TLS
-import Threads
 import Transport
 
 struct NodeProcess {

@@ -2,13 +2,13 @@
 import Authority
 import BlobStore
 import HTTPMessages
+import Linux
 import Logging
 import Peering
 import RegistryServer
 import Settings
 import SystemPackage
 import TLS
-import Threads
 import Transport
 
 struct NodeRegistry {

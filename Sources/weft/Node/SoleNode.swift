@@ -3,13 +3,13 @@ import BlobStore
 import FoundationEssentials
 import HTTPMessages
 import HTTPTypes
+import Linux
 import Logging
 import Peering
 import Registry
 import RegistryServer
 import Settings
 import SystemPackage
-import Threads
 import Transport
 
 struct SoleNode {

@@ -1,11 +1,11 @@
 // What steps of a node's builds may, by the class of the build: networks, users, memory, processes, time; and the disk.
 import BlobStore
 import Executor
+import Linux
 import Logging
 import Sandbox
 import Settings
 import SystemPackage
-import Threads
 
 struct StepBounds {
     private let settings: NodeSettings

@@ -1,11 +1,11 @@
 // Cleaning of a node's store by its config: now and then, and whenever steps took the room.
 import BlobStore
 import Cleaning
+import Linux
 import Logging
 import Reports
 import Settings
 import Synchronization
-import Threads
 
 struct NodeCleaning {
     private let cleaning: StoreCleaning

@@ -1,7 +1,7 @@
 // What this process counts on: cleaners of all processes leave it alone.
 package import Cleaning
 package import Digests
-import Flocks
+import Linux
 import Synchronization
 import SystemPackage
 

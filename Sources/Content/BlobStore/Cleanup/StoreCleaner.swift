@@ -2,7 +2,7 @@
 import Cleaning
 package import Digests
 import Layers
-import Removal
+import Linux
 import SystemPackage
 
 package struct StoreCleaner: Sendable {

@@ -1,8 +1,8 @@
 // Directories that outlive steps: `RUN --mount=type=cache`.
 import CLinux
 import Digests
-import Flocks
 import Glibc
+import Linux
 package import SystemPackage
 
 // Safety: names are passed to system calls for the length of the call only.

@@ -1,7 +1,7 @@
 // Making and removing whole directories.
 import CLinux
 import Glibc
-import Removal
+import Linux
 import SystemPackage
 
 // Safety: names are passed to system calls for the length of the call only.

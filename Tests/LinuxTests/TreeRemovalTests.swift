@@ -1,7 +1,7 @@
 // Removing trees: all of a tree goes and nothing else, whatever others do with it meanwhile.
 import CLinux
 import Glibc
-import Removal
+import Linux
 import SystemPackage
 import TestSupport
 import Testing

@@ -1,8 +1,8 @@
+import Linux
 // Stacks of work: all of it is done once, by any number of threads, and none of them waits for ever.
 import Synchronization
 import TestSupport
 import Testing
-import Threads
 
 @Suite(.tags(.io)) struct `Work stacks` {
     /// A tree of works: each number below `limit` adds two more.

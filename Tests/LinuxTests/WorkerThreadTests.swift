@@ -1,7 +1,7 @@
+import Linux
 // Detached threads run their body, and a signal wakes a thread that waits for it.
 import Synchronization
 import Testing
-import Threads
 
 @Suite struct `Detached threads` {
     @Test(arguments: [nil, 1 << 20] as [Int?])

@@ -1,7 +1,7 @@
 // A temporary folder for one test, and who may do how much in it.
 import Foundation
 import Glibc
-import Removal
+import Linux
 import SystemPackage
 import Testing
 

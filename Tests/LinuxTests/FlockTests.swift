@@ -1,6 +1,6 @@
-// Who gets a lock beside whom, and when it is free again.
-import Flocks
 import Foundation
+// Who gets a lock beside whom, and when it is free again.
+import Linux
 import SystemPackage
 import Testing
 
