@@ -135,6 +135,7 @@ let modules: [Target] = [
     tests(of: "Projects", with: ["Images"], inputs: true),
     tests(of: "Reports", with: ["Digests", "Stages"], inputs: true),
     tests(of: "DockerfileStages", with: ["Digests", "Dockerfiles", "Images", "Projects", "Stages"]),
+    tests(of: "Stages", with: ["Digests"]),
     tests(of: "Scheduling"),
     tests(of: "Cleaning"),
     .target(

@@ -188,7 +188,7 @@ struct NodeParts {
         clockOffsets: @escaping @Sendable () -> [String: Int64] = { [:] },
         lockServers: @escaping @Sendable () async throws -> [String] = { [] }
     ) throws -> any RejectingRepo {
-        others.beside(try ownRepo(opened, supply, ledger, clockOffsets, lockServers), self)
+        others.beside(try ownRepo(opened, supply, ledger, clockOffsets, lockServers), of: opened.project.name, self)
     }
 
     /// What this build published and fetched is copied to the cache repos.

@@ -168,7 +168,6 @@ package final class SimulatedRepo: StageRepo {
             facts: StageFacts(
                 id: id, name: DrawnProject.repo + ":" + id.description, imageID: digest,
                 manifestDigest: manifestDigest(of: id), createdAt: id.timestamp * 1_000_000,
-                byteCount: 1, addedByteCount: nil, commit: ""),
-            contentDigest: nil)
+                byteCount: 1, addedByteCount: nil, commit: ""))
     }
 }

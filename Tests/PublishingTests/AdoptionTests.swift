@@ -5,6 +5,7 @@ import LedgerTesting
 import Ledgers
 import MeshSimulation
 import Solver
+import Stages
 import Testing
 
 @testable import Publishing
@@ -36,6 +37,26 @@ import Testing
         #expect(adopted == younger)
     }
 
+    @Test(arguments: [1, 2]) func `gives way only to its own variant`(published: Int) throws {
+        let adopted = try CalmStory.tell { registry in
+            let (own, order) = (TagListing(registry.listed()), Variant(number: 1).order("a"))
+            let older = StageID(digest: order.digest, timestamp: registry.world.milliseconds - 1)
+            _ = try await SimulatedBuilder(calm: "a", registry).publish(Variant(number: published).order("a"))
+            return try await SimulatedBuilder(calm: "b", registry).adopt(older, beside: own, for: order)
+        }
+        #expect((adopted == nil) == (published == 1))
+    }
+
+    @Test func `is not taken for another variant that has its tag here`() throws {
+        let adopted = try CalmStory.tell { registry in
+            let own = TagListing(registry.listed())
+            let taken = try await SimulatedBuilder(calm: "a", registry).publish(Variant(number: 2).order("a")).0.id
+            return try await SimulatedBuilder(calm: "b", registry)
+                .adopt(taken, beside: own, for: Variant(number: 1).order("a"))
+        }
+        #expect(adopted == nil)
+    }
+
     /// Whether or not the ledger has heard that it was gone.
     @Test(arguments: [true, false]) func `comes again when it was cleaned away`(isSwept: Bool) throws {
         let (id, adopted, state) = try CalmStory.tell { registry in
@@ -57,12 +78,15 @@ import Testing
 
 extension SimulatedBuilder {
     /// Of another repo, which offered it when this one had `own`.
-    fileprivate func adopt(_ id: StageID, beside own: TagListing) async throws -> StageID? {
+    fileprivate func adopt(_ id: StageID, beside own: TagListing, for order: PublishOrder = CalmStory.order("a"))
+        async throws -> StageID?
+    {
         let manifest = EncodedDocument(bytes: Array("adopted \(id)".utf8), mediaType: .dockerManifest)
         let summary = StageSummary(
-            manifestDigest: manifest.digest, configDigest: manifest.digest, createdAt: nil, byteCount: 1, commit: "",
-            contentDigest: nil, diffIDs: [], boot: nil)
+            manifestDigest: manifest.digest, configDigest: manifest.digest, createdAt: nil, byteCount: 1,
+            labels: order.labels, diffIDs: [], boot: nil)
         registry.push(SimulatedRegistry.Image(summary: summary, manifestBytes: manifest.bytes))
-        return try await agreement.adopt(id, manifest, summary, beside: own)?.id
+        let adoption = Adoption(id: id, summary: summary, selection: order.selection, listed: own)
+        return try await agreement.adopt(adoption, manifest)?.id
     }
 }

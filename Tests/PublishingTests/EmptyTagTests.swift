@@ -13,8 +13,8 @@ import Testing
             let id = StageID(digest: StageDigest(of: ["a"]), timestamp: registry.world.milliseconds)
             let digest = BlobDigest(of: [1])
             let summary = StageSummary(
-                manifestDigest: digest, configDigest: digest, createdAt: nil, byteCount: 1, commit: "",
-                contentDigest: nil, diffIDs: [], boot: nil)
+                manifestDigest: digest, configDigest: digest, createdAt: nil, byteCount: 1, labels: [:], diffIDs: [],
+                boot: nil)
             registry.push(SimulatedRegistry.Image(summary: summary, manifestBytes: [1]))
             registry.beginTag(id)
             async let described = SimulatedBuilder(calm: "a", registry).describe(id)

@@ -16,8 +16,8 @@ import Testing
             let id = StageID(digest: order.digest, timestamp: registry.world.milliseconds)
             let (bytes, digest) = (Array("cut short".utf8), BlobDigest(of: Array("cut short".utf8)))
             let summary = StageSummary(
-                manifestDigest: digest, configDigest: digest, createdAt: nil, byteCount: 1, commit: "",
-                contentDigest: nil, diffIDs: [], boot: nil)
+                manifestDigest: digest, configDigest: digest, createdAt: nil, byteCount: 1, labels: [:], diffIDs: [],
+                boot: nil)
             let image = SimulatedRegistry.Image(summary: summary, manifestBytes: bytes)
             registry.push(image)
             let cut = Publication(id: id, nonce: "dead", image: image.recorded)

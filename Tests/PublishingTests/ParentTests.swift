@@ -106,7 +106,7 @@ import Testing
         let bytes = Array(name.utf8)
         let digest = BlobDigest(of: bytes)
         let summary = StageSummary(
-            manifestDigest: digest, configDigest: digest, createdAt: nil, byteCount: 1, commit: "", contentDigest: nil,
+            manifestDigest: digest, configDigest: digest, createdAt: nil, byteCount: 1, labels: [:],
             diffIDs: [], boot: nil)
         registry.push(SimulatedRegistry.Image(summary: summary, manifestBytes: bytes))
         return (StageID(digest: StageDigest(of: [stage]), timestamp: registry.world.milliseconds), digest)

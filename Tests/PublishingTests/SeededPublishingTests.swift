@@ -11,6 +11,21 @@ import Testing
         Seeds.check(Seeds.first(50)) { SeededStory.publishing.trouble(seed: $0) }
     }
 
+    @Test(.tags(.slow)) func `of variants gives each build its own, and each variant one publication`() {
+        Seeds.check(Seeds.first(100)) { SeededStory.publishingVariants.trouble(seed: $0) }
+    }
+
+    @Test func `of variants with a ledger that takes every proposal is seen to go wrong`() {
+        let found = (UInt64(0)..<50).contains { seed in
+            var random = SeededGenerator(seed: seed)
+            var scenario = VariantsScenario.drawn(&random)
+            scenario.breaking = { Credulous(ledger: $0) }
+            let world = try? Simulation.run(seed: seed) { [scenario] clock in await scenario.run(seed: seed, clock) }
+            return world?.violations.contains { $0.contains("can be chosen beside") } ?? false
+        }
+        #expect(found)
+    }
+
     /// After each line that is told while nothing else happens: between the push, the record, the tag and the word that it
     /// stands, too.
     @Test func `goes on after a builder that died at any moment`() {

@@ -8,26 +8,49 @@ import Testing
     private func digest(_ text: String) -> BlobDigest { BlobDigest(of: Array(text.utf8)) }
 
     private func summary(
-        commit: String = "", content: String? = nil, layers: Int = 0, created: Int64? = nil, boot: String? = nil
+        _ labels: [String: String]? = [:], layers: Int = 0, created: Int64? = nil, boot: String? = nil
     ) -> StageSummary {
         StageSummary(
-            manifestDigest: digest("m"), configDigest: digest("c"), createdAt: created, byteCount: 42, commit: commit,
-            contentDigest: content, diffIDs: (0..<layers).map { digest("\($0)") }, boot: boot)
+            manifestDigest: digest("m"), configDigest: digest("c"), createdAt: created, byteCount: 42, labels: labels,
+            diffIDs: (0..<layers).map { digest("\($0)") }, boot: boot)
     }
 
     @Test func `every summary is read as it was written`() {
         for known in [
-            summary(), summary(commit: "0123abc", content: "cafe", layers: 3, created: -5, boot: "b-o-o-t"),
-            summary(commit: "two\nlines, 100% \r\n", content: "", layers: 1_000),
-            summary(content: "%0A\n%25", created: .max), summary(commit: "\u{1F6A2} \u{0}"),
+            summary(), summary(nil),
+            summary(["werf": "0123abc", "werf-x": "cafe"], layers: 3, created: -5, boot: "b-o-o-t"),
+            summary(["werf": "two\nlines, 100% \r\n", "werf-empty": ""], layers: 1_000),
+            summary(["werf": "%0A\n%25 %20"], created: .max), summary(["werf a\n%20": "\u{1F6A2} \u{0}"]),
         ] {
             let isSame = StageSummary(text: known.text) == known
-            #expect(isSame, "\(known.commit.debugDescription)")
+            #expect(isSame, "\(known.labels.debugDescription)")
         }
     }
 
+    /// Its stage may have a record: the first release kept two labels only.
+    @Test func `one of the first release opens, and leaves the labels unknown`() {
+        let text = """
+            manifest \(digest("m").hex)
+            config \(digest("c").hex)
+            bytes 42
+            boot b-o-o-t
+            created 7
+            commit 0123abc
+            content cafe
+            layer \(digest("0").hex)
+            """
+        #expect(StageSummary(text: text) == summary(nil, layers: 1, created: 7, boot: "b-o-o-t"))
+    }
+
+    @Test func `labels that are too large are left to the config`() {
+        let large = summary(["werf": String(repeating: "a", count: StageSummary.labelBytesMax)])
+        #expect(!large.storesLabels)
+        #expect(StageSummary(text: large.text) == summary(nil))
+    }
+
     @Test func `a thousand layers fit where summaries are kept`() {
-        #expect(summary(commit: String(repeating: "a", count: 64), layers: 1_000).text.utf8.count < 128 << 10)
+        let largest = summary(["werf": String(repeating: "a", count: StageSummary.labelBytesMax - 12)], layers: 1_000)
+        #expect(largest.storesLabels && largest.text.utf8.count < 128 << 10)
     }
 
     @Test(arguments: ["", "sha256:abc", "manifest x\nconfig y\nbytes 1", "nothing", "layer \n", "bytes 1\n\nunknown 2"])
@@ -39,4 +62,8 @@ import Testing
         let text = summary(layers: 2).text
         for count in 1..<64 { #expect(StageSummary(text: String(text.dropLast(count))) == nil, "\(count)") }
     }
+}
+
+extension StageSummary {
+    fileprivate init?(text: String) { self.init(Array(text.utf8)) }
 }

@@ -40,8 +40,8 @@ private struct OutrunLedger: Ledger {
     func propose(_ publication: Publication, on version: PublicationList.Version) async throws -> Proposed {
         if publication.origin == .proposal {
             let summary = StageSummary(
-                manifestDigest: Self.manifest, configDigest: Self.manifest, createdAt: nil, byteCount: 1, commit: "",
-                contentDigest: nil, diffIDs: [], boot: nil)
+                manifestDigest: Self.manifest, configDigest: Self.manifest, createdAt: nil, byteCount: 1, labels: [:],
+                diffIDs: [], boot: nil)
             registry.push(SimulatedRegistry.Image(summary: summary, manifestBytes: Self.bytes))
             let id = publication.id
             registry.put(Self.manifest, at: StageID(digest: id.digest, timestamp: id.timestamp - 1_000))

@@ -42,8 +42,7 @@ struct Registry {
             facts: StageFacts(
                 id: id, name: DrawnProject.repo + ":" + id.description, imageID: digest,
                 manifestDigest: BlobDigest(of: Array(digest.hex.utf8)), createdAt: 0, byteCount: 0, addedByteCount: nil,
-                commit: ""),
-            contentDigest: nil)
+                commit: ""))
     }
 }
 

@@ -39,7 +39,13 @@ import Testing
         #expect(warnings == ["--cache-repo=r.x/a is the same as --repo and has no effect"])
     }
 
-    @Test(arguments: ["--cache-repo=r.x/A", "--secondary-repo=:local"])
+    @Test func `may name the local repo as a secondary one`() async throws {
+        #expect(try await read(["--repo=r.x/a", "--secondary-repo=:local"]).warnings.isEmpty)
+        let warnings = try await read(["--secondary-repo=:local"]).warnings
+        #expect(warnings == ["--secondary-repo=:local is the same as --repo and has no effect"])
+    }
+
+    @Test(arguments: ["--cache-repo=r.x/A", "--cache-repo=:local", "--secondary-repo=:other"])
     func `have names that registries know`(flag: String) async {
         await #expect(throws: UsageError.self) { try await read([flag]) }
     }

@@ -11,6 +11,8 @@ package struct FileLedger: Ledger {
 
     /// Bytes of one digest's file.
     private static let fileBytesMax = 16 << 20
+    /// Bytes of its records: the rest is for their header lines.
+    private static let recordsBytesMax = 15 << 20
     /// Between two tries to get a file's lock, which is held for milliseconds.
     private static let lockInterval = Duration.milliseconds(5)
 
@@ -50,10 +52,8 @@ package struct FileLedger: Ledger {
                     return .parentChanged(parent.id)
                 }
             }
-            guard record.publications.count < PublicationLimits.publicationsMax else {
-                throw LedgerError.refused("the stage \(publication.id.digest) has too many publications")
-            }
             record.publications.append(publication)
+            try record.trim(toBytes: Self.recordsBytesMax)
             try write(record, publication.id.digest)
             return .won
         }

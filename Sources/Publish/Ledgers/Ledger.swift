@@ -1,7 +1,8 @@
 // Who decides. A lock only keeps others from wasting work; a publication counts when it is recorded here.
 package import Digests
 
-/// All publications of a digest, the oldest first, as of one version of the ledger.
+/// The publications of a digest, the oldest first, as of one version of the ledger: the newest
+/// `PublicationLimits.publicationsMax` at most.
 package struct PublicationList: Hashable, Sendable {
     /// Grows with each change of the list.
     package struct Version: Hashable, Comparable, Sendable {
@@ -24,6 +25,17 @@ package struct PublicationList: Hashable, Sendable {
 
     /// The greatest timestamp ever given, rejected ones included.
     package var greatestTimestamp: Int64? { publications.map(\.id.timestamp).max() }
+
+    /// Whether the ledger may have a record of `id` that is too old to be in the list.
+    package func mayOmit(_ id: StageID) -> Bool {
+        publications.count >= PublicationLimits.publicationsMax && publications.allSatisfy { id < $0.id }
+    }
+
+    /// Whether it has one for certain: the proposal of `id` on this list was lost, though the list has not changed.
+    package func omits(_ id: StageID, given proposed: Proposed) -> Bool {
+        guard case .lost(let list) = proposed else { return false }
+        return mayOmit(id) && list.publications == publications
+    }
 }
 
 /// What became of a proposal.

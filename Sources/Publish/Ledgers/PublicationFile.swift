@@ -15,6 +15,17 @@ struct PublicationFile {
 
     init() {}
 
+    /// Drops the earliest records until the rest is within the limits. The last one stays, and so do those under way.
+    mutating func trim(toBytes bytesMax: Int) throws(LedgerError) {
+        var byteCount = 0
+        for publication in publications { byteCount += try publication.text().count }
+        while publications.count > PublicationLimits.publicationsMax || byteCount > bytesMax,
+            let index = publications.dropLast().firstIndex(where: { $0.state != .won })
+        {
+            byteCount -= try publications.remove(at: index).text().count
+        }
+    }
+
     /// The next writing.
     func bytes() throws(LedgerError) -> [UInt8] {
         var body: [UInt8] = []

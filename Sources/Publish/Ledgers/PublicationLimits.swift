@@ -11,6 +11,6 @@ package enum PublicationLimits {
     package static let wordBytesMax = 128
     /// Bytes of a whole record.
     package static let recordBytesMax = manifestBytesMax + (96 << 10)
-    /// Of one digest: who publishes so often has something else wrong.
+    /// Of one digest, the newest that a ledger lists. Older stages are known by their tags, like those that werf published.
     package static let publicationsMax = 500
 }

@@ -1,9 +1,32 @@
 // A repo that can take over a stage of another repo, under its own name.
 package import Digests
+package import Fetching
 package import Solver
+package import Stages
 
 package protocol AdoptingRepo: RejectingRepo {
-    /// Makes the repo have the stage as `other` has it; nothing is built. Nil where somebody rejected it here, or published
-    /// another one of its digest since the repo had `own`: the older of the two would take its place.
-    func adopt(_ id: StageID, from other: RegistryImages, beside own: TagListing) async throws -> PublishedStage?
+    /// The stages that the build found broken.
+    var broken: BrokenStages { get }
+
+    /// A stage of `other` under the name that it would have here; nil when it is gone or broken.
+    func inspect(_ id: StageID, of other: SecondaryRepo) async throws -> PublishedStage?
+
+    /// Copies the stage from `other` under the same tag. Nil when it is rejected here, or when `selection` prefers a stage
+    /// that was published since the repo had `own`.
+    func adopt(
+        _ id: StageID, from other: SecondaryRepo, selection: Selection, beside own: TagListing
+    ) async throws -> PublishedStage?
+}
+
+/// By itself it has no secondary repos: `RepoWithSecondaries` adds them.
+extension AdoptingRepo {
+    package func secondaryTags() async throws -> [[String]] { [] }
+
+    package func adopt(_ id: StageID, from repo: Int, selection: Selection) async throws -> PublishedStage? { nil }
+
+    package func rejectBroken() async throws -> Bool {
+        let stages = broken.take()
+        for (stage, reason) in stages { try await reject(stage, reason: reason) }
+        return !stages.isEmpty
+    }
 }

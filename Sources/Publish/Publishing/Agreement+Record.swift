@@ -9,7 +9,7 @@ extension Agreement {
     /// Milliseconds that this host's clock may be off half of the others (Publishing.md).
     private static let clockOffsetMax: Int64 = 2_000
 
-    /// Everybody chooses the oldest stage: one that bears a wrong time would displace others, or never be chosen.
+    /// Of equal stages the oldest is chosen: one that bears a wrong time would displace others, or never be chosen.
     func requireRightClock() async throws {
         let offsets = try await tags.clockOffsets()
         let offset = ClockOffset.median(Array(offsets.values))
@@ -21,6 +21,12 @@ extension Agreement {
             "this host's clock is \(offset > 0 ? "ahead of" : "behind") at least half of the reference clocks "
                 + "(\(others.joined(separator: ", "))): stages are selected by publication time, so nothing is "
                 + "published. Correct the wrong clock (NTP) and build again")
+    }
+
+    /// Later than those `given`, and than what the stage supersedes, whose tag may be gone.
+    static func timestamp(of order: PublishOrder, now: Int64, after given: [Int64?]) -> Int64 {
+        let greatest = (given + [order.selection.supersedes]).compactMap { $0 }.max()
+        return Timestamps.next(now: now, greatestGiven: greatest, parent: order.parent?.timestamp)
     }
 
     static func stageID(_ order: PublishOrder, _ timestamp: Int64) throws -> StageID {
@@ -36,10 +42,10 @@ extension Agreement {
         _ order: PublishOrder, _ manifest: EncodedDocument, _ image: Publication.Image, _ list: PublicationList,
         _ listing: TagListing
     ) async throws -> PublishedStage? {
-        let given = [listing.greatestTimestamp(of: order.digest), list.greatestTimestamp].compactMap { $0 }.max()
-        let timestamp = Timestamps.next(now: now(), greatestGiven: given, parent: order.parent?.timestamp)
+        let timestamp = Self.timestamp(
+            of: order, now: now(), after: [listing.greatestTimestamp(of: order.digest), list.greatestTimestamp])
         let id = try Self.stageID(order, timestamp)
-        let commit = order.labels["werf-project-repo-commit"] ?? ""
+        let commit = order.labels[StageLabel.commitName] ?? ""
         let publication = Publication(
             id: id, nonce: nonce(), image: image, parents: try await parents(order),
             commits: commit.isEmpty ? [] : [commit])
@@ -121,7 +127,9 @@ extension Agreement {
 
     /// Whether nobody may build on it any more. Its tags say so from then on: who plans looks at them alone.
     private func isGivenUp(_ parent: StageID) async throws -> Bool {
-        guard let known = try await ledger.publications(of: parent.digest).find(parent) else { return false }
+        let list = try await ledger.publications(of: parent.digest)
+        // A record that is too old to be listed can't be brought back either.
+        guard let known = list.find(parent) else { return list.mayOmit(parent) }
         if known.state == .rejected {
             try await putRejected(parent)
             return true

@@ -19,17 +19,18 @@ extension Agreement {
     /// The digest's publications once none of them is under way: one that was cut short, by a crash perhaps, is finished
     /// with the same stage id where its parts can be had, and rejected otherwise. Time is counted here, not by its stamp.
     func finishInterrupted(of digest: StageDigest) async throws -> PublicationList {
-        var looks = 0
+        // Of each publication: variants of one digest may follow each other without a pause.
+        var looks: [StageID: Int] = [:]
         while true {
             let list = try await ledger.publications(of: digest)
             let open = list.publications.filter { $0.state == .won }
             guard !open.isEmpty else { return list }
-            if try await ledger.epoch() == nil || looks >= Self.looksMax {
-                for publication in open { try await end(publication) }
-            } else {
-                try await clock.sleep(for: Self.lookInterval)
-                looks += 1
-            }
+            let isAlone = try await ledger.epoch() == nil
+            let overdue = open.filter { isAlone || looks[$0.id, default: 0] >= Self.looksMax }
+            for publication in overdue { try await end(publication) }
+            guard overdue.isEmpty else { continue }
+            try await clock.sleep(for: Self.lookInterval)
+            for publication in open { looks[publication.id, default: 0] += 1 }
         }
     }
 

@@ -11,12 +11,9 @@ package struct ExportedImage: Sendable {
     /// Where the layers come from.
     let origin: BaseImage
 
-    /// Labels that only builds need begin with this (Tags.md#labels).
-    private static let buildLabelPrefix = "werf"
-
     init(_ origin: BaseImage, layers: [Descriptor], addedLabels: [String: String]) {
         var config = origin.config
-        config.config.labels = config.config.labels.filter { !$0.key.hasPrefix(Self.buildLabelPrefix) }
+        config.config.labels = config.config.labels.filter { !StageLabel.isService($0.key) }
         config.config.labels.merge(addedLabels) { $1 }
         self.config = config
         self.layers = layers

@@ -38,7 +38,7 @@ package struct FinalImages: Sendable {
 
     private func place(_ record: ImageRecord, _ copied: Set<String>) async throws -> ImageRecord {
         guard let repo else { return record }
-        if copied.contains(record.facts.tag), let facts = try await repo.facts(of: record.facts.id) {
+        if copied.contains(record.facts.tag), let facts = try await repo.facts(of: record.facts) {
             report(.detail("the final image \(facts.name) already exists"))
             return record.copied(to: repo.name, as: facts)
         }

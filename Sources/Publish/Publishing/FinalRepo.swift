@@ -22,13 +22,20 @@ package struct FinalRepo: Sendable {
 
     func tags() async throws -> Set<String> { Set(try await images.client.tagsOrNone(of: images.repository)) }
 
-    /// What it has under the name of `id`; nil when that can't be used: it is copied anew.
-    func facts(of id: StageID) async throws -> StageFacts? {
-        do {
-            return facts(of: id, try await images.summary(id))
-        } catch let error as RegistryError where error.isNotFound || error.isBroken {
-            return nil
-        } catch is UnusableStage, is ImageError { return nil }
+    /// What it has under the tag of `stage`; nil when that can't be used: it is copied anew. Throws when it is another
+    /// variant: several repos may share a final repo, and give one tag to different stages.
+    func facts(of stage: StageFacts) async throws -> StageFacts? {
+        guard let found = try await images.summaryIfUsable(stage.id) else { return nil }
+        if found.configDigest != stage.imageID {
+            let own = try await export.images.image(of: stage.id).config.config.labels
+            let inputs = [own, found.labels ?? [:]].map { InputRecord(labels: $0, of: stage.id.digest)?.inputs }
+            guard inputs[0] == inputs[1] else {
+                throw PublishingError(
+                    "\(name):\(stage.id) was built from other inputs than \(stage.name), and a stage tag is never "
+                        + "overwritten: build with --no-cache to get a new tag")
+            }
+        }
+        return facts(of: stage.id, found)
     }
 
     private func facts(of id: StageID, _ summary: StageSummary) -> StageFacts {
@@ -55,10 +62,6 @@ extension ImageExport {
             let bytes = try store.blobs.read(origin.manifestDigest, atMost: Manifest.bytesMax)
             return (origin.manifest, EncodedDocument(bytes: bytes, mediaType: origin.manifest.mediaType))
         }
-        let layers = try packedLayers(of: origin)
-        let manifest = ImageForm(for: layers).manifest(config: origin.manifest.config, layers: layers)
-        let document = manifest.encoded()
-        try StoredImage.write([document], to: store)
-        return (manifest, document)
+        return try repacked(origin, layers: packedLayers(of: origin))
     }
 }

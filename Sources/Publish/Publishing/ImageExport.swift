@@ -39,13 +39,21 @@ package struct ImageExport: Sendable {
     }
 
     /// A local image names its layers by their tars: here each gets a packed form, of a base the one it came in.
-    private func packed(_ layer: Descriptor, _ diffID: BlobDigest) throws -> Descriptor {
+    func packed(_ layer: Descriptor, _ diffID: BlobDigest) throws -> Descriptor {
         guard layer.mediaType.compression == LayerCompression.none, layer.digest == diffID,
             !store.blobs.contains(diffID)
         else { return layer }
         let blob = try store.layers.compressed(diffID, cores: Self.compressionCores) { try Task.checkCancellation() }
         let type = try PackedBlob.mediaType(OwnedBlob(store.blobs.open(blob.digest)))
         return Descriptor(mediaType: type, digest: blob.digest, size: blob.byteCount)
+    }
+
+    /// The manifest of a local image with its packed `layers`, written to the store. The config stays what it is.
+    func repacked(_ origin: BaseImage, layers: [Descriptor]) throws -> (Manifest, EncodedDocument) {
+        let manifest = ImageForm(for: layers).manifest(config: origin.manifest.config, layers: layers)
+        let document = manifest.encoded()
+        try StoredImage.write([document], to: store)
+        return (manifest, document)
     }
 
     /// Pushes `image` and puts it under `target`: blobs that the registry has are mounted, not sent.

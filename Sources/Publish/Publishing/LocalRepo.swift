@@ -8,7 +8,6 @@ package import Locks
 package import Reports
 package import Solver
 package import Stages
-import Synchronization
 
 package struct LocalRepo: AdoptingRepo {
     private let store: Store
@@ -37,12 +36,20 @@ package struct LocalRepo: AdoptingRepo {
 
     package func tags() async throws -> [String] { try store.tags.list(project) }
 
+    package var broken: BrokenStages { supply.broken }
+
     package func describe(_ id: StageID) async throws -> PublishedStage? {
-        guard let stage = try images.summary(id) else {
-            try await reject(id, reason: "")
-            return nil
-        }
-        return stage.published(id, repo: project, isRemote: false, added: nil)
+        if let stage = try await inspect(id, in: 0) { return stage }
+        try await reject(id, reason: "")
+        return nil
+    }
+
+    package func inspect(_ id: StageID, in repo: Int) async throws -> PublishedStage? {
+        try images.labeledSummary(id)?.published(id, repo: project, isRemote: false, added: nil)
+    }
+
+    package func inspect(_ id: StageID, of other: SecondaryRepo) async throws -> PublishedStage? {
+        try await other.summary(id)?.published(id, repo: project, isRemote: false, added: nil)
     }
 
     package func reject(_ id: StageID, reason: String) async throws {
@@ -68,15 +75,13 @@ package struct LocalRepo: AdoptingRepo {
     /// What is there, or what it now writes.
     private func decide(_ order: PublishOrder, _ root: BaseImage?) async throws -> (PublishedStage, Bool) {
         let listing = try listing(of: order.digest)
-        for id in listing.candidates(of: order.digest, notBefore: order.parent?.timestamp ?? 0) {
-            if let published = try await describe(id) { return (published, true) }
-        }
+        var search = StageSearch(order, among: listing.candidates(of: order.digest))
+        if let published = try await search.next(reading: describe) { return (published, true) }
         return (try write(order, root, after: listing), false)
     }
 
     private func write(_ order: PublishOrder, _ root: BaseImage?, after listing: TagListing) throws -> PublishedStage {
-        var timestamp = Timestamps.next(
-            now: now(), greatestGiven: listing.greatestTimestamp(of: order.digest), parent: order.parent?.timestamp)
+        var timestamp = Agreement.timestamp(of: order, now: now(), after: [listing.greatestTimestamp(of: order.digest)])
         let draft = ImageDraft(
             order, root: root, platform: platform, created: Timestamp.text(milliseconds: timestamp))
         let config = draft.config.encoded()
@@ -104,7 +109,7 @@ package struct LocalRepo: AdoptingRepo {
 
     /// Its layers come to this disk: a local image is whole.
     package func adopt(
-        _ id: StageID, from other: RegistryImages, beside own: TagListing
+        _ id: StageID, from other: SecondaryRepo, selection: Selection, beside own: TagListing
     ) async throws -> PublishedStage? {
         let image = try await other.image(of: id)
         _ = try await supply.layers(of: StageContent(root: .base(image)), report: report)
@@ -117,18 +122,19 @@ package struct LocalRepo: AdoptingRepo {
         let manifest = Manifest(config: config.descriptor, layers: layers)
         var summary = try keep(manifest, image.config, config).summary
         summary.boot = store.layers.boot
-        let text = Array(summary.text.utf8)
-        return try await locks.holding(project: project, digest: id.digest) { _ in
-            try await tag(id, text, beside: own)
-        }
+        let adoption = Adoption(id: id, summary: summary, selection: selection, listed: own)
+        return try await locks.holding(project: project, digest: id.digest) { _ in try await tag(adoption) }
     }
 
-    private func tag(_ id: StageID, _ text: [UInt8], beside own: TagListing) async throws -> PublishedStage? {
-        let there = try listing(of: id.digest).candidates(of: id.digest)
-        guard there.allSatisfy({ $0 == id || own.contains($0) }) else { return nil }
+    private func tag(_ adoption: Adoption) async throws -> PublishedStage? {
+        let id = adoption.id
+        let listing = try listing(of: id.digest)
+        guard !listing.isRejected(id),
+            try await adoption.isStillChosen(beside: listing.candidates(of: id.digest), reading: describe)
+        else { return nil }
         // Another build may have copied it meanwhile.
-        _ = try store.tags.create(id.description, of: project, text)
-        return try await describe(id)
+        _ = try store.tags.create(id.description, of: project, Array(adoption.summary.text.utf8))
+        return adoption.accepted(try await describe(id))
     }
 
     private func listing(of digest: StageDigest) throws -> TagListing {
@@ -147,70 +153,4 @@ package struct LocalRepo: AdoptingRepo {
 
     /// No ledger knows of it.
     package func sweep(_ records: any ListedLedger, after last: StageID?) async throws -> StageID? { nil }
-}
-
-/// The images of a local repo, as bases and for commands that use them.
-package struct LocalImages: PublishedLayers, OwnStages {
-    private let store: Store
-    private let project: String
-    private let known = KnownStages()
-    package var isLocal: Bool { true }
-
-    package init(store: Store, project: String) {
-        self.store = store
-        self.project = project
-    }
-
-    /// Nil when the stage is not there, or a document or layer of it is gone.
-    func summary(_ id: StageID) throws -> StageSummary? {
-        guard let text = try store.tags.read(id.description, of: project),
-            let summary = StageSummary(text: String(decoding: text, as: UTF8.self)),
-            store.blobs.contains(summary.manifestDigest), store.blobs.contains(summary.configDigest),
-            summary.diffIDs.allSatisfy({ store.layers.contains($0, seenIn: summary.boot) })
-        else { return nil }
-        return summary
-    }
-
-    private func stored(_ id: StageID) throws -> StoredImage? {
-        guard let summary = try summary(id) else { return nil }
-        return try known.image(id, else: StoredImage.read(summary.manifestDigest, from: store.blobs))
-    }
-
-    package func image(of stage: StageID) async throws -> BaseImage {
-        guard let image = try stored(stage), let reference = ImageReference(try repository(), tag: stage.description)
-        else { throw PublishingError("the stage \(stage) is missing from \(store.root): build again") }
-        return image.base(reference)
-    }
-
-    package func image(named name: String) async throws -> BaseImage? {
-        guard name.hasPrefix(project + ":"), let id = StageID(tag: name.dropFirst(project.count + 1)) else {
-            return nil
-        }
-        return try await image(of: id)
-    }
-
-    package func stage(_ reference: ImageReference) -> StageID? {
-        guard let own = try? repository(), reference.repository == own else { return nil }
-        return reference.tag.flatMap { StageID(tag: $0) }
-    }
-
-    private func repository() throws -> RepositoryName { try RepositoryName("\(RepositoryName.localStore)/\(project)") }
-}
-
-/// The stages that were read: what a stage is never changes, and a chain of stages asks for its parents again and again.
-private final class KnownStages: Sendable {
-    private let images = Mutex<[StageID: StoredImage]>([:])
-
-    /// Stages of which the documents are kept; each is some kilobytes.
-    private static let countMax = 4_096
-
-    func image(_ id: StageID, else read: @autoclosure () throws -> StoredImage?) rethrows -> StoredImage? {
-        if let image = images.withLock({ $0[id] }) { return image }
-        guard let image = try read() else { return nil }
-        images.withLock { images in
-            if images.count >= Self.countMax { images.removeAll() }
-            images[id] = image
-        }
-        return image
-    }
 }

@@ -25,17 +25,31 @@ package struct RegistryImages: PublishedLayers, OwnStages {
 
     /// What is known of a stage; errors of the registry say whether it is gone or broken.
     func summary(_ id: StageID) async throws -> StageSummary {
-        if let known = try remembered(id), store.blobs.contains(known.manifestDigest),
+        let known = try remembered(id)
+        if let known, known.labels != nil, store.blobs.contains(known.manifestDigest),
             store.blobs.contains(known.configDigest)
         {
             return known
         }
-        return try await stored(id).summary
+        let image = try await stored(id)
+        if let known, known.labels == nil, image.summary.storesLabels {
+            try store.tags.remove(id.description, of: cache)
+            try remember(id, image.manifestDigest)
+        }
+        return image.summary
     }
 
     private func remembered(_ id: StageID) throws -> StageSummary? {
-        guard let text = try store.tags.read(id.description, of: cache) else { return nil }
-        return StageSummary(text: String(decoding: text, as: UTF8.self))
+        try store.tags.read(id.description, of: cache).flatMap(StageSummary.init)
+    }
+
+    /// Nil when the stage is gone or broken.
+    func summaryIfUsable(_ id: StageID) async throws -> StageSummary? {
+        do {
+            return try await summary(id)
+        } catch let error as RegistryError where error.isNotFound || error.isBroken {
+            return nil
+        } catch is UnusableStage, is ImageError { return nil }
     }
 
     /// The image of a stage; errors are those of `summary`.

@@ -1,26 +1,71 @@
 // Stages of other repos: copied with their layers, recorded like what this repo had before its ledger, and tagged as there.
 import BlobStore
 package import Digests
-import Fetching
+package import Fetching
 import Images
 import Ledgers
 import Locks
 import Registry
+import Reports
 package import Solver
-import Stages
+package import Stages
 import Tasks
 
 extension RegistryRepo: AdoptingRepo {
+    package var broken: BrokenStages { supply.broken }
+
+    package func inspect(_ id: StageID, in repo: Int) async throws -> PublishedStage? {
+        try await images.summaryIfUsable(id)?.published(id, repo: name, isRemote: true, added: nil)
+    }
+
+    /// A local stage gets its manifest when it is copied: until then it has no manifest digest.
+    package func inspect(_ id: StageID, of other: SecondaryRepo) async throws -> PublishedStage? {
+        let isRemote = if case .registry = other { true } else { false }
+        return try await other.summary(id)?.published(id, repo: name, isRemote: isRemote, added: nil)
+    }
+
     package func adopt(
-        _ id: StageID, from other: RegistryImages, beside own: TagListing
+        _ id: StageID, from other: SecondaryRepo, selection: Selection, beside own: TagListing
     ) async throws -> PublishedStage? {
-        let stored = try await other.stored(id)
-        let manifest = EncodedDocument(
-            bytes: try store.blobs.read(stored.manifestDigest, atMost: Manifest.bytesMax),
-            mediaType: stored.manifest.mediaType)
-        try await copy(stored, try await other.image(of: id), id)
+        noteUnknownBuilders()
+        let copied =
+            switch other {
+            case .registry(let images): try await copy(id, from: images)
+            case .local(let images): try await copy(id, from: images)
+            }
+        guard let (manifest, summary) = copied else { return nil }
+        let adoption = Adoption(id: id, summary: summary, selection: selection, listed: own)
+        guard let stage = try await agreement.adopt(adoption, manifest) else { return nil }
         supply.caches?.note(id)
-        return try await agreement.adopt(id, manifest, stored.summary, beside: own)
+        await warnOfVariants(of: id, parent: selection.parent, title: nil)
+        return stage
+    }
+
+    private typealias Copied = (manifest: EncodedDocument, summary: StageSummary)
+
+    private func copy(_ id: StageID, from other: RegistryImages) async throws -> Copied? {
+        let stored = try await other.stored(id)
+        try await copy(stored, try await other.image(of: id), id)
+        return (try await other.document(id), stored.summary)
+    }
+
+    /// Layers are compressed, which changes the manifest; the config, and so the image ID, stay.
+    private func copy(_ id: StageID, from other: LocalImages) async throws -> Copied? {
+        guard try other.summary(id) != nil else { return nil }
+        let image = try await other.image(of: id)
+        let export = ImageExport(store: store, client: client, supply: supply, images: other, report: report)
+        let tars = Array(zip(image.manifest.layers, image.config.diffIDs))
+        let layers = try await mapBounded(tars, atOnce: Self.layersAtOnce) { [self] tar, diffID in
+            let layer = try export.packed(tar, diffID)
+            try await push(layer.digest, layer.size, subject: id.description)
+            return layer
+        }
+        let (manifest, document) = try export.repacked(image, layers: layers)
+        try await push(manifest.config.digest, manifest.config.size, subject: id.description)
+        let stored = StoredImage(
+            manifest: manifest, manifestDigest: document.digest, config: image.config,
+            configDigest: manifest.config.digest)
+        return (document, stored.summary)
     }
 
     private func copy(_ stored: StoredImage, _ image: BaseImage, _ id: StageID) async throws {

@@ -1,10 +1,10 @@
 // A repo beside which others are looked at (werf's secondary repos): a stage of theirs that is chosen is copied first.
-package import BlobStore
+import BlobStore
 package import Digests
-package import Images
+import Images
 import Layers
 package import Ledgers
-package import Registry
+import Registry
 package import Reports
 package import Solver
 package import Stages
@@ -33,31 +33,53 @@ package final class RepoWithSecondaries: RejectingRepo {
     private static let listedAtOnce = 8
 
     package func tags() async throws -> [String] {
-        let time = now()
-        async let listings = mapBounded(others, atOnce: Self.listedAtOnce) { [report] other in
-            do {
-                return TagListing(try await other.tags(), now: time)
-            } catch let error as RegistryError {
-                report(.warning("the secondary repo \(other.name) is not used in this build: \(error)"))
-                return TagListing()
-            }
-        }
+        async let listings = secondaryTags()
         let tags = try await own.tags()
-        let offered = OfferedStages(beside: TagListing(tags, now: time), try await listings)
+        let time = now()
+        let offered = OfferedStages(
+            beside: TagListing(tags, now: time), try await listings.map { TagListing($0, now: time) })
         self.offered.withLock { $0 = offered }
         return tags + offered.tags
     }
 
+    package func secondaryTags() async throws -> [[String]] {
+        try await mapBounded(others, atOnce: Self.listedAtOnce) { [report] other in
+            do {
+                return try await other.tags()
+            } catch  where Self.isOfImage(error) {
+                report(.warning("the secondary repo \(other.name) is not used in this build: \(error)"))
+                return []
+            }
+        }
+    }
+
     package func describe(_ id: StageID) async throws -> PublishedStage? {
-        let offered = offered.withLock { $0 }
-        guard let place = offered.place(of: id) else { return try await own.describe(id) }
-        let other = others[place]
+        guard let place = offered.withLock({ $0.place(of: id) }) else { return try await own.describe(id) }
+        guard try await inspect(id, in: place + 1) != nil else { return nil }
+        return try await adopt(id, from: place + 1, selection: Selection())
+    }
+
+    package func inspect(_ id: StageID, in repo: Int) async throws -> PublishedStage? {
+        guard repo > 0 else { return try await own.inspect(id, in: 0) }
+        let other = others[repo - 1]
+        return try await unlessUnusable(id, of: other) { try await own.inspect(id, of: other) }
+    }
+
+    package func adopt(_ id: StageID, from repo: Int, selection: Selection) async throws -> PublishedStage? {
+        let (other, listed) = (others[repo - 1], offered.withLock { $0.own })
+        let stage = try await unlessUnusable(id, of: other) {
+            try await own.adopt(id, from: other, selection: selection, beside: listed)
+        }
+        if stage != nil { report(.detail("copied the stage \(id) from the secondary repo \(other.name)")) }
+        return stage
+    }
+
+    private func unlessUnusable(
+        _ id: StageID, of other: SecondaryRepo, _ work: () async throws -> PublishedStage?
+    ) async throws -> PublishedStage? {
         do {
-            guard let stage = try await own.adopt(id, from: other.images, beside: offered.own) else { return nil }
-            report(.detail("copied the stage \(id) from the secondary repo \(other.name)"))
-            return stage
-        } catch {
-            guard Self.isOfImage(error) else { throw error }
+            return try await work()
+        } catch  where Self.isOfImage(error) {
             report(.warning("the stage \(id) of the secondary repo \(other.name) can't be copied: \(error)"))
             return nil
         }
@@ -74,26 +96,14 @@ package final class RepoWithSecondaries: RejectingRepo {
     /// The image of a stage that only a secondary repo has; nil for others. For those who look and copy nothing.
     package func offeredImage(_ id: StageID) async throws -> BaseImage? {
         guard let place = offered.withLock({ $0.place(of: id) }) else { return nil }
-        return try await others[place].images.image(of: id)
+        return try await others[place].image(of: id)
     }
 
     package func publish(_ order: PublishOrder) async throws -> PublishOutcome { try await own.publish(order) }
+    package func rejectBroken() async throws -> Bool { try await own.rejectBroken() }
     package func keep(_ images: [KeptImage]) async throws { try await own.keep(images) }
     package func reject(_ id: StageID, reason: String) async throws { try await own.reject(id, reason: reason) }
     package func sweep(_ records: any ListedLedger, after last: StageID?) async throws -> StageID? {
         try await own.sweep(records, after: last)
-    }
-}
-
-/// A repo that is only read.
-package struct SecondaryRepo: Sendable {
-    let name: String
-    let images: RegistryImages
-    let tags: @Sendable () async throws -> [String]
-
-    package init(_ repository: RepositoryName, client: RegistryClient, store: Store) {
-        name = repository.description
-        images = RegistryImages(client: client, repository: repository, store: store)
-        tags = { try await client.tagsOrNone(of: repository) }
     }
 }

@@ -2,6 +2,7 @@
 import Digests
 import Reports
 import Solver
+import Stages
 
 /// Drawn from a manifest and its config, which never change under one stage id.
 struct StageSummary: Hashable, Sendable {
@@ -11,14 +12,15 @@ struct StageSummary: Hashable, Sendable {
     let createdAt: Int64?
     /// Bytes of the layers as stored.
     let byteCount: Int64
-    /// Label `werf-project-repo-commit`; empty without it.
-    let commit: String
-    /// Label `werf-stage-content-digest`.
-    let contentDigest: String?
+    /// Its service labels (`StageLabel.isService`). Nil when the stored text has none: they are read from the config then.
+    var labels: [String: String]?
     /// Layers, lowest first.
     let diffIDs: [BlobDigest]
     /// The boot of the host in which all layers were here when the stage was stored; nil where they need not be.
     var boot: String?
+
+    /// Empty when it was built outside git.
+    var commit: String { labels?[StageLabel.commitName] ?? "" }
 
     /// As the ledger records them.
     var commits: [String] { commit.isEmpty ? [] : [commit] }
@@ -30,77 +32,102 @@ struct StageSummary: Hashable, Sendable {
             manifestDigest: isRemote ? manifestDigest : nil,
             createdAt: createdAt ?? Timestamp.nanoseconds(milliseconds: id.timestamp), byteCount: byteCount,
             addedByteCount: added, commit: commit)
-        return PublishedStage(facts: facts, contentDigest: contentDigest)
+        return PublishedStage(facts: facts, labels: labels ?? [:])
     }
 }
 
-/// Lines of a word, a blank and a value.
+/// Lines of a word, a blank and a value. The line `labels COUNT` says that all service labels are there, each as
+/// `label NAME VALUE`. The first release wrote `commit` and `content` instead, and such a text may hide an input record.
 extension StageSummary {
+    /// Bytes of label lines that are stored; with 1,000 layers they fit a tag's file. Larger ones are left out.
+    static let labelBytesMax = 32 << 10
+
     var text: String {
         var lines = ["manifest \(manifestDigest.hex)", "config \(configDigest.hex)", "bytes \(byteCount)"]
         if let boot { lines.append("boot \(boot)") }
         if let createdAt { lines.append("created \(createdAt)") }
-        if !commit.isEmpty { lines.append("commit \(Self.escaped(commit))") }
-        if let contentDigest { lines.append("content \(Self.escaped(contentDigest))") }
-        return (lines + diffIDs.map { "layer \($0.hex)" }).joined(separator: "\n")
+        return (lines + (labelLines ?? []) + diffIDs.map { "layer \($0.hex)" }).joined(separator: "\n")
     }
 
-    /// Nil when `text` is not what `text` of a summary gives.
-    init?(text: String) {
+    /// Whether `text` has the labels.
+    var storesLabels: Bool { labelLines != nil }
+
+    private var labelLines: [String]? {
+        guard let labels else { return nil }
+        let lines = labels.map { "label \(Self.escaped($0.key, isName: true)) \(Self.escaped($0.value))" }.sorted()
+        guard lines.reduce(0, { $0 + $1.utf8.count + 1 }) <= Self.labelBytesMax else { return nil }
+        return ["labels \(lines.count)"] + lines
+    }
+
+    /// Nil when `bytes` are not the `text` of a summary. A build parses one for each stage that it reuses, so this works
+    /// on bytes.
+    init?(_ bytes: [UInt8]) {
         var (manifest, config): (BlobDigest?, BlobDigest?)
-        var (bytes, created): (Int64?, Int64?)
-        var commit = ""
-        var (content, boot): (String?, String?)
+        var (byteCount, created): (Int64?, Int64?)
+        var (boot, labelCount): (String?, Int?)
+        var labels = [String: String](minimumCapacity: 6)
         var layers: [BlobDigest] = []
-        for line in text.utf8.split(separator: UInt8(ascii: "\n")) {
-            let end = line.firstIndex(of: UInt8(ascii: " ")) ?? line.endIndex
-            guard end != line.endIndex else { return nil }
-            let value = Substring(line[line.index(after: end)...])
-            switch Substring(line[..<end]) {
-            case "manifest": manifest = BlobDigest(hex: value)
-            case "config": config = BlobDigest(hex: value)
-            case "bytes": bytes = Int64(value)
-            case "boot": boot = String(value)
-            case "created": created = Int64(value)
-            case "commit": commit = Self.unescaped(value)
-            case "content": content = Self.unescaped(value)
+        var rest = bytes[...]
+        while !rest.isEmpty {
+            var line = Self.take(upTo: Self.newline, from: &rest) ?? exchange(&rest, with: [])
+            guard let word = Self.take(upTo: Self.blank, from: &line) else { return nil }
+            switch Self.string(word) {
+            case "label":
+                guard let name = Self.take(upTo: Self.blank, from: &line) else { return nil }
+                labels[Self.unescaped(name)] = Self.unescaped(line)
             case "layer":
-                guard let layer = BlobDigest(hex: value) else { return nil }
+                guard let layer = BlobDigest(hex: Self.string(line)) else { return nil }
                 layers.append(layer)
+            case "manifest": manifest = BlobDigest(hex: Self.string(line))
+            case "config": config = BlobDigest(hex: Self.string(line))
+            case "bytes": byteCount = Int64(Self.string(line))
+            case "boot": boot = Self.string(line)
+            case "created": created = Int64(Self.string(line))
+            case "labels": labelCount = Int(Self.string(line))
+            case "commit", "content": continue
             default: return nil
             }
         }
-        guard let manifest, let config, let bytes else { return nil }
+        guard let manifest, let config, let byteCount else { return nil }
         self.init(
-            manifestDigest: manifest, configDigest: config, createdAt: created, byteCount: bytes, commit: commit,
-            contentDigest: content, diffIDs: layers, boot: boot)
+            manifestDigest: manifest, configDigest: config, createdAt: created, byteCount: byteCount,
+            labels: labelCount == labels.count ? labels : nil, diffIDs: layers, boot: boot)
     }
 
-    /// Labels hold anything; a value here holds no line's end. By bytes: CR and LF together are one Character.
-    private static func escaped(_ value: String) -> String {
+    private static let newline = UInt8(ascii: "\n")
+    private static let blank = UInt8(ascii: " ")
+    private static let percent = UInt8(ascii: "%")
+
+    /// Removes what precedes `separator`, and the separator; nil when there is none.
+    private static func take(upTo separator: UInt8, from bytes: inout ArraySlice<UInt8>) -> ArraySlice<UInt8>? {
+        guard let end = bytes.firstIndex(of: separator) else { return nil }
+        defer { bytes = bytes[(end + 1)...] }
+        return bytes[..<end]
+    }
+
+    private static func string(_ bytes: ArraySlice<UInt8>) -> String { String(decoding: bytes, as: UTF8.self) }
+
+    /// By bytes: CR and LF together are one Character.
+    private static func escaped(_ text: String, isName: Bool = false) -> String {
         var bytes: [UInt8] = []
-        for byte in value.utf8 {
+        for byte in text.utf8 {
             switch byte {
-            case UInt8(ascii: "%"): bytes += "%25".utf8
-            case UInt8(ascii: "\n"): bytes += "%0A".utf8
+            case percent: bytes += "%25".utf8
+            case newline: bytes += "%0A".utf8
+            case blank where isName: bytes += "%20".utf8
             default: bytes.append(byte)
             }
         }
-        return String(decoding: bytes, as: UTF8.self)
+        return string(bytes[...])
     }
 
-    private static func unescaped(_ value: Substring) -> String {
-        guard value.utf8.contains(UInt8(ascii: "%")) else { return String(value) }
-        var bytes: [UInt8] = []
-        var rest = value.utf8
-        while let byte = rest.popFirst() {
-            guard byte == UInt8(ascii: "%") else {
-                bytes.append(byte)
-                continue
-            }
-            bytes.append(rest.starts(with: "0A".utf8) ? UInt8(ascii: "\n") : byte)
+    private static func unescaped(_ text: ArraySlice<UInt8>) -> String {
+        guard text.contains(percent) else { return string(text) }
+        var (bytes, rest): ([UInt8], _) = ([], text)
+        while let plain = take(upTo: percent, from: &rest) {
+            bytes += plain + [UInt8(string(rest.prefix(2)), radix: 16) ?? percent]
             rest = rest.dropFirst(2)
         }
-        return String(decoding: bytes, as: UTF8.self)
+        return string(bytes + rest)
     }
 }

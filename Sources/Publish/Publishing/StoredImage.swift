@@ -35,8 +35,7 @@ struct StoredImage: Sendable {
             manifestDigest: manifestDigest, configDigest: configDigest,
             createdAt: Timestamp.nanoseconds(config.created),
             byteCount: manifest.layers.reduce(0) { $0 + $1.size },
-            commit: config.config.labels["werf-project-repo-commit"] ?? "",
-            contentDigest: config.config.labels["werf-stage-content-digest"], diffIDs: config.diffIDs)
+            labels: config.config.labels.filter { StageLabel.isService($0.key) }, diffIDs: config.diffIDs)
     }
 
     func base(_ reference: ImageReference) -> BaseImage {

@@ -25,9 +25,7 @@ package struct TagClaims: StoreClaims {
         do {
             seen = try store.tags.look(at: tag, of: project)
         } catch StoreError.badName { return nil }
-        guard let seen, let summary = StageSummary(text: String(decoding: seen.contents, as: UTF8.self)) else {
-            return nil
-        }
+        guard let seen, let summary = StageSummary(seen.contents) else { return nil }
         let documents = [summary.manifestDigest, summary.configDigest].map(ItemName.blob)
         // Layers of a registry's stage are the registry's to keep.
         let isMemory = project.hasPrefix(RegistryImages.cachePrefix) && summary.boot == nil

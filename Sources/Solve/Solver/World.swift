@@ -14,14 +14,11 @@ package protocol ImageSource: Sendable {
 /// A stage in the repo, as its manifest and config say.
 package struct PublishedStage: Sendable {
     package let facts: StageFacts
-    /// Label `werf-stage-content-digest`; nil without it.
-    package let contentDigest: String?
     /// Its service labels (`StageLabel.isService`).
     package let labels: [String: String]
 
-    package init(facts: StageFacts, contentDigest: String?, labels: [String: String] = [:]) {
+    package init(facts: StageFacts, labels: [String: String] = [:]) {
         self.facts = facts
-        self.contentDigest = contentDigest
         self.labels = labels
     }
 

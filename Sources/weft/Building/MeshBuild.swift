@@ -184,6 +184,12 @@ struct MeshRepo: RejectingRepo {
 
     func tags() async throws -> [String] { try await repo.tags() }
     func describe(_ id: StageID) async throws -> PublishedStage? { try await repo.describe(id) }
+    func secondaryTags() async throws -> [[String]] { try await repo.secondaryTags() }
+    func inspect(_ id: StageID, in place: Int) async throws -> PublishedStage? { try await repo.inspect(id, in: place) }
+    func adopt(_ id: StageID, from place: Int, selection: Selection) async throws -> PublishedStage? {
+        try await repo.adopt(id, from: place, selection: selection)
+    }
+    func rejectBroken() async throws -> Bool { try await repo.rejectBroken() }
     func keep(_ images: [KeptImage]) async throws { try await repo.keep(images) }
     func reject(_ id: StageID, reason: String) async throws { try await repo.reject(id, reason: reason) }
     func sweep(_ records: any ListedLedger, after last: StageID?) async throws -> StageID? {

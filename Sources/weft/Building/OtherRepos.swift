@@ -15,10 +15,17 @@ struct OtherRepos {
     /// Nil without any.
     let caches: CacheRepos?
 
+    /// werf accepts it as a secondary repo, though it is the first one of every build with a registry.
+    private static let local = ":local"
+
     init(
         _ flags: RepoFlags, _ configuration: RegistryConfiguration, report: @escaping @Sendable (BuildEvent) -> Void
     ) throws {
-        secondaries = try Self.names(flags.secondaryRepo, "--secondary-repo", besides: flags.repo, report)
+        if flags.repo == Self.local, flags.secondaryRepo.contains(Self.local) {
+            report(.warning("--secondary-repo=\(Self.local) is the same as --repo and has no effect"))
+        }
+        secondaries = try Self.names(
+            flags.secondaryRepo.filter { $0 != Self.local }, "--secondary-repo", besides: flags.repo, report)
         let names = try Self.names(flags.cacheRepo, "--cache-repo", besides: flags.repo, report)
         caches =
             names.isEmpty
@@ -64,10 +71,11 @@ struct OtherRepos {
         return configuration
     }
 
-    /// `repo`, with the stages of the secondary repos.
-    func beside(_ repo: any AdoptingRepo, _ parts: NodeParts) -> any RejectingRepo {
-        guard !secondaries.isEmpty else { return repo }
-        let others = secondaries.map { SecondaryRepo($0, client: parts.client, store: parts.store) }
+    /// `repo`, with the stages of the secondary repos. As in werf, `:local` is the first of them.
+    func beside(_ repo: any AdoptingRepo, of project: String, _ parts: NodeParts) -> any RejectingRepo {
+        let local: [SecondaryRepo] = parts.isLocal ? [] : [.local(LocalImages(store: parts.store, project: project))]
+        let others = local + secondaries.map { SecondaryRepo($0, client: parts.client, store: parts.store) }
+        guard !others.isEmpty else { return repo }
         return RepoWithSecondaries(repo, others, now: NodeParts.now, report: parts.report)
     }
 }

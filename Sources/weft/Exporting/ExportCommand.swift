@@ -10,8 +10,9 @@ struct ExportCommand: AsyncParsableCommand {
         commandName: "export",
         abstract: "Build images if needed, and copy them to a registry or into files.",
         discussion: """
-            Labels that begin with "werf" are removed. When exporting several images, make each name unique with one \
-            of the placeholders %image%, %image_slug%, %image_safe_slug% and %image_content_based_tag%.
+            The label weft.input-record and labels that begin with "werf" are removed. When exporting several images, \
+            make each name unique with one of the placeholders \
+            %image%, %image_slug%, %image_safe_slug% and %image_content_based_tag%.
 
             EXAMPLES
               weft export backend --tag registry.example.com/shop/backend:1.2

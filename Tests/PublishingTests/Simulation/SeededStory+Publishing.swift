@@ -10,7 +10,14 @@ extension SeededStory {
         return try Simulation.run(seed: seed) { clock in await story.tell(seed: seed, clock) }
     }
 
-    /// The same with everything that can happen to nodes, links, clocks and disks.
+    /// Their inputs differ under the same digests; some write no records, and some ignore the cache.
+    static let publishingVariants = SeededStory { seed in
+        var random = SeededGenerator(seed: seed)
+        let scenario = VariantsScenario.drawn(&random)
+        return try Simulation.run(seed: seed) { clock in await scenario.run(seed: seed, clock) }
+    }
+
+    /// `publishing` with everything that can happen to nodes, links, clocks and disks.
     static let publishingInWildMesh = SeededStory { seed in
         var random = SeededGenerator(seed: seed)
         var story = WholeStory.drawn(&random, isWild: true)

@@ -81,7 +81,7 @@ struct SimulatedBuilder: Publisher {
         let bytes = name + [UInt8](repeating: 0, count: filler)
         let summary = StageSummary(
             manifestDigest: BlobDigest(of: bytes), configDigest: BlobDigest(of: name), createdAt: nil, byteCount: 1,
-            commit: "", contentDigest: nil, diffIDs: below + order.content.layers.map(\.diffID), boot: nil)
+            labels: order.labels, diffIDs: below + order.content.layers.map(\.diffID), boot: nil)
         return SimulatedRegistry.Image(
             summary: summary, manifestBytes: bytes, parent: order.parent, content: order.content)
     }

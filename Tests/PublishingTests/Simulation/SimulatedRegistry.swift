@@ -127,7 +127,7 @@ final class SimulatedRegistry: Sendable {
             case .recorded(let publication):
                 checkParents(publication, lists)
                 let rivals = lists[publication.id.digest, default: []].filter {
-                    $0.state.isUsable && parent($0) == parent(publication)
+                    $0.state.isUsable && parent($0) == parent(publication) && isRival($0, of: publication)
                 }
                 world.require(rivals.isEmpty, "\(publication.id) can be chosen beside \(rivals.map(\.id))")
                 lists[publication.id.digest, default: []].append(publication)
@@ -139,6 +139,17 @@ final class SimulatedRegistry: Sendable {
             case .forgotten(let id): lists[id.digest]?.removeAll { $0.id == id }
             }
         }
+    }
+
+    /// One winner for each context of a selection. A publisher without a record takes any stage that is there.
+    private func isRival(_ earlier: Publication, of publication: Publication) -> Bool {
+        guard let own = record(publication) else { return true }
+        guard let other = record(earlier) else { return false }
+        return other.inputs == own.inputs && other.supersedes ?? -1 >= own.supersedes ?? -1
+    }
+
+    private func record(_ publication: Publication) -> InputRecord? {
+        InputRecord(labels: image(publication.manifest)?.summary.labels ?? [:], of: publication.id.digest)
     }
 
     private func parent(_ publication: Publication) -> StageID? { image(publication.manifest)?.parent }

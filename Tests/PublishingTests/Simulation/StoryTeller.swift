@@ -11,7 +11,7 @@ enum StoryTeller {
             .dyingNodes, .checks,
         ],
         "Mesh": [inTurn(.wildMesh, .calmMesh, .wildMesh, .killedNode, .wildMesh, .awayClient)],
-        "Publishing": [.publishing, .publishingInWildMesh],
+        "Publishing": [.publishing, .publishingVariants, .publishingInWildMesh],
         "Great": [.greatMesh],
     ]
     /// Lines that say how far it is.

@@ -38,9 +38,9 @@ import Testing
                 let expected = repos.lazy.compactMap { tags in
                     // What was rejected here is not taken from elsewhere either.
                     let rejected = repos[0].filter { $0.hasSuffix("-rejected") }
-                    return TagListing(tags + rejected).choice(of: digest, notBefore: Int64(parent))
+                    return TagListing(tags + rejected).candidates(of: digest, notBefore: Int64(parent)).first
                 }.first
-                #expect(merged.choice(of: digest, notBefore: Int64(parent)) == expected, "\(repos) \(parent)")
+                #expect(merged.candidates(of: digest, notBefore: Int64(parent)).first == expected, "\(repos) \(parent)")
             }
         }
     }

@@ -13,17 +13,16 @@ import Testing
         listing.candidates(of: try digest(text), notBefore: notBefore).map(\.timestamp)
     }
 
-    @Test func `stages of a digest come oldest first, and the oldest is chosen`() throws {
+    @Test func `stages of a digest come oldest first`() throws {
         let listing = TagListing(["\(Self.a)-1700000000002", "\(Self.b)-1700000000000", "\(Self.a)-1700000000001"])
         #expect(try times(listing, Self.a) == [1_700_000_000_001, 1_700_000_000_002])
-        #expect(listing.choice(of: try digest(Self.a))?.timestamp == 1_700_000_000_001)
         #expect(listing.stageCount == 3)
     }
 
     @Test func `none is older than its parent; an equal time is allowed`() throws {
         let listing = TagListing(["\(Self.a)-1700000000001", "\(Self.a)-1700000000002", "\(Self.a)-1700000000003"])
         #expect(try times(listing, Self.a, notBefore: 1_700_000_000_002) == [1_700_000_000_002, 1_700_000_000_003])
-        #expect(listing.choice(of: try digest(Self.a), notBefore: 1_700_000_000_004) == nil)
+        #expect(try times(listing, Self.a, notBefore: 1_700_000_000_004).isEmpty)
     }
 
     @Test func `a rejected stage is not chosen, wherever its mark stands in the listing`() throws {

@@ -53,11 +53,6 @@ package struct TagListing: Sendable {
 
     package func isRejected(_ id: StageID) -> Bool { rejected[id.digest]?.contains(id.timestamp) ?? false }
 
-    /// werf's rule for stages without git mappings: the oldest (Publishing.md#choosing-a-stage).
-    package func choice(of digest: StageDigest, notBefore parent: Int64 = 0) -> StageID? {
-        candidates(of: digest, notBefore: parent).first
-    }
-
     /// The greatest timestamp ever given for `digest`, rejected ones included; nil when there is none.
     package func greatestTimestamp(of digest: StageDigest) -> Int64? {
         let given = published[digest]?.last

@@ -1,0 +1,27 @@
+// A stage that was chosen in a secondary repo, and the second choice before it gets its tag in the build's own.
+import Digests
+import Reports
+import Solver
+import Stages
+
+struct Adoption: Sendable {
+    let id: StageID
+    let summary: StageSummary
+    let selection: Selection
+    /// What the own repo had when the stage was chosen: none of that was preferred.
+    let listed: TagListing
+
+    /// False when the selection prefers one of `candidates` that was published since. Such a one counts as current if it
+    /// has no record: the stage is built then, and its publication checks the commit.
+    func isStillChosen(beside candidates: [StageID], reading read: @escaping StageSearch.Read) async throws -> Bool {
+        var search = StageSearch(selection, among: candidates.filter { !listed.contains($0) })
+        search.add(summary.published(id, repo: "", isRemote: false, added: nil), repo: 1)
+        return try await search.next(reading: read)?.id == id
+    }
+
+    /// `stage` is what the own repo has under the tag; nil unless it is this image. Two repos can give one tag to
+    /// different variants.
+    func accepted(_ stage: PublishedStage?) -> PublishedStage? {
+        stage?.facts.imageID == summary.configDigest ? stage : nil
+    }
+}

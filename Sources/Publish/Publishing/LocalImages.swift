@@ -1,0 +1,83 @@
+// The images of a local repo, read from the store.
+package import BlobStore
+package import Digests
+import Fetching
+package import Images
+package import Stages
+import Synchronization
+
+/// The images of a local repo, as bases and for commands that use them.
+package struct LocalImages: PublishedLayers, OwnStages {
+    private let store: Store
+    private let project: String
+    private let known = KnownStages()
+    package var isLocal: Bool { true }
+
+    package init(store: Store, project: String) {
+        self.store = store
+        self.project = project
+    }
+
+    /// Nil when the stage is not there, or a document or layer of it is gone.
+    func summary(_ id: StageID) throws -> StageSummary? {
+        guard let summary = try store.tags.read(id.description, of: project).flatMap(StageSummary.init),
+            store.blobs.contains(summary.manifestDigest), store.blobs.contains(summary.configDigest),
+            summary.diffIDs.allSatisfy({ store.layers.contains($0, seenIn: summary.boot) })
+        else { return nil }
+        return summary
+    }
+
+    /// The same with its labels, which the config has where the tag's file has not.
+    func labeledSummary(_ id: StageID) throws -> StageSummary? {
+        guard let summary = try summary(id) else { return nil }
+        guard summary.labels == nil else { return summary }
+        do {
+            return try stored(id)?.summary
+        } catch StoreError.corrupt { return nil }
+    }
+
+    func tags() throws -> [String] { try store.tags.list(project) }
+
+    private func stored(_ id: StageID) throws -> StoredImage? {
+        guard let summary = try summary(id) else { return nil }
+        return try known.image(id, else: StoredImage.read(summary.manifestDigest, from: store.blobs))
+    }
+
+    package func image(of stage: StageID) async throws -> BaseImage {
+        guard let image = try stored(stage), let reference = ImageReference(try repository(), tag: stage.description)
+        else { throw PublishingError("the stage \(stage) is missing from \(store.root): build again") }
+        return image.base(reference)
+    }
+
+    package func image(named name: String) async throws -> BaseImage? {
+        guard name.hasPrefix(project + ":"), let id = StageID(tag: name.dropFirst(project.count + 1)) else {
+            return nil
+        }
+        return try await image(of: id)
+    }
+
+    package func stage(_ reference: ImageReference) -> StageID? {
+        guard let own = try? repository(), reference.repository == own else { return nil }
+        return reference.tag.flatMap { StageID(tag: $0) }
+    }
+
+    private func repository() throws -> RepositoryName { try RepositoryName("\(RepositoryName.localStore)/\(project)") }
+}
+
+/// The stages that were read: what a stage is never changes, and a chain of stages asks for its parents again and again.
+private final class KnownStages: Sendable {
+    private let images = Mutex<[StageID: StoredImage]>([:])
+
+    /// Stages of which the documents are kept; each is some kilobytes.
+    private static let countMax = 4_096
+
+    func image(_ id: StageID, else read: @autoclosure () throws -> StoredImage?) rethrows -> StoredImage? {
+        if let image = images.withLock({ $0[id] }) { return image }
+        guard let image = try read() else { return nil }
+        images.withLock { images in
+            if images.count >= Self.countMax { images.removeAll() }
+            images[id] = image
+        }
+        return image
+    }
+}

@@ -1,0 +1,60 @@
+// Applies a `Selection` to one repo: reads the candidates and checks the commits that the rule asks about.
+import Digests
+import Solver
+import Stages
+import Tasks
+
+struct StageSearch {
+    /// Nil for a stage that is gone or broken.
+    typealias Read = @Sendable (StageID) async throws -> PublishedStage?
+
+    private let selection: Selection
+    private let isCurrent: @Sendable (String) async -> Bool
+    private var candidates: [Candidate]
+    private var stages: [StageID: PublishedStage] = [:]
+    private var commits: [String: Bool] = [:]
+
+    /// Candidates that are read at once.
+    private static let readAtOnce = 8
+
+    init(
+        _ selection: Selection, among ids: [StageID],
+        isCurrent: @escaping @Sendable (String) async -> Bool = { _ in true }
+    ) {
+        self.selection = selection
+        self.isCurrent = isCurrent
+        candidates = ids.map { Candidate(id: $0) }
+    }
+
+    init(_ order: PublishOrder, among ids: [StageID]) {
+        self.init(order.selection, among: ids, isCurrent: order.isCurrent)
+    }
+
+    /// Adds a stage that needs no reading.
+    mutating func add(_ stage: PublishedStage, repo: Int = 0) {
+        stages[stage.id] = stage
+        candidates.removeAll { $0.id == stage.id }
+        candidates.append(Candidate(id: stage.id, repo: repo, state: .read(labels: stage.labels)))
+    }
+
+    /// The chosen stage. Each call leaves out what earlier calls gave; no candidate is read twice.
+    mutating func next(reading read: @escaping Read) async throws -> PublishedStage? {
+        while true {
+            switch selection.choose(among: candidates, isCurrent: { commits[$0] }) {
+            case .none: return nil
+            case .stage(let id):
+                candidates.removeAll { $0.id == id }
+                return stages[id]
+            case .verify(_, let commit): commits[commit] = await isCurrent(commit)
+            case .read(let ids):
+                for (id, stage) in zip(ids, try await mapBounded(ids, atOnce: Self.readAtOnce, read)) {
+                    stages[id] = stage
+                }
+                let asked = Set(ids)
+                for index in candidates.indices where asked.contains(candidates[index].id) {
+                    candidates[index].state = stages[candidates[index].id].map { .read(labels: $0.labels) } ?? .unusable
+                }
+            }
+        }
+    }
+}
