@@ -76,7 +76,7 @@ struct MessageDrawing {
     }
 
     mutating func change() -> ConfigChange {
-        switch random.below(15) {
+        switch random.below(21) {
         case 0: .environment(name: text(), value: text())
         case 1: .label(name: text(), value: text())
         case 2: .command(list { $0.text() })
@@ -91,6 +91,12 @@ struct MessageDrawing {
         case 11: .onBuild(text())
         case 12: .clearOnBuild
         case 13: .author(text())
+        case 14: .removeEnvironment(list { $0.text() })
+        case 15: .removeLabels(list { $0.text() })
+        case 16: .removeVolumes(list { $0.text() })
+        case 17: .clearExposedPorts
+        case 18: .clearHistory
+        case 19: .created(text())
         default: .history(createdBy: text(), isEmptyLayer: flag())
         }
     }

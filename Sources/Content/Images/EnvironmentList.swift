@@ -22,7 +22,7 @@ package struct EnvironmentList: Sendable, ExpressibleByArrayLiteral {
             }
         }
         set {
-            guard let newValue else { return remove(name) }
+            guard let newValue else { return remove([name]) }
             let entry = name + "=" + newValue
             if let index = places[name[...]] {
                 entries[index] = entry
@@ -41,9 +41,9 @@ package struct EnvironmentList: Sendable, ExpressibleByArrayLiteral {
         }
     }
 
-    private mutating func remove(_ name: String) {
-        guard places[name[...]] != nil else { return }
-        entries.removeAll { Self.name(of: $0) == name[...] }
+    package mutating func remove(_ names: Set<String>) {
+        guard names.contains(where: { places[$0[...]] != nil }) else { return }
+        entries.removeAll { names.contains(String(Self.name(of: $0))) }
         indexPlaces()
     }
 

@@ -17,14 +17,18 @@ struct ImageDraft: Sendable {
         let byteCount: Int64?
     }
 
-    /// `created` stamps the image and its history, in RFC 3339.
+    /// `created` (RFC 3339) stamps the history, and the image unless a change gives it another time.
     init(_ order: PublishOrder, root: BaseImage?, platform: Platform, created: String) {
         var config = root?.config ?? ImageConfig(platform: platform)
+        config.created = created
         for change in order.content.changes { change.apply(to: &config, created: created) }
+        // Buildah refuses a history that lists only some layers, as one would that begins after `clearHistory`.
+        if let below = root?.config, below.history.isEmpty, !config.history.isEmpty {
+            config.history.insert(contentsOf: below.diffIDs.map { _ in HistoryEntry(created: below.created) }, at: 0)
+        }
         for (name, value) in order.labels { config.config.labels[name] = value }
         // A parent that came with the base is not this stage's.
         if order.parent == nil { config.config.labels["werf.io/parent-stage-id"] = nil }
-        config.created = created
         var layers: [DraftLayer] = []
         if let root {
             for (descriptor, diffID) in zip(root.manifest.layers, root.config.diffIDs) {

@@ -1,4 +1,4 @@
-// One change of an image's configuration, as a Dockerfile instruction makes it.
+// One change of an image's configuration, as a Dockerfile instruction or `imageSpec` makes it.
 package import Images
 
 package enum ConfigChange: Hashable, Sendable {
@@ -20,6 +20,13 @@ package enum ConfigChange: Hashable, Sendable {
     case author(String)
     /// A line of the image's history: who made the layer, and whether there is one.
     case history(createdBy: String, isEmptyLayer: Bool)
+    case removeEnvironment([String])
+    case removeLabels([String])
+    case removeVolumes([String])
+    case clearExposedPorts
+    case clearHistory
+    /// The image's time in place of that of its publication: RFC 3339, or empty for none.
+    case created(String)
 
     /// Applies the change; `created` (RFC 3339) stamps history entries.
     package func apply(to image: inout ImageConfig, created: String?) {
@@ -43,6 +50,12 @@ package enum ConfigChange: Hashable, Sendable {
         case .history(let createdBy, let isEmptyLayer):
             image.history.append(
                 HistoryEntry(created: created, createdBy: createdBy, comment: "weft", isEmptyLayer: isEmptyLayer))
+        case .removeEnvironment(let names): image.config.environment.remove(Set(names))
+        case .removeLabels(let names): for name in names { image.config.labels[name] = nil }
+        case .removeVolumes(let volumes): image.config.volumes.subtract(volumes)
+        case .clearExposedPorts: image.config.exposedPorts = []
+        case .clearHistory: image.history = []
+        case .created(let time): image.created = time.isEmpty ? nil : time
         }
     }
 }

@@ -28,6 +28,12 @@ extension ConfigChange: Message {
                 fields.text(1, createdBy)
                 fields.flag(2, isEmptyLayer)
             }
+        case .removeEnvironment(let names): fields.group(16) { $0.texts(1, names) }
+        case .removeLabels(let names): fields.group(17) { $0.texts(1, names) }
+        case .removeVolumes(let paths): fields.group(18) { $0.texts(1, paths) }
+        case .clearExposedPorts: fields.group(19) { _ in }
+        case .clearHistory: fields.group(20) { _ in }
+        case .created(let time): fields.text(21, present: time)
         }
     }
 
@@ -65,6 +71,19 @@ extension ConfigChange: Message {
                 .history(
                     createdBy: try fields.text(1, "createdBy"), isEmptyLayer: try fields.flag(2, "isEmptyLayer"))
             }
+        default: try Self.ofImageSpec(&fields)
+        }
+    }
+
+    /// No step runs on these changes, so no node gets them. One that did not know them would reject the message.
+    private static func ofImageSpec(_ fields: inout FieldReader) throws(MessageError) -> ConfigChange {
+        switch try fields.caseTag() {
+        case 16: .removeEnvironment(try fields.words(16, "removeEnvironment"))
+        case 17: .removeLabels(try fields.words(17, "removeLabels"))
+        case 18: .removeVolumes(try fields.words(18, "removeVolumes"))
+        case 19: try fields.group(19, "clearExposedPorts") { _ in .clearExposedPorts }
+        case 20: try fields.group(20, "clearHistory") { _ in .clearHistory }
+        case 21: .created(try fields.text(21, "created"))
         case let tag: throw MessageError("", .unknownCase(tag))
         }
     }
