@@ -36,7 +36,8 @@ let modules: [Target] = [
     // Actors: the machines, running. They ask for the world through protocols.
     module("Tasks", in: .base),
     module(
-        "Solver", in: .solve, uses: ["Digests", "Membership", "Projects", "Reports", "Scheduling", "Stages", "Tasks"]),
+        "Solver", in: .solve,
+        uses: ["Digests", "Images", "Membership", "Projects", "Reports", "Scheduling", "Stages", "Tasks"]),
     module(
         "Mesh", in: .mesh,
         uses: [
@@ -191,7 +192,7 @@ let modules: [Target] = [
         of: "Ledgers",
         with: ["Digests", "Etcd", "EtcdTesting", "LedgerTesting", "MeshSimulation", "Settings", .system]),
     tests(of: "DockerfileFrontend", with: ["Dockerfiles", "Sandbox"]),
-    tests(of: "Executor", with: ["Linux", "Sandbox"]),
+    tests(of: "Executor", with: ["Linux", "Sandbox", "Stages"]),
     tests(
         of: "Locks",
         with: ["Digests", "HTTPMessages", "LinkTesting", "TLS", "Transport", .httpTypes, .logging]),

@@ -85,6 +85,21 @@ import Testing
         #expect(try run("RUN --network=host x", network: "none")?.network == .host)
     }
 
+    @Test func `the host's network is asked for by the step, or else by werf.yaml`() throws {
+        #expect(try run("RUN x")?.wantsHostNetwork == false)
+        #expect(try run("RUN --network=host x\nRUN y")?.wantsHostNetwork == false)
+        #expect(try run("RUN --network=host x")?.wantsHostNetwork == true)
+        #expect(try run("RUN x", network: "host")?.wantsHostNetwork == true)
+        #expect(try run("RUN --network=none x", network: "host")?.wantsHostNetwork == false)
+    }
+
+    @Test func `a trigger gets the host's network only when the project wrote it`() throws {
+        let own = try lower(recipe("FROM base AS a\nONBUILD RUN --network=host x\nFROM a\n"))
+        #expect(own.runs().map(\.wantsHostNetwork) == [true])
+        let image = try base("base") { $0.config.onBuild = ["RUN --network=host x"] }
+        #expect(try lower(recipe("FROM base\n"), bases: ["base": image]).runs().map(\.wantsHostNetwork) == [false])
+    }
+
     @Test func `user, directory and hosts`() throws {
         let text = "FROM base\nUSER me:us\nWORKDIR /a//b/\nRUN x\n"
         let work = try lower(recipe(text, addHost: ["h:1.2.3.4"])).runs()[0]

@@ -59,6 +59,28 @@ import Testing
         #expect(try busy(Drawn.card, for: "") == ["\(Drawn.card.running + Drawn.card.waiting)"])
     }
 
+    @Test(arguments: [(1, "node 1...1, own 2...2"), (2, "node 1...2, own none")])
+    func `leave to the client only the work that is too new for them`(version: UInt32, expected: String) throws {
+        let card = NodeCard(
+            name: "right", version: "1", zone: "", peerAddress: "right:7", registryAddress: "", slots: 4, transfers: 1,
+            memoryBytes: nil, isDraining: false, running: 0, waiting: 0)
+        let told = try `Calls between nodes`.tell(rightProtocols: 1...version, rightCard: card) { pair, clock, diary in
+            let join = [PeerAddress(host: "right", port: 7)]
+            let nodes = MeshNodes(MadeLinks(system: pair.left), join: join, buildClass: "") {
+                try await clock.sleep(for: $0)
+            }
+            func here(_ run: Int) -> NodeArrival {
+                NodeArrival(id: .init(0), name: "", capacity: .init(run: run, transfer: 1), worker: NoWorker())
+            }
+            nodes.whenAlone((alone: here(2), withOthers: here(0)))
+            for node in await nodes.start({ _ in NoWorker() }) {
+                let own = nodes.own.flatMap { $0.capacity.run > 0 ? "\($0.capacity.versions)" : nil }
+                diary.write("node \(node.capacity.versions), own \(own ?? "none")")
+            }
+        }
+        #expect(told.lines == [expected])
+    }
+
     /// Of a class whose stages need much memory few fit beside each other: others may have the rest of the slots.
     @Test func `leave a class its slots while others are free`() throws {
         for (running, waiting, busy) in [(5, 0, 0), (6, 0, 0), (7, 0, 1), (8, 3, 5)] {

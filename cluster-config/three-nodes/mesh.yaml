@@ -17,5 +17,5 @@ class: default
 
 # Whether this host builds stages itself.
 work:
-  # auto: only while no node accepts work; always: as an additional node; never.
+  # auto: only for work that no node accepts; always: as an additional node; never.
   here: auto

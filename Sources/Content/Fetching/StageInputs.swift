@@ -9,11 +9,6 @@ package protocol StageInputs: Sendable {
     func file(_ remote: RemoteFile, of stage: StageIndex, into directory: FilePath) async throws -> FetchedFile
     /// The bytes of a secret; nil when the image has none with that id.
     func secret(_ id: String, of stage: StageIndex) throws -> [UInt8]?
-    /// Whether the step, or all of its image, is to have the network of the host that builds it.
-    func wantsHostNetwork(_ step: StageTitle, of stage: StageIndex) -> Bool
-}
-
-extension StageInputs {
-    /// Of who sends stages to others it is no matter what he wants.
-    package func wantsHostNetwork(_ step: StageTitle, of stage: StageIndex) -> Bool { false }
+    /// Names what `patterns` take of the context of the stage's image, for step keys.
+    func contextName(of stage: StageIndex, _ patterns: [String]) throws -> String
 }

@@ -33,7 +33,7 @@ extension NodeRunner {
         // The last words of a step that was stopped say where it hung.
         defer { lines.finish() }
         // Last: mounts may wait for other steps.
-        request.network = try await network(for: work, order)
+        request.network = try await network(for: work)
         let outcome = try await watched(place) { [request] in
             try await runtime.run(request) { kind, bytes in lines.append(bytes, isError: kind.isError) }
         }
@@ -41,20 +41,19 @@ extension NodeRunner {
         try check(outcome, work, order)
     }
 
-    private func network(for work: RunWork, _ order: StageOrder) async throws -> RunRequest.Network {
+    private func network(for work: RunWork) async throws -> RunRequest.Network {
         guard work.network != .none else { return .none }
         switch policy.network {
         case .host: return .host
         case .none: return .none
         case .own(let pool): return .nat(try await pool.take())
-        case .ownOrHost: return try await ownNetworks(for: work, order)?.take() ?? .host
+        case .ownOrHost: return try await ownNetworks(for: work)?.take() ?? .host
         }
     }
 
     /// Nil for a step that has none of those.
-    func ownNetworks(for work: RunWork, _ order: StageOrder) -> BuildNetworks? {
-        guard work.network != .none, case .ownOrHost(let networks) = policy.network,
-            !inputs.wantsHostNetwork(order.title, of: order.stage),
+    func ownNetworks(for work: RunWork) -> BuildNetworks? {
+        guard work.network != .none, case .ownOrHost(let networks) = policy.network, !work.wantsHostNetwork,
             !networks.mustShare(with: work.environment + work.proxies)
         else { return nil }
         return networks

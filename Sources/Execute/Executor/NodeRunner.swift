@@ -4,9 +4,7 @@ package import Digests
 import Dockerfiles
 package import Fetching
 import Images
-import Layers
 package import Linux
-import Mesh
 package import Reports
 import Sandbox
 package import Solver
@@ -61,31 +59,41 @@ package struct NodeRunner: StageRunner {
     @concurrent package func run(
         _ order: StageOrder, report: @escaping @Sendable (BuildEvent) -> Void
     ) async throws -> StageResult {
-        let clock = ContinuousClock()
-        let start = clock.now
-        let step: RememberedStep
-        let pulledFrom: BaseSource?
+        let keys = await keys(of: order)
+        if let result = await cached(keys, peers: nil) { return result }
+        return try await execute(order, keys, peers: nil, report: report)
+    }
+
+    /// Runs a step that `cached` did not find, and keeps its result.
+    @concurrent package func execute(
+        _ order: StageOrder, _ keys: StepKeys, peers: (any PeerStepCaches)?,
+        report: @escaping @Sendable (BuildEvent) -> Void
+    ) async throws -> StageResult {
+        let start = ContinuousClock.now
+        let made: Made
         do {
-            (step, pulledFrom) = try await withTaskExecutorPreference(threads) { try await make(order, report: report) }
+            made = try await withTaskExecutorPreference(threads) { try await make(order, keys, peers, report: report) }
         } catch  where !(error is CancellationError) {
             // With one host there is nobody to make a lost layer again.
             if error is any MissedLayer { throw error }
             let text = order.title.place.isEmpty ? "\(error)" : "\(order.title.place): \(error)"
             throw StageTrouble(error, text) ?? BuildingError(text)
         }
-        let statement = order.digest.flatMap { memory.statement(of: step, as: $0, by: scope) }
-        if order.isRemembered, let digest = order.digest {
-            try memory.remember(StatedStep(step, statement), as: digest, by: scope)
-        }
+        try memory.keep(made.step, as: keys.keys, by: scope)
         return StageResult(
-            layer: step.layer, pulledFrom: pulledFrom, duration: start.duration(to: clock.now), statement: statement)
+            layer: made.step.layer, pulledFrom: made.pulledFrom, duration: start.duration(to: .now),
+            statement: order.digest.flatMap { memory.statement(of: made.step, as: $0, by: scope) },
+            isCached: made.isCached)
     }
 
+    private typealias Made = (step: RememberedStep, isCached: Bool, pulledFrom: BaseSource?)
+
     private func make(
-        _ order: StageOrder, report: @escaping @Sendable (BuildEvent) -> Void
-    ) async throws -> (RememberedStep, pulledFrom: BaseSource?) {
+        _ order: StageOrder, _ keys: StepKeys, _ peers: (any PeerStepCaches)?,
+        report: @escaping @Sendable (BuildEvent) -> Void
+    ) async throws -> Made {
         // Made while the layers are fetched and mounted.
-        if case .run(let work) = order.work { ownNetworks(for: work, order)?.prepare() }
+        if case .run(let work) = order.work { ownNetworks(for: work)?.prepare() }
         let supplied = order.work.needsNothingBelow ? nil : try await supply.layers(of: order.parent, report: report)
         guard supplied?.diffIDs.count ?? 0 < Manifest.layersMax else {
             throw BuildingError(
@@ -108,9 +116,8 @@ package struct NodeRunner: StageRunner {
             try await fill(merged, order, place, report: report)
         }
         let base: StepBase = supplied.map { .chain(.chain($0.diffIDs)) } ?? .anything
-        let step = RememberedStep(
-            layer: try keep(place), on: base, reading: order.sourceChains ?? [])
-        return (step, supplied?.pulledFrom)
+        let (step, isCached) = try await result(in: place, on: base, keys, peers)
+        return (step, isCached, supplied?.pulledFrom)
     }
 
     private func fill(
@@ -124,14 +131,6 @@ package struct NodeRunner: StageRunner {
         case .config, .base, .collect:
             throw BuildingError("stage \(order.title) has nothing to run")
         }
-    }
-
-    /// Names the difference and takes it into the store; nil when no file changed.
-    private func keep(_ place: StagePlace) throws -> LayerName? {
-        let summary = try LayerWriter(times: .kept) { try Task.checkCancellation() }.summarize(place.upper)
-        guard !summary.isEmpty else { return nil }
-        try store.layers.adopt(place.path, summary)
-        return LayerName(diffID: summary.diffID, byteCount: summary.byteCount)
     }
 
     /// The files behind a source, as a directory of this host that lives as long as `place`. Those of a stage have the

@@ -3,10 +3,16 @@ package import Digests
 package import Stages
 
 /// `layer DIFFID BYTES BASE SOURCE…` or `empty BASE SOURCE…`; the store checks that the bytes are whole. BASE is `any`,
-/// `none` or the chain's digest, a SOURCE one of the last two. A record of another form is of no use.
+/// `none` or the chain's digest, a SOURCE one of the last two. `refreshed MILLISECONDS` may stand in front. A record of
+/// another form is of no use.
 extension RememberedStep {
     init?(record: [UInt8]) {
         var words = String(decoding: record, as: UTF8.self).split(separator: " ")[...]
+        var refreshedAt: Int64 = 0
+        if words.first == "refreshed" {
+            guard let time = words.dropFirst().first.flatMap({ Int64($0) }) else { return nil }
+            (refreshedAt, words) = (time, words.dropFirst(2))
+        }
         var layer: LayerName?
         switch words.popFirst() {
         case "empty": break
@@ -23,7 +29,7 @@ extension RememberedStep {
             guard case .chain(let chain) = Self.base(word) else { return nil }
             sources.append(chain)
         }
-        self.init(layer: layer, on: base, reading: sources)
+        self.init(layer: layer, on: base, reading: sources, refreshedAt: refreshedAt)
     }
 
     /// The layer that a step's record names, for those who clean the store; nil for a record of another form, which is
@@ -49,7 +55,8 @@ extension RememberedStep {
             case .chain(let chain): Self.word(chain)
             }
         let first = layer.map { "layer \($0.diffID) \($0.byteCount)" } ?? "empty"
-        return Array(([first, below] + sources.map(Self.word)).joined(separator: " ").utf8)
+        let refreshed = refreshedAt == 0 ? [] : ["refreshed \(refreshedAt)"]
+        return Array((refreshed + [first, below] + sources.map(Self.word)).joined(separator: " ").utf8)
     }
 }
 

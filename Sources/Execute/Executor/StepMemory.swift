@@ -46,6 +46,22 @@ package struct StepMemory: Sendable {
         witness?.statement(of: step, as: digest, for: scope.buildClass)
     }
 
+    /// Whether this node itself stands for the result, and for the class of `scope`.
+    func isOwn(_ stated: StatedStep, as digest: StageDigest, by scope: StepScope) -> Bool {
+        guard witness != nil else { return true }
+        guard let theirs = stated.statement, let own = statement(of: stated.step, as: digest, by: scope) else {
+            return false
+        }
+        return theirs.certificate == own.certificate && theirs.buildClass == own.buildClass
+    }
+
+    /// Keeps a result that this node stands for under each of `keys`.
+    func keep(_ step: RememberedStep, as keys: [StageDigest], by scope: StepScope) throws {
+        for key in keys {
+            try remember(StatedStep(step, statement(of: step, as: key, by: scope)), as: key, by: scope)
+        }
+    }
+
     /// Keeps what this node or another made for a build of `scope`, and whose layer is here.
     package func remember(_ stated: StatedStep, as digest: StageDigest, by scope: StepScope) throws {
         try store.steps.write(scope.key(of: digest), stated.record)

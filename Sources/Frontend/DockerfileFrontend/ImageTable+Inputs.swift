@@ -8,6 +8,10 @@ extension ImageTable: StageInputs {
         try context(of: stage.image).write(patterns, into: directory)
     }
 
+    package func contextName(of stage: StageIndex, _ patterns: [String]) throws -> String {
+        try context(of: stage.image).contentName(patterns: patterns)
+    }
+
     package func file(
         _ remote: RemoteFile, of stage: StageIndex, into directory: FilePath
     ) async throws -> FetchedFile {

@@ -19,8 +19,8 @@ extension DockerfileLowering {
         // As it was written: werf's digests have the keyword's case.
         let keyword = String(located.original.prefix { !$0.isWhitespace })
         let isStaged = recipe.image.staged
-        let origins = isStaged ? nil : self.origins(made, walk)
-        let rule = try origins.map { try stepRule(made.work, $0, located.location) } ?? stagedRule(keyword, names, walk)
+        let origins = self.origins(made, walk)
+        let rule = isStaged ? stagedRule(keyword, names, walk) : try stepRule(made.work, origins, located.location)
         put(
             Stage(
                 title: title(walk, keyword.uppercased(), located.original, located.location),
@@ -49,10 +49,13 @@ extension DockerfileLowering {
             base: isFirst ? walk.base : nil)
     }
 
+    /// A stage of a staged image has content keys only, whose layers the executor fills in.
     func origins(_ made: Made, _ walk: Walk) -> StepOrigins {
-        StepOrigins(
-            platform: recipe.platformInDigests, below: made.work.needsNothingBelow ? [] : contentWords(walk.last),
-            sources: Dictionary(made.sources.map { ($0, contentWords($0)) }) { first, _ in first })
+        let (platform, salt) = (recipe.platformInDigests, StepOrigins.salt(cacheVersion: recipe.image.cacheVersion))
+        guard !recipe.image.staged else { return StepOrigins(platform: platform, below: [], sources: [:], salt: salt) }
+        return StepOrigins(
+            platform: platform, below: made.work.needsNothingBelow ? [] : contentWords(walk.last),
+            sources: Dictionary(made.sources.map { ($0, contentWords($0)) }) { first, _ in first }, salt: salt)
     }
 
     func stepRule(_ work: StageWork, _ origins: StepOrigins, _ location: SourceLocation) throws -> NameRule {

@@ -29,7 +29,7 @@ extension DockerfileLowering {
         let work = RunWork(
             arguments: arguments, environment: walk.scope.variables.entries, proxies: proxies(walk),
             workingDirectory: walk.scope.workingDirectory, user: walk.scope.config.user, mounts: mounts,
-            network: network(run),
+            network: network(run), wantsHostNetwork: wantsHostNetwork(run, located, walk),
             hosts: recipe.image.addHost, script: executable.map { Array($0.chompedContent.utf8) },
             scriptName: executable?.name)
         return Made(work: .run(work), sources: sources, history: "RUN " + arguments.joined(separator: " "))
@@ -74,6 +74,13 @@ extension DockerfileLowering {
         case .host: .host
         case .standard: recipe.image.network == "none" ? .none : .host
         }
+    }
+
+    /// What RUN says goes before the image's `network`. A trigger of a registry's image, which stands at its FROM, has no
+    /// say: the project did not write it.
+    private func wantsHostNetwork(_ run: RunInstruction, _ located: LocatedInstruction, _ walk: Walk) -> Bool {
+        let isOwn = located.location != recipe.dockerfile.stages[walk.index].location
+        return isOwn && run.network != .standard ? run.network == .host : recipe.image.network == "host"
     }
 
     /// Proxy settings given as arguments reach a process without being declared, and stay out of names. Each has two

@@ -132,11 +132,15 @@ package struct DockerfileLowering {
         index.flatMap { contents[$0.number] }
     }
 
-    /// The digests that together name the files of `index`: that of a linked copy says nothing of what is below it.
+    /// The digests that together name the files of `index`: that of a linked copy says nothing of what is below it. A
+    /// base counts by its layers: its manifest differs with each publication, and its config reaches a step in the work.
     func contentWords(_ index: StageIndex?) -> [NameWord] {
         var words: [NameWord] = []
         var current = below(index)
         while let stage = current {
+            if case .base(let base) = stages[stage.number].work {
+                return words + [StepOrigins.word(for: .chain(base.config.diffIDs))]
+            }
             words.append(.digest(stage))
             guard independent.contains(stage) else { return words }
             current = below(stages[stage.number].parent)

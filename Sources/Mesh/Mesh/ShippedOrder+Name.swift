@@ -11,7 +11,9 @@ extension ShippedOrder {
         guard order.isRemembered, let digest = order.digest else { return nil }
         guard let origins = order.origins else { return "the request lacks the inputs of its digest" }
         do {
-            guard let actual = try name(by: origins) else { return "the request's digest has unknown inputs" }
+            guard let actual = try order.key(by: origins, files: name) else {
+                return "the request's digest has unknown inputs"
+            }
             return actual == digest ? nil : "its digest is \(digest), but its inputs hash to \(actual)"
         } catch { return "\(error)" }
     }
@@ -20,21 +22,12 @@ extension ShippedOrder {
     /// werf says, and nothing of the bytes below. So nodes keep the result, give it to each other, and make it once for all
     /// builds. The same order where it has such a name, can't have one, or is to have none.
     package var findable: ShippedOrder {
-        guard !order.isRemembered, order.digest != nil, order.awaited.isEmpty, !order.work.readsAddresses,
-            let origins = order.contentOrigins,
-            let digest = try? name(by: origins)
+        guard !order.isRemembered, order.digest != nil, let origins = order.contentOrigins,
+            let digest = try? order.key(by: origins, files: name)
         else { return self }
-        return replacing(
-            StageOrder(
-                stage: order.stage, title: order.title, digest: digest, work: order.work, parent: order.parent,
-                sources: order.sources, isRemembered: true, origins: origins, holders: order.holders))
-    }
-
-    private func name(by origins: StepOrigins) throws -> StageDigest? {
-        let rule = try StepNames.rule(of: order.work, origins, files: name)
-        var namer = Namer()
-        guard case .named(_, let digest)? = namer.step(.added(order.stage, rule)).first else { return nil }
-        return digest
+        var keyed = order
+        (keyed.digest, keyed.isRemembered, keyed.origins) = (digest, true, origins)
+        return replacing(keyed)
     }
 
     private struct MissingContext: Error, CustomStringConvertible {
@@ -51,22 +44,10 @@ extension ShippedOrder {
     }
 }
 
-extension StageOrder {
-    /// Nil when the layers of something that it looks at are not told.
-    fileprivate var contentOrigins: StepOrigins? {
-        var chains: [StageIndex: BlobDigest?] = [:]
-        for (stage, content) in sources {
-            guard let chain = content.layerChain else { return nil }
-            chains[stage] = .some(chain)
-        }
-        guard !work.needsNothingBelow else {
-            return StepOrigins(platform: origins?.platform, below: nil, sources: chains)
-        }
-        return parent.layerChain.map { StepOrigins(platform: origins?.platform, below: .some($0), sources: chains) }
+extension ShippedOrder {
+    /// Nil for what no other build could use, and for what must not take another build's result.
+    package var want: ClaimWant? {
+        guard order.isRemembered, !order.ignoresCache, let digest = order.digest else { return nil }
+        return ClaimWant(key: ClaimKey(buildClass: buildClass, digest: digest), build: build)
     }
-}
-
-extension StageWork {
-    /// It fetches what an address holds, whatever that is by then.
-    fileprivate var readsAddresses: Bool { remoteFiles.contains { $0.content == nil } }
 }

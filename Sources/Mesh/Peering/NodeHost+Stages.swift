@@ -65,16 +65,33 @@ extension NodeHost {
             return .refused(reason: "\(facts.name) has less than \(facts.reserveBytes) bytes of free disk space")
         }
         guard !isDraining.withLock({ $0 }) else { return .refused(reason: "\(facts.name) is draining") }
-        guard let claims = surroundings.claims, let want = order.want else { return await make(order, policy, report) }
-        let begun = ContinuousClock.now
+        let runner = runner.taking(
+            ShippedInputs(order, store: store), under: policy, scope: surroundings.scope(order.buildClass))
+        let keys = await runner.keys(of: order.order)
+        @Sendable func peers(_ producer: String? = nil) -> NodeStepPeers? {
+            surroundings.claims.map {
+                NodeStepPeers(host: self, claims: $0, shipped: order, producer: producer, report: report)
+            }
+        }
+        func cached(at producer: String? = nil) async -> StageOutcome? {
+            guard let result = await runner.cached(keys, peers: peers(producer)) else { return nil }
+            logger.info("stage already built for another build", metadata: ["stage": "\(order.order.title)"])
+            return .made(result)
+        }
+        func cachedOrMade() async -> StageOutcome {
+            if let outcome = await cached() { return outcome }
+            return await make(order, report) {
+                try await runner.execute(order.order, keys, peers: peers(), report: report)
+            }
+        }
+        guard let claims = surroundings.claims, let want = order.want else { return await cachedOrMade() }
         do {
             return try await claims.once(want) {
                 self.noteWaiting(order.order, for: $0, report)
-            } take: { node in
-                try await self.result(of: node, order, since: begun, claims, report).map { .made($0) }
+            } take: {
+                await cached(at: $0)
             } build: {
-                if let known = await self.known(order, since: begun, claims, report) { return (.made(known), true) }
-                let outcome = await self.make(order, policy, report)
+                let outcome = await cachedOrMade()
                 return if case .made = outcome { (outcome, true) } else { (outcome, false) }
             }
         } catch {
@@ -84,7 +101,8 @@ extension NodeHost {
     }
 
     private func make(
-        _ order: ShippedOrder, _ policy: StepPolicy, _ report: @escaping @Sendable (BuildEvent) -> Void
+        _ order: ShippedOrder, _ report: @escaping @Sendable (BuildEvent) -> Void,
+        _ execute: @Sendable () async throws -> StageResult
     ) async -> StageOutcome {
         let title = "\(order.order.title)"
         do {
@@ -92,9 +110,7 @@ extension NodeHost {
             let result = try await admission.run(order.build, memory: memory) {
                 logger.info("stage started", metadata: ["stage": "\(title)", "build": "\(order.build)"])
                 report(.stageStarted(order.order.title))
-                let inputs = ShippedInputs(order, store: store)
-                let scope = surroundings.scope(order.buildClass)
-                return try await runner.taking(inputs, under: policy, scope: scope).run(order.order, report: report)
+                return try await execute()
             }
             guard let result else { return .refused(reason: "\(facts.name) is draining") }
             logger.info("stage built", metadata: ["stage": "\(title)", "took": "\(result.duration)"])

@@ -29,12 +29,9 @@ extension RemoteWorker {
             }
             return StageContent(root: .base(image), layers: content.layers, changes: content.changes)
         }
-        let parent = order.work.needsNothingBelow ? StageContent(root: .scratch) : try await root(order.parent)
-        var sources: [StageIndex: StageContent] = [:]
-        for (stage, content) in order.sources { sources[stage] = try await root(content) }
-        let rooted = StageOrder(
-            stage: order.stage, title: order.title, digest: order.digest, work: order.work, parent: parent,
-            sources: sources, isRemembered: order.isRemembered, origins: order.origins, awaited: order.awaited)
+        var rooted = order
+        rooted.parent = order.work.needsNothingBelow ? StageContent(root: .scratch) : try await root(order.parent)
+        for (stage, content) in order.sources { rooted.sources[stage] = try await root(content) }
         return (rooted, layers.values.sorted { $0.diffID.description < $1.diffID.description })
     }
 

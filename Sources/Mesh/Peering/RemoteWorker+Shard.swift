@@ -25,6 +25,7 @@ extension RemoteWorker {
             var returns = 0
             while let open = progress.open {
                 do {
+                    try requireVersion(of: open, at: node)
                     let order = try await prepared(open, desk, tell, report)
                     let outcome = try await hand(order, progress, desk, report)
                     // Those before it are made by now.
@@ -51,6 +52,16 @@ extension RemoteWorker {
         } catch let error as CallError where error.isRetryable {
             throw NodeTrouble("\(error)")
         }
+    }
+
+    /// The scheduler places work by version, but the node may have been restarted with an older one since.
+    private func requireVersion(of orders: [StageOrder], at node: String) throws {
+        let version = build.links.system.protocolVersion(of: node)
+        guard let order = orders.first(where: { $0.protocolVersion > version ?? ProtocolVersion.oldest }) else {
+            return
+        }
+        guard version != nil else { throw NodeTrouble("the connection to \(node) was lost") }
+        throw NodeRefusal(description: "\(order.title) needs version \(order.protocolVersion) of the mesh protocol")
     }
 
     /// Waits while the links look for the node, which goes on with the stage that it was making: `LastingStages`.

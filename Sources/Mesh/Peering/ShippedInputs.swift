@@ -19,10 +19,17 @@ package struct ShippedInputs: StageInputs {
         secrets = order.secrets
     }
 
-    package func writeContext(of stage: StageIndex, _ patterns: [String], into directory: FilePath) throws {
+    private func context(_ patterns: [String]) throws -> ShippedContext {
         guard let context = contexts.first(where: { $0.patterns == patterns }) else {
             throw BuildingError("the request lacks the build context for \(patterns.joined(separator: " "))")
         }
+        return context
+    }
+
+    package func contextName(of stage: StageIndex, _ patterns: [String]) throws -> String { try context(patterns).name }
+
+    package func writeContext(of stage: StageIndex, _ patterns: [String], into directory: FilePath) throws {
+        let context = try context(patterns)
         let files = try context.entries.map { entry in
             guard let id = ObjectID(entry.digest.hex) else {
                 throw BuildingError("\(GoPath.text(entry.path)) has no digest")

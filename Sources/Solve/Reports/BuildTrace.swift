@@ -52,6 +52,7 @@ package struct BuildTrace: Sendable {
             endImage(record.name, at: time, [("publication", .text(record.facts.name))])
         case .stageReused(let title, let facts): found(title, facts, at: time)
         case .stepRemembered(let title):
+            end(title, "cached", at: time)
             found(title, "remembered", at: time, [("reason", .text("this node remembers the step"))])
         case .missing(let title, let digest):
             found(title, "missing", at: time, [("digest", .text(digest.hex))])

@@ -85,7 +85,10 @@ package struct ConsoleLog: Sendable {
         case .planned(let sets, let limit): planned(sets, limit)
         case .imageStarted(let image): say(.verbose, [label(image)])
         case .stageReused(let title, let facts): reused(title, facts)
-        case .stepRemembered(let title): say(.normal, ["Use cached step \(LogStyle.name(title))"])
+        case .stepRemembered(let title):
+            // A step may turn out to be cached after it has begun.
+            stages[StageKey(title)] = nil
+            say(.normal, ["Use cached step \(LogStyle.name(title))"])
         // What it is assigned for is said when that starts.
         case .assigned(let title, let assignment):
             nodes[StageKey(title)] = assignment.nodeName.isEmpty ? nil : HarmlessText.title(assignment.nodeName)

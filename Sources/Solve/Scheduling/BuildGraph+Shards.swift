@@ -8,6 +8,8 @@ struct ShardOffer: Sendable {
     /// Nanoseconds.
     var cost: Int64 = 0
     var isMovable = true
+    /// The newest that one of its stages needs.
+    var version: UInt32 = 0
 }
 
 extension BuildGraph {
@@ -25,6 +27,7 @@ extension BuildGraph {
             let stage = Int(shard[position].raw)
             offer.cost = offer.cost.clampedSum(stages[stage].cost)
             if stages[head].slot == .run { offer.memory = max(offer.memory, works[stage].memory) }
+            offer.version = max(offer.version, works[stage].version)
             if !works[stage].movable { offer.isMovable = false }
         }
         return offer
@@ -52,7 +55,7 @@ extension BuildGraph {
             edge = edges[Int(edge)].next
             let record = stages[child]
             guard record.phase == .waiting, record.pending == 1, record.slot == stages[head].slot,
-                works[child].chainable, parentRange(of: child).count == 1,
+                works[child].chainable, works[child].version <= works[head].version, parentRange(of: child).count == 1,
                 record.bound < 0 || record.bound == stages[head].bound || record.followsParent
             else { continue }
             if let known = best, (stages[known].rank, -known) >= (record.rank, -child) { continue }

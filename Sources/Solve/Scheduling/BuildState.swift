@@ -10,6 +10,8 @@ struct BuildState: Sendable {
     var boundQueues: [ReadyHeap] = []
     /// Nodes with a bound queue that isn't empty, by class.
     var boundNodes = [NodeBits(), NodeBits()]
+    /// By version, ready stages that none of the free nodes may run: out of the queue, so that they hold up no others.
+    var parked: [UInt32: [Int]] = [:]
     /// Shards of class `run` by node, and the nodes where they reached `limits.tasksPerNode`.
     var runsOnNode: [Int] = []
     var fullNodes = NodeBits()

@@ -3,6 +3,7 @@
 extension Scheduler {
     /// Assigns until no free slot has work that may take it.
     mutating func dispatch(_ effects: inout [Effect]) {
+        for build in activeBuilds where !builds[build].parked.isEmpty { unpark(build) }
         if !reservedNodes.isEmpty { assignReserved(&effects) }
         for slot in SlotClass.allCases where !openNodes[slot.index].isEmpty {
             round += 1
@@ -47,10 +48,12 @@ extension Scheduler {
         guard open.first(from: 0, notIn: full) != nil, let stage = builds[build].nextReady(slot) else { return false }
         builds[build].dropNext(slot)
         let offer = builds[build].graph.offer(from: stage)
-        if let node = place(stage, memory: offer.memory, of: build) {
+        if let node = place(offer, of: build) {
             assign(offer, of: build, to: node, &effects)
-        } else if let node = roomiestNode(of: build) {
+        } else if let node = roomiestNode(for: offer.version, of: build) {
             reserve(node, for: stage, of: build)
+        } else {
+            builds[build].parked[offer.version, default: []].append(stage)
         }
         return true
     }
@@ -58,7 +61,11 @@ extension Scheduler {
     private mutating func assignOrReserve(_ stage: Int, of build: Int, to node: Int, _ effects: inout [Effect]) {
         builds[build].dropNext(builds[build].graph.stages[stage].slot, boundTo: node)
         let offer = builds[build].graph.offer(from: stage)
-        if nodes[node].fits(offer.memory) {
+        if builds[build].graph.stages[stage].slot == .run, !nodes[node].capacity.versions.contains(offer.version) {
+            // The version goes before the wish for a place.
+            builds[build].graph.bind(stage, to: -1)
+            builds[build].push(stage)
+        } else if nodes[node].fits(offer.memory) {
             assign(offer, of: build, to: node, &effects)
         } else {
             reserve(node, for: stage, of: build)

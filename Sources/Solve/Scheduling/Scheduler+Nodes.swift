@@ -11,7 +11,9 @@ extension Scheduler {
 
     mutating func join(_ id: NodeID, _ capacity: NodeCapacity) {
         let node = slot(of: id)
+        let hasOtherVersions = nodes[node].capacity.versions != capacity.versions
         nodes[node].capacity = capacity
+        if hasOtherVersions { countVersions() }
         nodes[node].runByOthers = capacity.busy > 0 ? max(capacity.busy - ownRuns(at: node), 0) : 0
         nodes[node].presence = .present
         presentNodes.set(node, to: true)

@@ -2,10 +2,11 @@
 
 extension Scheduler {
     /// The cheapest of the open nodes that were looked at; nil when the memory fits on none of all open ones.
-    mutating func place(_ stage: Int, memory: Int64, of build: Int) -> Int? {
+    mutating func place(_ offer: ShardOffer, of build: Int) -> Int? {
+        let (stage, memory) = (Int(offer.shard[0].raw), offer.memory)
         let work = builds[build].graph.works[stage]
         let index = work.slot.index
-        let full = work.slot == .run ? builds[build].fullNodes : NodeBits()
+        let full = closedNodes(to: offer.version, work.slot, of: build)
         let parentNode = Int(builds[build].graph.stages[stage].parentNode)
         let home = work.home.flatMap { nodeSlots[$0] } ?? -1
         let avoided = builds[build].setbacks.isEmpty ? -1 : builds[build].setbacks[Int32(stage)]?.node ?? -1
@@ -64,13 +65,14 @@ extension Scheduler {
     // MARK: Memory
 
     /// The open node with the most memory, for a stage that fits on none now.
-    func roomiestNode(of build: Int) -> Int? {
+    func roomiestNode(for version: UInt32, of build: Int) -> Int? {
+        let closed = closedNodes(to: version, .run, of: build)
         var best: Int?
-        var next = openNodes[SlotClass.run.index].first(from: 0, notIn: builds[build].fullNodes)
+        var next = openNodes[SlotClass.run.index].first(from: 0, notIn: closed)
         while let node = next {
             let memory = nodes[node].capacity.memory ?? .max
             if let known = best, memory <= nodes[known].capacity.memory ?? .max {} else { best = node }
-            next = openNodes[SlotClass.run.index].first(from: node + 1, notIn: builds[build].fullNodes)
+            next = openNodes[SlotClass.run.index].first(from: node + 1, notIn: closed)
         }
         return best
     }
@@ -86,7 +88,9 @@ extension Scheduler {
         while let node = next {
             next = reservedNodes.first(from: node + 1, notIn: NodeBits())
             guard let reserved = nodes[node].reserved else { continue }
-            guard builds[reserved.build].graph.stages[reserved.stage].phase == .ready else {
+            guard builds[reserved.build].graph.stages[reserved.stage].phase == .ready,
+                nodes[node].capacity.versions.contains(builds[reserved.build].graph.works[reserved.stage].version)
+            else {
                 releaseReservation(node)
                 continue
             }

@@ -49,7 +49,7 @@ extension Scheduler {
         for stage in remaining.dropFirst() { shard.append(stage) }
         let offer = builds[build].graph.offer(shard)
         builds[build].avoid(assignment.node, for: head)
-        guard let node = place(Int(head.raw), memory: offer.memory, of: build), node != assignment.node else { return }
+        guard let node = place(offer, of: build), node != assignment.node else { return }
         assign(offer, of: build, to: node, copied: row, &effects)
     }
 
@@ -94,7 +94,8 @@ extension Scheduler {
     private func hasOpenNode(beside assignment: Assignment, _ build: Int) -> Bool {
         var others = openNodes[assignment.slot.index]
         others.set(assignment.node, to: false)
-        return others.first(from: 0, notIn: assignment.slot == .run ? builds[build].fullNodes : NodeBits()) != nil
+        let version = builds[build].graph.works[Int(assignment.shard[0].raw)].version
+        return others.first(from: 0, notIn: closedNodes(to: version, assignment.slot, of: build)) != nil
     }
 }
 

@@ -30,6 +30,8 @@ package struct Scheduler: Sendable {
     /// Nodes that can take a shard, by class.
     var openNodes = [NodeBits(), NodeBits()]
     var reservedNodes = NodeBits()
+    /// Versions of work that all nodes take.
+    var commonVersions: Range<UInt64> = 0..<UInt64.max
 
     var shards = AssignmentTable()
     /// The latest moment heard of: a clock that steps back doesn't make time go back.

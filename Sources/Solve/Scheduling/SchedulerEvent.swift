@@ -58,13 +58,19 @@ extension Scheduler {
         package var memory: Int64?
         /// Shards of class `run` that run or wait there now, whoever gave them; 0 where nobody else does.
         package var busy: Int
+        /// Of the work of class `run` that it takes.
+        package var versions: ClosedRange<UInt32>
 
-        package init(run: Int, transfer: Int, queued: Int = 0, memory: Int64? = nil, busy: Int = 0) {
+        package init(
+            run: Int, transfer: Int, queued: Int = 0, memory: Int64? = nil, busy: Int = 0,
+            versions: ClosedRange<UInt32> = 1...UInt32.max
+        ) {
             self.run = run
             self.transfer = transfer
             self.queued = queued
             self.memory = memory
             self.busy = busy
+            self.versions = versions
         }
     }
 

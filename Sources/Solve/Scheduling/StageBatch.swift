@@ -20,10 +20,13 @@ extension Scheduler {
         package var chainable: Bool
         /// May be recalled from a node or copied to another: not so with secrets.
         package var movable: Bool
+        /// Only nodes whose `versions` hold it may run it.
+        package var version: UInt32
 
         package init(
             slot: SlotClass = .run, expected: Int64 = 0, after: Int64 = 0, bytes: Int64 = 0, memory: Int64 = 0,
-            place: Place = .anywhere, home: NodeID? = nil, chainable: Bool = false, movable: Bool = true
+            place: Place = .anywhere, home: NodeID? = nil, chainable: Bool = false, movable: Bool = true,
+            version: UInt32 = 1
         ) {
             self.expected = expected
             self.after = after
@@ -34,6 +37,7 @@ extension Scheduler {
             self.slot = slot
             self.chainable = chainable
             self.movable = movable
+            self.version = version
         }
     }
 

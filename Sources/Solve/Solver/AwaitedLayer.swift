@@ -47,12 +47,11 @@ extension StageOrder {
             }
             return StageContent(root: content.root, layers: layers, changes: changes)
         }
-        let parent = fill(parent, nil)
-        let sources = sources.sorted { $0.key < $1.key }.map { ($0.key, fill($0.value, $0.key)) }
-        return StageOrder(
-            stage: stage, title: title, digest: digest, work: work, parent: parent,
-            sources: Dictionary(uniqueKeysWithValues: sources), isRemembered: isRemembered, origins: origins,
-            holders: holders, awaited: open)
+        var order = self
+        order.parent = fill(parent, nil)
+        for (stage, content) in sources.sorted(by: { $0.key < $1.key }) { order.sources[stage] = fill(content, stage) }
+        order.awaited = open
+        return order
     }
 }
 

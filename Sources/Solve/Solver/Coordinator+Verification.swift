@@ -87,9 +87,11 @@ struct CopyPlaces {
 
     /// Nil: one has to be given back first.
     mutating func take(for stage: MadeStage) -> NodeArrival? {
-        let untried = free.indices.filter { !stage.failedAt.contains(free[$0].node.id) }
+        let version = stage.order.unnamed.protocolVersion
+        let able = free.indices.filter { free[$0].node.capacity.versions.contains(version) }
+        let untried = able.filter { !stage.failedAt.contains(free[$0].node.id) }
         let others = untried.filter { free[$0].node.id != stage.node }
-        let places = [others, untried].first { !$0.isEmpty } ?? Array(free.indices)
+        let places = [others, untried, able].first { !$0.isEmpty } ?? Array(free.indices)
         guard let best = places.max(by: { free[$0].slots < free[$1].slots }), free[best].slots > 0 else { return nil }
         free[best].slots -= 1
         return free[best].node
@@ -144,8 +146,8 @@ extension MadeStage {
 extension StageOrder {
     /// To be made anew: without a name no result that is known is taken, and none is kept.
     fileprivate var unnamed: StageOrder {
-        StageOrder(
-            stage: stage, title: title, digest: nil, work: work, parent: parent, sources: sources, isRemembered: false,
-            origins: nil, holders: holders, awaited: awaited)
+        var order = self
+        (order.digest, order.isRemembered, order.origins, order.ignoresCache) = (nil, false, nil, false)
+        return order
     }
 }

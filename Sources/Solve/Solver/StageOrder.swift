@@ -8,20 +8,20 @@ package import Stages
 package struct StageOrder: Sendable {
     package let stage: StageIndex
     package let title: StageTitle
-    package let digest: StageDigest?
+    package var digest: StageDigest?
     package let work: StageWork
     /// What it is built on.
-    package let parent: StageContent
+    package var parent: StageContent
     /// The content of stages that it reads.
-    package let sources: [StageIndex: StageContent]
+    package var sources: [StageIndex: StageContent]
     /// Whether the result is remembered on the node under the digest.
-    package let isRemembered: Bool
+    package var isRemembered: Bool
     /// What names the step beside its work, digests filled in: whoever is given the order finds `digest` again.
-    package let origins: StepOrigins?
+    package var origins: StepOrigins?
     /// By diff id, the nodes that have a layer which no repo has.
-    package let holders: [BlobDigest: [Scheduler.NodeID]]
+    package var holders: [BlobDigest: [Scheduler.NodeID]]
     /// What its contents miss; the order can't be run before `filled(by:)`.
-    package let awaited: [AwaitedLayer]
+    package var awaited: [AwaitedLayer]
     /// The step runs whatever caches hold, and its result replaces theirs.
     package var ignoresCache = false
 
@@ -41,6 +41,11 @@ package struct StageOrder: Sendable {
         self.holders = holders
         self.awaited = awaited
     }
+
+    /// The oldest version of the mesh protocol whose nodes can build it.
+    package var protocolVersion: UInt32 {
+        ProtocolVersion.required(for: work, origins: origins, ignoresCache: ignoresCache)
+    }
 }
 
 package struct StageResult: Sendable {
@@ -51,14 +56,18 @@ package struct StageResult: Sendable {
     package let duration: Duration
     /// Its maker's word for the layer; nil where nobody else is to rely on it.
     package let statement: StepStatement?
+    /// The layer is that of an earlier run.
+    package let isCached: Bool
 
     package init(
-        layer: LayerName?, pulledFrom: BaseSource?, duration: Duration, statement: StepStatement? = nil
+        layer: LayerName?, pulledFrom: BaseSource?, duration: Duration, statement: StepStatement? = nil,
+        isCached: Bool = false
     ) {
         self.layer = layer
         self.pulledFrom = pulledFrom
         self.duration = duration
         self.statement = statement
+        self.isCached = isCached
     }
 }
 

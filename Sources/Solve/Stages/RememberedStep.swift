@@ -9,11 +9,15 @@ package struct RememberedStep: Hashable, Sendable {
     package let base: StepBase
     /// Chains of the layers of the stages that it read, in the order of `StageWork.sourceStages`; nil for none.
     package let sources: [BlobDigest?]
+    /// Unix milliseconds at which a build that ignored the cache produced it; 0 for any other. Among results that fit, the
+    /// greatest wins. It is not signed: it only orders results that are valid by themselves.
+    package let refreshedAt: Int64
 
-    package init(layer: LayerName?, on base: StepBase, reading sources: [BlobDigest?] = []) {
+    package init(layer: LayerName?, on base: StepBase, reading sources: [BlobDigest?] = [], refreshedAt: Int64 = 0) {
         self.layer = layer
         self.base = base
         self.sources = sources
+        self.refreshedAt = refreshedAt
     }
 }
 

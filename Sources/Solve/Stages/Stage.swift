@@ -67,7 +67,7 @@ package struct Stage: Sendable {
     /// `created_by` of its line in the image's history; nil when it leaves none.
     package let history: String?
     package let rule: NameRule
-    /// Of a step: what names it beside its work.
+    /// What its step keys cover beside its work.
     package let origins: StepOrigins?
     /// Of a published stage, beside its record.
     package var labels: [String: StageLabel] = [:]

@@ -69,6 +69,9 @@ package struct RunWork: Sendable {
     package let user: String
     package let mounts: [RunMount]
     package let network: RunNetwork
+    /// RUN or the image asks for the host's own network, not only for a way out. It is in no key, and counts only where
+    /// the host's user builds: on a node the build's class decides.
+    package let wantsHostNetwork: Bool
     /// More lines for /etc/hosts: `host:address`.
     package let hosts: [String]
     /// A script that is the program itself (`RUN <<EOF` with a `#!` line), placed beside the process.
@@ -78,7 +81,7 @@ package struct RunWork: Sendable {
     package init(
         arguments: [String], environment: [String], proxies: [String] = [], workingDirectory: String, user: String,
         mounts: [RunMount],
-        network: RunNetwork, hosts: [String], script: [UInt8]?, scriptName: String?
+        network: RunNetwork, wantsHostNetwork: Bool = false, hosts: [String], script: [UInt8]?, scriptName: String?
     ) {
         self.arguments = arguments
         self.environment = environment
@@ -87,6 +90,7 @@ package struct RunWork: Sendable {
         self.user = user
         self.mounts = mounts
         self.network = network
+        self.wantsHostNetwork = wantsHostNetwork
         self.hosts = hosts
         self.script = script
         self.scriptName = scriptName

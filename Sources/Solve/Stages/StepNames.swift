@@ -8,18 +8,28 @@ package struct StepOrigins: Hashable, Sendable {
     /// The words that name the files below it; none where it looks at nothing below.
     package let below: [NameWord]
     /// The same of each stage that it reads.
-    package let sources: [StageIndex: [NameWord]]
+    package var sources: [StageIndex: [NameWord]]
+    /// A hash of the image's `cacheVersion`; nil without one.
+    package let salt: BlobDigest?
 
-    package init(platform: String?, below: [NameWord], sources: [StageIndex: [NameWord]]) {
+    package init(platform: String?, below: [NameWord], sources: [StageIndex: [NameWord]], salt: BlobDigest? = nil) {
         self.platform = platform
         self.below = below
         self.sources = sources
+        self.salt = salt
     }
+
+    package static func salt(cacheVersion: String) -> BlobDigest? {
+        cacheVersion.isEmpty ? nil : BlobDigest(of: Array("weft-cache-version \(cacheVersion)".utf8))
+    }
+
+    /// The salt counts as the last word of what is below, where a node of protocol version 1 hashes it, too.
+    package var saltedBelow: [NameWord] { below + (salt.map { [.text($0.description)] } ?? []) }
 
     /// With every word as a text.
     package func resolved(_ text: (NameWord) -> String) -> StepOrigins {
         func texts(_ words: [NameWord]) -> [NameWord] { words.map { .text(text($0)) } }
-        return StepOrigins(platform: platform, below: texts(below), sources: sources.mapValues(texts))
+        return StepOrigins(platform: platform, below: texts(below), sources: sources.mapValues(texts), salt: salt)
     }
 }
 
@@ -29,7 +39,8 @@ package struct StepOrigins: Hashable, Sendable {
 package enum StepNames {
     /// Stands where a published stage has its instruction, so that the two never meet.
     static let keyword = "weft-step"
-    /// Changes when the same inputs begin to give other files, or to have other names.
+    /// Changes when the same inputs begin to give other files, or to have other names. Nodes recompute keys, so a change
+    /// needs a new `ProtocolVersion`, and the old formula stays for the requests of older clients.
     static let version = "3"
 
     /// - Parameter files: names what patterns take of the context (`ContextNames.contentName`).
@@ -39,7 +50,8 @@ package enum StepNames {
         let inputs = StepInputs(origins: origins, files: files)
         let below: NameInput =
             work.needsNothingBelow
-            ? .measured("below", "independent") : .counted("below", origins.below)
+            ? .measured("below", ["independent"] + (origins.salt.map { [$0.description] } ?? []))
+            : .counted("below", origins.saltedBelow)
         return NameRule(
             platform: origins.platform, keyword: keyword,
             inputs: [.measured("step", version, work.kind)] + (try inputs.inputs(of: work)) + [below])
@@ -47,15 +59,8 @@ package enum StepNames {
 }
 
 extension StepOrigins {
-    /// By the layers themselves, where what is below has no names that say what it holds.
-    ///
-    /// - Parameters:
-    ///   - below: the chain of layers that it is built on; the inner nil: there are none.
-    ///   - sources: the same of each stage that it reads.
-    package init(platform: String?, below: BlobDigest??, sources: [StageIndex: BlobDigest?]) {
-        func words(_ chain: BlobDigest?) -> [NameWord] { [.text(chain?.description ?? Self.scratch)] }
-        self.init(platform: platform, below: below.map(words) ?? [], sources: sources.mapValues(words))
-    }
+    /// The word for a chain of layers; nil: there are none.
+    package static func word(for chain: BlobDigest?) -> NameWord { .text(chain?.description ?? scratch) }
 
     /// Whether its words are digests or `scratch`: no other text could be told from the inputs that follow it.
     package var isWellFormed: Bool {

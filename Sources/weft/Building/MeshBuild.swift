@@ -65,8 +65,8 @@ struct MeshBuild {
             throw UsageError("\(nobody), and the config disables local builds" + troubles)
         }
         if isAlone { parts.report(.warning("\(nobody): building locally" + troubles)) }
-        let run = work == .always || (work == .auto && isAlone) ? ownSlots : 0
-        return Coordinator.Nodes([here(run)] + arrivals, changes: nodes.changes) { try await Task.sleep(for: $0) }
+        let first = nodes.own ?? here(work == .always ? ownSlots : 0)
+        return Coordinator.Nodes([first] + arrivals, changes: nodes.changes) { try await Task.sleep(for: $0) }
     }
 
     /// What this host remembers of the mesh's ledger.

@@ -101,6 +101,9 @@ private struct NoStages: PublishedLayers {
 /// Orders bring their own.
 private struct NoInputs: StageInputs {
     func writeContext(of stage: StageIndex, _ patterns: [String], into directory: FilePath) throws {}
+    func contextName(of stage: StageIndex, _ patterns: [String]) throws -> String {
+        throw UsageError("a node has no build context of its own")
+    }
     func file(_ remote: RemoteFile, of stage: StageIndex, into directory: FilePath) throws -> FetchedFile {
         throw UsageError("nodes do not download URLs")
     }

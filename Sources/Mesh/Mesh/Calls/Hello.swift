@@ -1,4 +1,5 @@
 // The first frame of each side: who speaks, and in which versions of the protocol.
+import Stages
 
 /// Its fields never change their meaning: all versions must be able to tell each other which is the older one.
 struct Hello: Message, Hashable {
@@ -10,7 +11,7 @@ struct Hello: Message, Hashable {
     let name: String
 
     /// Versions that this program speaks.
-    static let spoken: ClosedRange<UInt32> = 1...1
+    static let spoken = ProtocolVersion.oldest...ProtocolVersion.current
 
     init(versions: ClosedRange<UInt32>, program: String, name: String) {
         self.versions = versions

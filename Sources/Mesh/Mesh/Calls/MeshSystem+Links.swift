@@ -38,7 +38,8 @@ extension MeshSystem {
         do throws(Unfit) {
             let hello = try await greet(link)
             let session = LinkSession(
-                link, with: link.peer.calling(itself: hello.name) ?? link.peer, limits: limits, clock: clock,
+                link, with: link.peer.calling(itself: hello.name) ?? link.peer,
+                version: min(hello.versions.upperBound, self.hello.versions.upperBound), limits: limits, clock: clock,
                 counts: counts, unfinished: unfinished, isDenied: isDenied)
             state.withLock { $0.sessions.append(session) }
             defer { state.withLock { $0.sessions.removeAll { $0 === session } } }

@@ -98,6 +98,13 @@ package final class MeshSystem: DistributedActorSystem, Sendable {
         }
     }
 
+    /// The version of the protocol on the newest link to a node; nil without a link.
+    package func protocolVersion(of node: String) -> UInt32? {
+        state.withLock { state in
+            state.sessions.last { $0.peer.role == .node && $0.peer.name == node && $0.ended == nil }?.version
+        }
+    }
+
     /// Says goodbye on all links: they end, and so do the calls that run over them.
     package func leave(_ reason: String) {
         for session in state.withLock({ $0.sessions }) { session.end(.left(reason), farewell: reason) }

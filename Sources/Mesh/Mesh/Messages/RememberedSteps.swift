@@ -39,6 +39,7 @@ extension RememberedStep: Message {
             fields.group(2) { $0.digest(1, chain) }
         }
         fields.messages(3, sources.map(SourceChain.init))
+        fields.count(4, refreshedAt)
     }
 
     package init(from fields: inout FieldReader) throws(MessageError) {
@@ -51,7 +52,8 @@ extension RememberedStep: Message {
                 .chain(try fields.optionalBlobDigest(1, "digest"))
             }
         let sources: [SourceChain] = try fields.messages(3, "sources")
-        self.init(layer: layer, on: base, reading: sources.map(\.chain))
+        self.init(
+            layer: layer, on: base, reading: sources.map(\.chain), refreshedAt: try fields.count(4, "refreshedAt"))
     }
 }
 

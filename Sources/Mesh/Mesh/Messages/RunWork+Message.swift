@@ -13,6 +13,7 @@ extension RunWork: Message {
         fields.data(8, present: script)
         fields.text(9, present: scriptName)
         fields.texts(10, proxies)
+        fields.flag(11, wantsHostNetwork)
     }
 
     package init(from fields: inout FieldReader) throws(MessageError) {
@@ -27,7 +28,8 @@ extension RunWork: Message {
         let scriptName = try fields.optionalText(9, "scriptName")
         self.init(
             arguments: arguments, environment: environment, proxies: try fields.texts(10, "proxies"),
-            workingDirectory: workingDirectory, user: user, mounts: mounts, network: network, hosts: hosts,
+            workingDirectory: workingDirectory, user: user, mounts: mounts, network: network,
+            wantsHostNetwork: try fields.flag(11, "wantsHostNetwork"), hosts: hosts,
             script: script, scriptName: scriptName)
         // They are in no name: nothing else may come by that way.
         guard proxies.allSatisfy(Self.isProxy) else {

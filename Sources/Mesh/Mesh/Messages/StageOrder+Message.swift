@@ -16,6 +16,7 @@ extension StageOrder: Message {
         fields.flag(7, isRemembered)
         fields.message(8, origins)
         fields.messages(9, awaited)
+        fields.flag(10, ignoresCache)
     }
 
     package init(from fields: inout FieldReader) throws(MessageError) {
@@ -34,6 +35,7 @@ extension StageOrder: Message {
             stage: stage, title: title, digest: digest, work: work, parent: parent, sources: sources,
             isRemembered: try fields.flag(7, "isRemembered"), origins: try fields.optionalMessage(8, "origins"),
             awaited: try fields.messages(9, "awaited", max: Manifest.layersMax))
+        ignoresCache = try fields.flag(10, "ignoresCache")
     }
 }
 
@@ -57,20 +59,25 @@ extension AwaitedLayer: Message {
 extension StepOrigins: Message {
     package func write(to fields: inout FieldWriter) {
         fields.text(1, present: platform)
-        fields.texts(2, below.map(\.messageText))
+        fields.texts(2, saltedBelow.map(\.messageText))
         fields.messages(3, sources.sorted { $0.key < $1.key }.map { SourceWords($0.key, $0.value) })
+        fields.digest(4, salt)
     }
 
     package init(from fields: inout FieldReader) throws(MessageError) {
         let platform = try fields.optionalText(1, "platform", max: WireName.nodeBytesMax)
-        let below = try fields.texts(2, "below").map(NameWord.text)
+        var below = try fields.texts(2, "below").map(NameWord.text)
         var sources: [StageIndex: [NameWord]] = [:]
         for source in try fields.messages(3, "sources", as: SourceWords.self) {
             guard sources.updateValue(source.words, forKey: source.stage) == nil else {
                 throw MessageError("sources", .repeated)
             }
         }
-        self.init(platform: platform, below: below, sources: sources)
+        let salt = try fields.optionalBlobDigest(4, "salt")
+        if let salt, below.popLast() != .text(salt.description) {
+            throw MessageError("salt", .invalid("is not the last word of what is below"))
+        }
+        self.init(platform: platform, below: below, sources: sources, salt: salt)
         guard isWellFormed else { throw MessageError("origins", .invalid("include an invalid digest")) }
     }
 }
@@ -118,6 +125,7 @@ extension StageResult: Message {
         fields.text(2, present: pulledFrom?.rawValue)
         fields.count(3, duration.nanoseconds)
         fields.message(4, statement)
+        fields.flag(5, isCached)
     }
 
     package init(from fields: inout FieldReader) throws(MessageError) {
@@ -127,7 +135,7 @@ extension StageResult: Message {
         // Where the bytes came from is only told to people: a source that only a newer version knows is none.
         self.init(
             layer: layer, pulledFrom: source.flatMap(BaseSource.init(rawValue:)), duration: .nanoseconds(nanoseconds),
-            statement: try fields.optionalMessage(4, "statement"))
+            statement: try fields.optionalMessage(4, "statement"), isCached: try fields.flag(5, "isCached"))
     }
 }
 

@@ -1,6 +1,7 @@
 // The nodes that work for a client's build: found through any of them, watched until the build's end.
 import Scheduling
 package import Solver
+import Stages
 import Synchronization
 
 /// Numbers for nodes, ways to their workers, and news of who came and went.
@@ -11,6 +12,8 @@ package final class MeshNodes: Sendable {
         var isPresent = false
         /// Why it takes no work; nil when it does.
         var refusal: String?
+        /// Of the mesh protocol.
+        var version = ProtocolVersion.oldest
     }
 
     private struct State {
@@ -28,8 +31,21 @@ package final class MeshNodes: Sendable {
         /// The address, as text, up to which it was everybody's turn.
         var lastAsked = ""
 
-        /// Nobody takes work.
-        var isAlone: Bool { !nodes.values.contains { $0.isPresent && $0.refusal == nil } }
+        /// The newest version of the protocol among those that take work; 0 when nobody does.
+        var newestVersion: UInt32 {
+            nodes.values.filter { $0.isPresent && $0.refusal == nil }.map(\.version).max() ?? 0
+        }
+
+        /// The coordinator's own process takes the work that is too new for all nodes.
+        var ownArrival: NodeArrival? {
+            guard newestVersion < ProtocolVersion.current else { return own?.withOthers }
+            var arrival = own?.alone
+            arrival?.capacity.versions = (newestVersion + 1)...ProtocolVersion.current
+            return arrival
+        }
+
+        /// The same, if it is another than with `version` as the newest.
+        func ownArrival(after version: UInt32) -> NodeArrival? { version == newestVersion ? nil : ownArrival }
     }
 
     /// What a node said of itself, and, if it was asked, where others are.
@@ -37,6 +53,7 @@ package final class MeshNodes: Sendable {
         let name: String
         let address: PeerAddress
         let card: NodeCard
+        let version: UInt32
         let others: [PeerAddress]
     }
 
@@ -86,13 +103,16 @@ package final class MeshNodes: Sendable {
     /// What the coordinator's own process takes on when no node is left, and when there is one again.
     package func whenAlone(_ own: (alone: NodeArrival, withOthers: NodeArrival)?) { state.withLock { $0.own = own } }
 
+    /// The coordinator's own process beside the nodes that are there now; nil unless `whenAlone` was told.
+    package var own: NodeArrival? { state.withLock { $0.ownArrival } }
+
     /// The nodes that answer at once, also those that take no work; empty when none does.
     package func start(_ makeWorker: @escaping @Sendable (PeerAddress) -> any WorkerLink) async -> [NodeArrival] {
         links.hear { [weak self] in self?.lose($0.name, $0.reason) }
         state.withLock { $0.makeWorker = makeWorker }
         // One that is reached at two addresses has answered twice.
         let answers = Dictionary(await firstAnswers().map { ($0.name, $0) }) { $1 }
-        return answers.sorted { $0.key < $1.key }.compactMap { meet($0.value)?.arrival }
+        return answers.sorted { $0.key < $1.key }.compactMap { meet($0.value) }
     }
 
     /// Runs `body` while the mesh is watched.
@@ -130,11 +150,7 @@ package final class MeshNodes: Sendable {
     }
 
     private func tell(_ answer: Answer) {
-        guard let (arrival, wasAlone) = meet(answer) else { return }
-        if wasAlone, arrival.capacity.run > 0, let own = state.withLock({ $0.own }) {
-            sender.yield(.joined(own.withOthers))
-        }
-        sender.yield(.joined(arrival))
+        if let arrival = meet(answer, tellsOwn: true) { sender.yield(.joined(arrival)) }
     }
 
     // MARK: Who is there
@@ -142,8 +158,9 @@ package final class MeshNodes: Sendable {
     private func lose(_ name: String, _ reason: String) {
         let (number, own) = state.withLock { state -> (Scheduler.NodeID?, NodeArrival?) in
             guard let known = state.nodes[name], known.isPresent else { return (nil, nil) }
+            let before = state.newestVersion
             state.nodes[name]?.isPresent = false
-            return (known.number, state.isAlone ? state.own?.alone : nil)
+            return (known.number, state.ownArrival(after: before))
         }
         if let number { sender.yield(.left(number, .lost, reason: reason)) }
         if let own { sender.yield(.joined(own)) }
@@ -223,7 +240,9 @@ package final class MeshNodes: Sendable {
             let others = rows.filter { $0.state == .alive || $0.state == .suspect }
                 .compactMap { PeerAddress($0.peerAddress) }
             if !others.isEmpty { state.withLock { $0.told = Set(others) } }
-            return Answer(name: name, address: address, card: card, others: others)
+            // Without a link it is lost in `meet`.
+            let version = links.system.protocolVersion(of: name) ?? ProtocolVersion.oldest
+            return Answer(name: name, address: address, card: card, version: version, others: others)
         } catch {
             let lost = state.withLock { state in
                 state.troubles[address] = "\(error)"
@@ -236,8 +255,8 @@ package final class MeshNodes: Sendable {
 
     /// A node that is there, and its arrival if it takes work; told again and again, as a coordinator may have given one up
     /// for a while. One that takes none is told of once: it remembers what it made.
-    private func meet(_ answer: Answer) -> (arrival: NodeArrival, wasAlone: Bool)? {
-        let met = note(answer)
+    private func meet(_ answer: Answer, tellsOwn: Bool = false) -> NodeArrival? {
+        let met = note(answer, tellsOwn: tellsOwn)
         // Whoever hears of links that end may have heard of this one before the node was noted.
         guard links.system.linkedNodes.contains(answer.name) else {
             lose(answer.name, "its connection closed during setup")
@@ -246,30 +265,29 @@ package final class MeshNodes: Sendable {
         return met
     }
 
-    private func note(_ answer: Answer) -> (arrival: NodeArrival, wasAlone: Bool)? {
+    private func note(_ answer: Answer, tellsOwn: Bool) -> NodeArrival? {
         let card = answer.card
         let refusal = card.refusal(of: buildClass)
-        let (number, isNew, drains, makeWorker, own, wasAlone) = state.withLock { state in
-            let (wasAlone, isNew) = (state.isAlone, state.nodes[answer.name] == nil)
+        let (number, isNew, drains, makeWorker, own) = state.withLock { state in
+            let (before, isNew) = (state.newestVersion, state.nodes[answer.name] == nil)
             if isNew { state.next += 1 }
             var known =
                 state.nodes[answer.name] ?? Known(number: Scheduler.NodeID(state.next - 1), address: answer.address)
             let drains = known.isPresent && refusal != nil && known.refusal == nil
             known.address = answer.address
-            (known.isPresent, known.refusal) = (true, refusal)
+            (known.isPresent, known.refusal, known.version) = (true, refusal, answer.version)
             state.nodes[answer.name] = known
-            return (known.number, isNew, drains, state.makeWorker, state.isAlone ? state.own?.alone : nil, wasAlone)
+            return (known.number, isNew, drains, state.makeWorker, state.ownArrival(after: before))
         }
-        if let refusal, drains {
-            sender.yield(.left(number, .draining, reason: refusal))
-            if let own { sender.yield(.joined(own)) }
-        }
+        if let refusal, drains { sender.yield(.left(number, .draining, reason: refusal)) }
+        if let own, tellsOwn { sender.yield(.joined(own)) }
         let slots = refusal == nil ? card.slots(of: buildClass) : 0
         guard let makeWorker, slots > 0 || isNew else { return nil }
-        let arrival = NodeArrival(
+        return NodeArrival(
             id: number, name: answer.name,
-            capacity: .init(run: slots, transfer: 0, busy: card.orders(inSlotsOf: buildClass)),
+            capacity: .init(
+                run: slots, transfer: 0, busy: card.orders(inSlotsOf: buildClass),
+                versions: ProtocolVersion.oldest...answer.version),
             worker: makeWorker(answer.address))
-        return (arrival, wasAlone)
     }
 }

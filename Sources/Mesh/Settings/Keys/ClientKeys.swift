@@ -10,7 +10,7 @@ extension KeyTable {
         DocumentedKey("class", "default", "Build class; must be listed in the certificate."),
         DocumentedKey("work", "", "Whether this host builds stages itself."),
         DocumentedKey(
-            "work.here", "auto", "auto: only while no node accepts work; always: as an additional node; never."),
+            "work.here", "auto", "auto: only for work that no node accepts; always: as an additional node; never."),
         DocumentedKey("work.slots", "4", "Maximum concurrent stages on this host. Default: the number of cores."),
         DocumentedKey(
             "work.verify", "false", "Build each stage on two nodes and compare the files, like `--verify`."),

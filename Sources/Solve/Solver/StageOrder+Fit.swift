@@ -1,7 +1,6 @@
-// What an order wants to be alone with, and whether what another made can stand for it.
+// Whether the result of another run can stand for a request.
 package import Digests
 import Images
-package import Solver
 package import Stages
 
 extension StageOrder {
@@ -43,13 +42,5 @@ extension StageContent {
         case .published: return nil
         }
         return .some(layers.reduce(root) { .chain($1.diffID, on: $0) })
-    }
-}
-
-extension ShippedOrder {
-    /// Nil for what no other build could use.
-    package var want: ClaimWant? {
-        guard order.isRemembered, let digest = order.digest else { return nil }
-        return ClaimWant(key: ClaimKey(buildClass: buildClass, digest: digest), build: build)
     }
 }

@@ -1,0 +1,142 @@
+// Looks a step up at run time, under the keys that follow from the layers that it really stands on.
+import BlobStore
+package import Digests
+import Fetching
+import Glibc
+import Layers
+import Linux
+package import Solver
+package import Stages
+import SystemPackage
+
+/// The step caches of other nodes.
+package protocol PeerStepCaches: Sendable {
+    /// What they have under `key`, with statements that were checked for it and for the build's class.
+    func results(of key: StageDigest) async -> [(node: String, result: StatedStep)]
+    /// Brings the layer of a result to this store; false when it can't be had.
+    func bring(_ layer: LayerName?, from node: String) async -> Bool
+}
+
+/// Where the result of a request is looked up and kept.
+package struct StepKeys: Sendable {
+    /// The request, with images in place of published stages so that all its layers are known.
+    let order: StageOrder
+    /// Its own key, then its content key; none for a request without a digest, as `--verify` sends them.
+    let keys: [StageDigest]
+}
+
+extension NodeRunner {
+    private struct Found {
+        let key: StageDigest
+        /// Nil: this host.
+        let node: String?
+        let result: StatedStep
+    }
+
+    /// What keeps a key from being computed also fails the step, and is reported there.
+    @concurrent package func keys(of order: StageOrder) async -> StepKeys {
+        guard let digest = order.digest else { return StepKeys(order: order, keys: []) }
+        return await withTaskExecutorPreference(threads) { [inputs] in
+            var order = order
+            if !order.work.needsNothingBelow { order.parent = await withImage(order.parent) }
+            for (stage, content) in order.sources { order.sources[stage] = await withImage(content) }
+            var keys = order.isRemembered ? [digest] : []
+            if let origins = order.contentOrigins,
+                let key = try? order.key(
+                    by: origins, files: { [order] in try inputs.contextName(of: order.stage, $0) }),
+                !keys.contains(key)
+            {
+                keys.append(key)
+            }
+            return StepKeys(order: order, keys: keys)
+        }
+    }
+
+    private func withImage(_ content: StageContent) async -> StageContent {
+        guard case .published = content.root, let image = try? await supply.image(of: content) else { return content }
+        return StageContent(root: .base(image), layers: content.layers, changes: content.changes)
+    }
+
+    /// The result of an earlier run of the same work on the same layers, with its layer in this store.
+    @concurrent package func cached(_ keys: StepKeys, peers: (any PeerStepCaches)?) async -> StageResult? {
+        let (order, start) = (keys.order, ContinuousClock.now)
+        guard !order.ignoresCache, let digest = order.digest else { return nil }
+        return await withTaskExecutorPreference(threads) {
+            guard let found = await find(keys.keys, peers, where: order.accepts) else { return nil }
+            let step = found.result.step
+            let statement =
+                found.key == digest ? found.result.statement : memory.statement(of: step, as: digest, by: scope)
+            // A copy under another key bears this node's signature. Of another's result it would outlive the revocation of
+            // its producer, or pass to classes that do not trust the class it was built for.
+            if memory.isOwn(found.result, as: found.key, by: scope) {
+                try? memory.keep(step, as: keys.keys.filter { $0 != found.key }, by: scope)
+            }
+            return StageResult(
+                layer: step.layer, pulledFrom: nil, duration: start.duration(to: .now), statement: statement,
+                isCached: true)
+        }
+    }
+
+    /// The result that was refreshed last, and among equals this host's own. One of a peer is kept here, too.
+    private func find(
+        _ keys: [StageDigest], _ peers: (any PeerStepCaches)?, where fits: (RememberedStep) -> Bool
+    ) async -> Found? {
+        let own = memory.remembered(keys, by: scope)
+        var all = keys.compactMap { key in own[key].map { Found(key: key, node: nil, result: $0) } }
+        for key in keys {
+            all += await peers?.results(of: key).map { Found(key: key, node: $0.node, result: $0.result) } ?? []
+        }
+        // The sort is stable.
+        let fitting = all.filter { fits($0.result.step) }
+        for found in fitting.sorted(by: { $0.result.step.refreshedAt > $1.result.step.refreshedAt }) {
+            guard let node = found.node else { return found }
+            guard await peers?.bring(found.result.step.layer, from: node) == true else { continue }
+            try? memory.remember(found.result, as: found.key, by: scope)
+            return found
+        }
+        return nil
+    }
+
+    /// Takes what the step wrote into the store, or the layer of an earlier COPY from a stage that wrote the same files at
+    /// other times: the steps above it then stand on the layers that they are cached on.
+    func result(
+        in place: StagePlace, on base: StepBase, _ keys: StepKeys, _ peers: (any PeerStepCaches)?
+    ) async throws -> (step: RememberedStep, isCached: Bool) {
+        let order = keys.order
+        let now = order.ignoresCache ? Self.unixMilliseconds : 0
+        func step(_ layer: LayerName?, refreshedAt: Int64) -> RememberedStep {
+            RememberedStep(layer: layer, on: base, reading: order.sourceChains ?? [], refreshedAt: refreshedAt)
+        }
+        async let summary = LayerWriter(times: .kept) { try Task.checkCancellation() }.summarize(place.upper)
+        let written = order.copiesFromStage && !keys.keys.isEmpty ? try Self.digestWithoutTimes(place.upper) : nil
+        let key = written.flatMap(order.outputKey)
+        if let key, !order.ignoresCache, let found = await find([key], peers, where: { $0.base == base }),
+            let layer = found.result.step.layer,
+            memory.isOwn(found.result, as: key, by: scope) || holds(layer, written)
+        {
+            return (step(layer, refreshedAt: found.result.step.refreshedAt), true)
+        }
+        let made = try await summary
+        guard !made.isEmpty else { return (step(nil, refreshedAt: now), false) }
+        try store.layers.adopt(place.path, made)
+        let layer = LayerName(diffID: made.diffID, byteCount: made.byteCount)
+        if let key { try memory.keep(RememberedStep(layer: layer, on: base, refreshedAt: now), as: [key], by: scope) }
+        return (step(layer, refreshedAt: now), false)
+    }
+
+    /// This node is going to sign for the layer, so it does not take another's word for its files.
+    private func holds(_ layer: LayerName, _ written: BlobDigest?) -> Bool {
+        (try? Self.digestWithoutTimes(store.layers.path(layer.diffID))) == written
+    }
+
+    // Safety: the call only fills in `now`.
+    private static var unixMilliseconds: Int64 {
+        var now = timespec()
+        _ = unsafe clock_gettime(CLOCK_REALTIME, &now)
+        return Int64(now.tv_sec) * 1000 + Int64(now.tv_nsec) / 1_000_000
+    }
+
+    private static func digestWithoutTimes(_ path: FilePath) throws -> BlobDigest {
+        try LayerWriter(times: .fixed(0)) { try Task.checkCancellation() }.summarize(path).diffID
+    }
+}

@@ -1,0 +1,48 @@
+// The cache keys of a step that follow from the layers in its request (Digests.md#steps).
+package import Digests
+package import Stages
+
+extension StageOrder {
+    /// Its origins with the actual layers in place of the keys of earlier steps. Nil when those layers are not all told, or
+    /// when it downloads whatever an address holds by then.
+    package var contentOrigins: StepOrigins? {
+        guard awaited.isEmpty, work.remoteFiles.allSatisfy({ $0.content != nil }) else { return nil }
+        var below: [NameWord] = []
+        if !work.needsNothingBelow {
+            guard let chain = parent.layerChain else { return nil }
+            below = [StepOrigins.word(for: chain)]
+        }
+        var words: [StageIndex: [NameWord]] = [:]
+        for (stage, content) in sources {
+            guard let chain = content.layerChain else { return nil }
+            words[stage] = [StepOrigins.word(for: chain)]
+        }
+        return StepOrigins(platform: origins?.platform, below: below, sources: words, salt: origins?.salt)
+    }
+
+    /// Nil when `origins` have words that are not filled in.
+    ///
+    /// - Parameter files: names what patterns take of the context.
+    package func key(by origins: StepOrigins, files: @escaping ([String]) throws -> String) throws -> StageDigest? {
+        let rule = try StepNames.rule(of: work, origins, files: files)
+        var namer = Namer()
+        guard case .named(_, let digest)? = namer.step(.added(stage, rule)).first else { return nil }
+        return digest
+    }
+
+    /// The key of a COPY from a stage by what it wrote, whatever stage that came from.
+    ///
+    /// No request can have this key as its digest: those are hashed with `weft-step` as their last word but one.
+    ///
+    /// - Parameter written: the digest of its layer with all file times set to zero.
+    package func outputKey(of written: BlobDigest) -> StageDigest? {
+        guard copiesFromStage, var origins = contentOrigins else { return nil }
+        origins.sources = [:]
+        guard let key = try? key(by: origins, files: { _ in "" }) else { return nil }
+        return StageDigest(of: ["weft-copy-output", key.hex, written.hex])
+    }
+
+    package var copiesFromStage: Bool {
+        if case .copy(let copy) = work, case .stage = copy.source { true } else { false }
+    }
+}

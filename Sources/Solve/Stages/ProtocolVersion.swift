@@ -1,0 +1,29 @@
+// The versions of the mesh protocol, and the oldest of them that a node needs for a piece of work.
+
+/// A node skips fields that it does not know, so work that it would misread must never reach it
+/// (Compatibility.md#protocol-versions).
+package enum ProtocolVersion {
+    package static let oldest: UInt32 = 1
+    package static let current: UInt32 = 2
+
+    /// The oldest version whose nodes compute the step's key and carry it out as this one does. A field that changes the
+    /// result, the key or the use of caches raises it; one that a node may ignore does not.
+    package static func required(for work: StageWork, origins: StepOrigins?, ignoresCache: Bool) -> UInt32 {
+        // Version 1 leaves everything below such a step out of its key, the salt included.
+        let hasOwnSalt = work.needsNothingBelow && origins?.salt != nil
+        return max(required(for: work), ignoresCache || hasOwnSalt ? 2 : 1)
+    }
+
+    private static func required(for work: StageWork) -> UInt32 {
+        switch work {
+        case .config, .base, .run, .copy, .makeDirectory, .collect: 1
+        }
+    }
+}
+
+extension Stage {
+    /// The oldest version of the mesh protocol whose nodes can build it.
+    package var protocolVersion: UInt32 {
+        ProtocolVersion.required(for: work, origins: origins, ignoresCache: ignoresCache)
+    }
+}
