@@ -112,15 +112,29 @@ let modules: [Target] = [
     .plugin(name: "CommitPlugin", capability: .buildTool(), path: "cluster-config/commit-plugin"),
     .target(name: "Commit", path: "Sources/Base/Commit", swiftSettings: .house, plugins: [.commit]),
 
+    // What commands do.
+    module("CommandSupport", in: .base, uses: [.system]),
+    module(
+        "MeshAccess", in: .mesh,
+        uses: ["Authority", "CommandSupport", "Ledgers", "Mesh", "Peering", "Settings", "TLS", .logging, .system]),
+    module(
+        "BuildDriver", in: .solve,
+        uses: [
+            "BlobStore", "CommandSupport", "Digests", "DockerfileFrontend", "DockerfileStages", "Executor", "Fetching",
+            "FileTrees", "Git", "Images", "Ledgers", "Linux", "Locks", "Mesh", "MeshAccess", "Peering", "Projects",
+            "Publishing", "Registry", "Reports", "Sandbox", "Scheduling", "Settings", "Solver", "Stages", "TLS",
+            "Tasks", .logging, .system,
+        ]),
+
     // The command line, and the one place that joins the parts.
     .executableTarget(
         name: "weft",
         dependencies: [
-            "Authority", "Availability", "BlobStore", "Cleaning", "Commit", "Digests", "DockerfileFrontend",
-            "DockerfileStages", "Etcd", "Executor", "Fetching", "FileTrees", "Git", "HTTPMessages", "Images", "Ledgers",
-            "Linux", "LockServer", "Locks", "Membership", "Mesh", "Peering", "Projects", "Publishing", "Registry",
-            "RegistryServer", "Reports", "Sandbox", "Scheduling", "Settings", "Solver", "Stages", "TLS", "Tasks",
-            "Templates", "Transport", .arguments, .httpTypes, .logging, .system,
+            "Authority", "Availability", "BlobStore", "BuildDriver", "Cleaning", "CommandSupport", "Commit", "Digests",
+            "Etcd", "Executor", "Fetching", "FileTrees", "HTTPMessages", "Images", "Ledgers", "Linux", "LockServer",
+            "Membership", "Mesh", "MeshAccess", "Peering", "Projects", "Publishing", "Registry", "RegistryServer",
+            "Reports", "Sandbox", "Settings", "Solver", "Stages", "TLS", "Tasks", "Templates", "Transport", .arguments,
+            .httpTypes, .logging, .system,
         ],
         swiftSettings: .house, linkerSettings: .program
     ),
@@ -153,9 +167,9 @@ let modules: [Target] = [
     .testTarget(
         name: "WeftTests",
         dependencies: [
-            "Authority", "Digests", "Fetching", "FileTrees", "Images", "Ledgers", "Mesh", "Peering", "Projects",
-            "Registry", "Reports", "Scheduling", "Settings", "Solver", "TLS", "TestSupport", "weft", .arguments,
-            .logging, .system,
+            "Authority", "BuildDriver", "CommandSupport", "Digests", "Fetching", "FileTrees", "Images", "Ledgers",
+            "Mesh", "MeshAccess", "Peering", "Projects", "Registry", "Reports", "Scheduling", "Settings", "Solver",
+            "TLS", "TestSupport", "weft", .arguments, .logging, .system,
         ],
         swiftSettings: .house),
     tests(of: "Tasks", with: ["MeshSimulation"]),

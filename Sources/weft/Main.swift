@@ -1,5 +1,6 @@
 // The first line of the program: what must happen while there is one thread, then the command.
 import ArgumentParser
+import CommandSupport
 import Glibc
 import Sandbox
 import TLS

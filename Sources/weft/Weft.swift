@@ -1,13 +1,11 @@
 // The program's commands, and how each ends: errors on standard error, exit codes that scripts expect.
 import ArgumentParser
+import CommandSupport
 import Commit
 import FoundationEssentials
 import Glibc
 
 struct Weft: AsyncParsableCommand {
-    /// Without the commit: peers, reports and registries see this.
-    static let version = "0.1.0"
-
     static let configuration = CommandConfiguration(
         commandName: "weft",
         abstract: "Build container images from werf.yaml and Dockerfiles.",
@@ -31,7 +29,7 @@ struct Weft: AsyncParsableCommand {
 
             Shell completions: weft --generate-completion-script bash (or zsh, fish).
             """,
-        version: version + (SourceCommit.id().map { " (commit \($0))" } ?? ""),
+        version: Program.version + (SourceCommit.id().map { " (commit \($0))" } ?? ""),
         subcommands: [
             BuildCommand.self, RunCommand.self, ExportCommand.self, ExplainCommand.self, ConfigCommand.self,
             StageCommand.self, DigestCommand.self, NodeCommand.self, MeshCommand.self, CACommand.self,

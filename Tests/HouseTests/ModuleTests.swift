@@ -18,7 +18,12 @@ import Testing
     /// What runs in the simulation, beside values and machines.
     static let actors: Set = ["Solver", "Mesh", "Tasks/JobStopper.swift"]
 
-    /// Where Foundation is used, and for what.
+    /// The executable and the modules that carry out its commands: they may use FoundationEssentials anywhere.
+    static let commands: Set = [
+        "weft", "BuildDriver", "CommandSupport", "MeshAccess", "MeshAdmin", "NodeDaemon", "VoterSupervisor",
+    ]
+
+    /// Where else Foundation is used, and for what.
     static let foundation: [String: String] = [
         "Images/DocumentDecoding.swift": "JSONDecoder",
         "LockServer/LockCall.swift": "JSONDecoder, JSONEncoder",
@@ -96,7 +101,7 @@ import Testing
 
     @Test func `use Foundation only where it is listed`() {
         let users = SourceTree.sources.filter {
-            !$0.imports.filter { $0.hasPrefix("Foundation") }.isEmpty && $0.module != "weft"
+            !$0.imports.filter { $0.hasPrefix("Foundation") }.isEmpty && !Self.commands.contains($0.module)
         }
         .map(\.pathInGroup)
         #expect(Set(users).subtracting(Self.foundation.keys).sorted() == [])

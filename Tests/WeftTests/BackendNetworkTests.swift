@@ -2,7 +2,7 @@
 import Projects
 import Testing
 
-@testable import weft
+@testable import BuildDriver
 
 @Suite struct `The network of a build` {
     private func network(_ written: String?, _ variable: String = "", of own: String?) -> String? {

@@ -9,6 +9,8 @@ import Settings
 import SystemPackage
 import Testing
 
+@testable import CommandSupport
+@testable import MeshAccess
 @testable import weft
 
 /// Runs commands in a folder of its own.

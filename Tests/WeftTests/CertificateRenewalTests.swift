@@ -10,6 +10,8 @@ import TLS
 import TestSupport
 import Testing
 
+@testable import CommandSupport
+@testable import MeshAccess
 @testable import weft
 
 @Suite(.tags(.io)) struct `The next certificate` {

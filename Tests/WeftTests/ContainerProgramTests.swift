@@ -2,6 +2,7 @@
 import Images
 import Testing
 
+@testable import CommandSupport
 @testable import weft
 
 @Suite struct `The program of a container` {

@@ -3,6 +3,7 @@ import Foundation
 import SystemPackage
 import Testing
 
+@testable import CommandSupport
 @testable import weft
 
 @Suite struct `File error texts` {

@@ -6,7 +6,7 @@ import Synchronization
 import SystemPackage
 import Testing
 
-@testable import weft
+@testable import BuildDriver
 
 @Suite struct `Learned durations of a store` {
     private let folder = FileManager.default.temporaryDirectory.appending(path: "weft-\(UUID().uuidString)")

@@ -2,7 +2,7 @@
 import Mesh
 import Testing
 
-@testable import weft
+@testable import BuildDriver
 
 @Suite struct `Voters that may serve locks` {
     /// - Parameter locks: where each voter that answers serves them, by its address.

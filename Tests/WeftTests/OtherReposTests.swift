@@ -8,6 +8,8 @@ import Synchronization
 import TestSupport
 import Testing
 
+@testable import BuildDriver
+@testable import CommandSupport
 @testable import weft
 
 @Suite(.tags(.io)) struct `Repos beside the repo` {
@@ -17,7 +19,7 @@ import Testing
 
     private func read(_ arguments: [String]) async throws -> (caches: [String], warnings: [String]) {
         let said = Said()
-        let others = try OtherRepos(try RepoFlags.parse(arguments), NodeParts.registry(dockerConfig: "/nowhere")) {
+        let others = try OtherRepos(try RepoFlags.parse(arguments).options, NodeParts.registry(dockerConfig: "/nowhere")) {
             event in
             if case .warning(let text) = event { said.warnings.withLock { $0.append(text) } }
         }

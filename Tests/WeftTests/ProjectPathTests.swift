@@ -2,7 +2,8 @@
 import Foundation
 import Testing
 
-@testable import weft
+@testable import BuildDriver
+@testable import CommandSupport
 
 @Suite struct `Paths of flags` {
     @Test(arguments: [

@@ -5,6 +5,7 @@ import Images
 import Projects
 import Testing
 
+@testable import BuildDriver
 @testable import weft
 
 private struct OneFile: ProjectFiles {
@@ -22,7 +23,7 @@ private struct OneFile: ProjectFiles {
     private let file = FileManager.default.temporaryDirectory.appending(path: "weft-\(UUID().uuidString).yaml")
 
     private func read(_ text: String, _ flags: ProjectFlags) throws -> Project {
-        try flags.keepingRendered {
+        try flags.options.keepingRendered {
             try ProjectReader.read(
                 ProjectOptions(hostPlatform: OpenedProject.hostPlatform),
                 files: ProjectFileSet(all: OneFile(text: text)), environment: [:],

@@ -6,7 +6,7 @@ import SystemPackage
 import TestSupport
 import Testing
 
-@testable import weft
+@testable import BuildDriver
 
 @Suite(.tags(.io)) struct `Times of sweeps` {
     @Test func `are an hour apart, for each repo, and the first is not at once`() throws {

@@ -1,5 +1,6 @@
 // The folder that `weft ca` works in: the authority, and a folder per node and client that is copied as it is.
 import Authority
+import CommandSupport
 import FoundationEssentials
 import Mesh
 import SystemPackage
@@ -105,15 +106,5 @@ struct AuthorityFolder {
     /// Every node's copy of the deny list.
     func spreadDenied() throws {
         for entry in entries() where entry.role == .node { try writeDenied(to: entry.folder) }
-    }
-}
-
-enum Clock {
-    /// Unix seconds.
-    static var seconds: Int64 { Int64(Date().timeIntervalSince1970) }
-
-    /// RFC 3339, UTC.
-    static func text(_ seconds: Int64) -> String {
-        Date(timeIntervalSince1970: Double(seconds)).formatted(.iso8601)
     }
 }

@@ -1,6 +1,7 @@
 // `weft ca deny`: a certificate, or all of a name, that is not believed any more; the mesh hears of it at once.
 import ArgumentParser
 import Authority
+import CommandSupport
 import SystemPackage
 
 struct CADenyCommand: AsyncParsableCommand {

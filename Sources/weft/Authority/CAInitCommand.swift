@@ -1,6 +1,7 @@
 // `weft ca init`: one command to a working mesh.
 import ArgumentParser
 import Authority
+import CommandSupport
 import SystemPackage
 
 struct CAInitCommand: AsyncParsableCommand {

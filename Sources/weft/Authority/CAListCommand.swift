@@ -1,6 +1,7 @@
 // `weft ca list`: who has a certificate, until when, and what is wrong with it.
 import ArgumentParser
 import Authority
+import CommandSupport
 import SystemPackage
 
 struct CAListCommand: AsyncParsableCommand {

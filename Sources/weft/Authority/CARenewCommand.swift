@@ -1,6 +1,7 @@
 // `weft ca renew`: a new key and certificate for who has one, with the same names and rights.
 import ArgumentParser
 import Authority
+import CommandSupport
 
 struct CARenewCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(

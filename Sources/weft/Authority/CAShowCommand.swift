@@ -1,6 +1,7 @@
 // `weft ca show`: what a certificate says, and whether a mesh would believe it.
 import ArgumentParser
 import Authority
+import CommandSupport
 import SystemPackage
 
 struct CAShowCommand: AsyncParsableCommand {

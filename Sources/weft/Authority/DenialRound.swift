@@ -1,7 +1,9 @@
 // Tells a mesh whom it denies: from the authority's folder to every node that answers, and they tell the others.
 import Authority
+import CommandSupport
 import Logging
 import Mesh
+import MeshAccess
 import Peering
 import Settings
 import SystemPackage

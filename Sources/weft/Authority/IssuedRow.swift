@@ -1,5 +1,6 @@
 // What `weft ca` says of one certificate: a line for people, an object for scripts.
 import Authority
+import CommandSupport
 import SystemPackage
 
 struct IssuedRow: Encodable {

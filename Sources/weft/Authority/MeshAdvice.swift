@@ -1,5 +1,6 @@
 // What to copy where, and what to run next, after a mesh was made.
 import Authority
+import CommandSupport
 import SystemPackage
 
 struct MeshAdvice {

@@ -1,5 +1,6 @@
 // The config files of nodes in the folder of `weft ca`, and the mesh that they tell of when a node is added.
 import Authority
+import MeshAccess
 import Settings
 import SystemPackage
 

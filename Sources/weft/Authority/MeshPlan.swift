@@ -1,5 +1,7 @@
 // The nodes and clients of a mesh to be made, and the config file of each.
 import Authority
+import CommandSupport
+import MeshAccess
 import Settings
 
 enum MeshPorts {

@@ -1,5 +1,6 @@
 // `weft build`: builds the images of a project and publishes their stages.
 import ArgumentParser
+import BuildDriver
 import Reports
 import Solver
 
@@ -52,16 +53,16 @@ struct BuildCommand: AsyncParsableCommand {
         let console = try Console(log)
         let reportPath = try build.saveBuildReport ? BuildReportPath(build.buildReportPath) : nil
         let trace = try trace.map { try TraceFile($0) }
-        let opened = try project.keepingRendered { try OpenedProject.read(project, store: repo) }
-        try project.keepRendered(opened.project)
-        let parts = try NodeParts(repo, network: network.backendNetwork) { event in
+        let opened = try project.options.keepingRendered { try OpenedProject.read(project.options, store: repo.options) }
+        try project.options.keepRendered(opened.project)
+        let parts = try NodeParts(repo.options, network: network.backendNetwork) { event in
             trace?.record(event)
             console.show(event)
         }
         let outcome: BuildOutcome
         let records: [ImageRecord]
         do {
-            (outcome, records) = try await BuildSession(opened: opened, parts: parts, flags: build, verifies: verify)
+            (outcome, records) = try await BuildSession(opened: opened, parts: parts, flags: build.options, verifies: verify)
                 .build(images, copyingTo: finals.finalRepo, tagging: tags.addCustomTag) { outcome, _ in outcome }
         } catch {
             console.end(failure: "\(error)")
@@ -69,21 +70,14 @@ struct BuildCommand: AsyncParsableCommand {
             try trace?.write()
             throw ExitCode(1)
         }
-        let doubt = Self.failure(of: outcome) ?? Self.doubt(of: outcome)
+        let doubt = outcome.errorMessage ?? Self.doubt(of: outcome)
         console.end(failure: doubt)
         await parts.close()
         try trace?.write()
         Ending.keep(opened, parts, outcome)
         // What was published is told, also when some of it comes out otherwise each time.
-        if let reportPath, Self.failure(of: outcome) == nil { try ReportFile.write(records, to: reportPath) }
+        if let reportPath, outcome.errorMessage == nil { try ReportFile.write(records, to: reportPath) }
         guard doubt == nil else { throw ExitCode(1) }
-    }
-
-    /// Why a build counts as failed; nil when all was done.
-    static func failure(of outcome: BuildOutcome) -> String? {
-        if let failure = outcome.failure { return failure }
-        guard !outcome.missing.isEmpty else { return nil }
-        return "stages required: \(outcome.missing.count) are not in the repo; build them without --check-built-images"
     }
 
     /// What making stages again came to; nil when all were the same.

@@ -1,5 +1,7 @@
 // Finds an image that must be built already.
 import ArgumentParser
+import BuildDriver
+import CommandSupport
 import Reports
 import Solver
 
@@ -9,7 +11,7 @@ enum BuiltImage {
         var flags = try BuildFlags.parse([])
         flags.checkBuiltImages = true
         let outcome = try await withParts(repo) { parts in
-            try await BuildSession(opened: opened, parts: parts, flags: flags).build([name])
+            try await BuildSession(opened: opened, parts: parts, flags: flags.options).build([name])
         }
         if let failure = outcome.failure { throw UsageError(failure) }
         guard let record = outcome.records.first(where: { $0.name == name }) else {

@@ -1,4 +1,5 @@
 // What weft itself is given to read, for the command that `weft run` starts.
+import CommandSupport
 import Glibc
 import Linux
 import SystemPackage

@@ -1,5 +1,6 @@
 // `weft config`: the configuration as it is read.
 import ArgumentParser
+import BuildDriver
 import Projects
 
 struct ConfigCommand: AsyncParsableCommand {
@@ -27,7 +28,7 @@ struct ConfigCommand: AsyncParsableCommand {
 
         func run() async throws {
             do {
-                let opened = try project.keepingRendered { try OpenedProject.open(project) }
+                let opened = try project.options.keepingRendered { try OpenedProject.open(project.options) }
                 Output.print(opened.project.rendered)
             } catch let error as ConfigError {
                 if let text = error.renderedText { Output.print(text) }
@@ -51,7 +52,7 @@ struct ConfigCommand: AsyncParsableCommand {
         @OptionGroup(title: "Output") var log: LogFlags
 
         func run() async throws {
-            let opened = try project.keepingRendered { try OpenedProject.open(project) }
+            let opened = try project.options.keepingRendered { try OpenedProject.open(project.options) }
             for image in opened.project.images where image.final || !finalImagesOnly { Output.line(image.displayName) }
         }
     }
@@ -72,7 +73,7 @@ struct ConfigCommand: AsyncParsableCommand {
         @OptionGroup(title: "Output") var log: LogFlags
 
         func run() async throws {
-            let opened = try project.keepingRendered { try OpenedProject.open(project) }
+            let opened = try project.options.keepingRendered { try OpenedProject.open(project.options) }
             let nodes = opened.project.images.map { image in
                 GraphNode(image: image.name, dependsOn: Set(image.dependencies.map(\.image)).sorted())
             }

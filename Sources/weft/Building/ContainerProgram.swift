@@ -1,4 +1,5 @@
 // What `weft run` starts in a container: a program and its arguments, the image's own or others, as `docker run` has it.
+import CommandSupport
 import Images
 
 struct ContainerProgram {

@@ -1,4 +1,5 @@
 // Writes the build report where the user asked for it.
+import CommandSupport
 import FoundationEssentials
 import Projects
 import Reports
@@ -24,13 +25,5 @@ enum ReportFile {
         if path.format == .env {
             for collision in BuildReport.collisions(records) { Failure.note("Warning: \(collision)") }
         }
-    }
-}
-
-extension ProjectFlags {
-    /// `--config-render-path`: keeps the rendered configuration for a look.
-    func keepRendered(_ project: Projects.Project) throws {
-        guard let configRenderPath else { return }
-        try Data(project.rendered.utf8).write(to: URL(fileURLWithPath: configRenderPath))
     }
 }

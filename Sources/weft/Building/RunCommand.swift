@@ -1,6 +1,8 @@
 // `weft run`: starts a program in an image of the project.
 import ArgumentParser
 import BlobStore
+import BuildDriver
+import CommandSupport
 import Executor
 import Fetching
 import FoundationEssentials
@@ -49,13 +51,13 @@ struct RunCommand: AsyncParsableCommand {
         let program = try start.program(arguments)
         let console = try Console(log, isResult: false)
         let reportPath = try build.saveBuildReport ? BuildReportPath(build.buildReportPath) : nil
-        let opened = try OpenedProject.open(project, store: repo)
+        let opened = try OpenedProject.open(project.options, store: repo.options)
         try check(opened.project)
-        let parts = try NodeParts(repo, network: network.backendNetwork) { console.show($0) }
+        let parts = try NodeParts(repo.options, network: network.backendNetwork) { console.show($0) }
         let built: BaseImage
         let records: [ImageRecord]
         do {
-            (built, records) = try await BuildSession(opened: opened, parts: parts, flags: build)
+            (built, records) = try await BuildSession(opened: opened, parts: parts, flags: build.options)
                 .build([image], copyingTo: finals.finalRepo) { try await brought($0, by: $1, parts.report) }
         } catch {
             console.end(failure: "\(error)")
@@ -89,7 +91,7 @@ struct RunCommand: AsyncParsableCommand {
     private func brought(
         _ outcome: BuildOutcome, by supply: LayerSupply, _ report: @escaping @Sendable (BuildEvent) -> Void
     ) async throws -> BaseImage {
-        if let failure = BuildCommand.failure(of: outcome) { throw UsageError(failure) }
+        if let failure = outcome.errorMessage { throw UsageError(failure) }
         guard let record = outcome.records.first(where: { $0.name == image }),
             let built = try await supply.image(of: StageContent(root: .published(record.facts.id)))
         else { throw UsageError("the image \(image) was not built") }

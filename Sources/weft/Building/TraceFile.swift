@@ -1,4 +1,5 @@
 // The file of `weft build --trace`: events with the time when they were told, written at the end of the build.
+import CommandSupport
 import FoundationEssentials
 import Reports
 import Synchronization
@@ -7,7 +8,7 @@ import Synchronization
 final class TraceFile: Sendable {
     private let path: String
     private let start = ContinuousClock().now
-    private let trace = Mutex(BuildTrace(program: "weft " + Weft.version))
+    private let trace = Mutex(BuildTrace(program: "weft " + Program.version))
 
     /// Finds out before the build that the file can't be written after it.
     init(_ path: String) throws {

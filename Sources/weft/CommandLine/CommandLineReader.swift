@@ -1,5 +1,6 @@
 // From what the user typed to what is parsed: the command's name, the environment's flags, werf's unknown ones.
 import ArgumentParser
+import CommandSupport
 import Templates
 
 /// A command whose flags have forms in the environment.

@@ -1,4 +1,5 @@
 // Shows a build's events: a live view on a terminal, plain lines elsewhere.
+import CommandSupport
 import FoundationEssentials
 import Glibc
 import Linux

@@ -1,4 +1,5 @@
 // Results on standard output: nothing else goes there in commands that scripts read.
+import CommandSupport
 import FoundationEssentials
 import Glibc
 import SystemPackage

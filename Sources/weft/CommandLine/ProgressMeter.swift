@@ -1,4 +1,5 @@
 // One line on a terminal that says how far a hashing is, when it takes longer than a second.
+import CommandSupport
 import FileTrees
 import Glibc
 import Linux

@@ -1,6 +1,5 @@
 // Flags that several commands share; names, defaults and environment forms are werf's.
 import ArgumentParser
-import Settings
 
 struct ProjectFlags: ParsableArguments {
     @Option(
@@ -211,13 +210,6 @@ struct BuildFlags: ParsableArguments {
         help: ArgumentHelp(
             "How long publishing waits while the ledger is unavailable, such as 30s, 5m or 1h.", valueName: "time"))
     var publishTimeout = "5m"
-
-    func publishPatience() throws -> Duration {
-        guard let span = TimeSpan(publishTimeout) else {
-            throw UsageError("--publish-timeout=\(publishTimeout): expected a duration such as 30s, 5m or 1h")
-        }
-        return span.duration
-    }
 
     static let environment: [EnvironmentFlag] = [
         EnvironmentFlag("--parallel", .isNotCleared), EnvironmentFlag("--parallel-tasks-limit", .text),

@@ -1,4 +1,6 @@
 // Flags of werf that this version has no answer to: said in words, since a script that sets them expects something.
+import BuildDriver
+import CommandSupport
 
 /// One of werf's flags that weft does not have (Werf.md#what-weft-lacks).
 struct UnsupportedFlag: Sendable {

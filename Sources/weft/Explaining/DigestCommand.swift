@@ -1,5 +1,6 @@
 // `weft digest`: hashes of files and folders on disk.
 import ArgumentParser
+import CommandSupport
 import FileTrees
 import FoundationEssentials
 import SystemPackage

@@ -1,6 +1,8 @@
 // `weft explain`: the value at any arrow from configuration to plan, and why a stage is rebuilt.
 import ArgumentParser
 import BlobStore
+import BuildDriver
+import CommandSupport
 import Projects
 import Reports
 import Solver
@@ -37,7 +39,7 @@ struct ExplainCommand: AsyncParsableCommand {
         @OptionGroup(title: "Output") var log: LogFlags
 
         func run() async throws {
-            let explanation = ConfigExplanation(try OpenedProject.open(project).project)
+            let explanation = ConfigExplanation(try OpenedProject.open(project.options).project)
             if json { return Output.line(try JSONText.of(explanation)) }
             Output.line(explanation.lines.joined(separator: "\n"))
         }
@@ -94,7 +96,7 @@ struct ExplainCommand: AsyncParsableCommand {
         @OptionGroup var flags: ExplainFlags
 
         func run() async throws {
-            let opened = try OpenedProject.open(flags.project)
+            let opened = try OpenedProject.open(flags.project.options)
             let images = try await flags.explain(.plan, opened).map(\.withoutInputs)
             let sets = opened.project.sets(of: images.map { $0.image == "~" ? "" : $0.image }).map { set in
                 set.compactMap { name in images.first { $0.image == (name.isEmpty ? "~" : name) } }
@@ -128,7 +130,7 @@ struct ExplainCommand: AsyncParsableCommand {
         @OptionGroup(title: "Output") var log: LogFlags
 
         func run() async throws {
-            let opened = try OpenedProject.open(project)
+            let opened = try OpenedProject.open(project.options)
             let name = try StageName(stage, in: opened.project)
             let explanation = try await withParts(repo) { parts in
                 let preview = try await BuildPreview(opened, parts, images: [name.image.name], depth: .stages)

@@ -1,5 +1,7 @@
 // What the explaining commands share: flags, the look at the project, and the two forms of answers.
 import ArgumentParser
+import BuildDriver
+import CommandSupport
 import Glibc
 import Projects
 import Reports
@@ -18,7 +20,7 @@ struct ExplainFlags: ParsableArguments {
     @OptionGroup(title: "Output") var log: LogFlags
 
     func explain(_ depth: BuildPreview.Depth, _ opened: OpenedProject? = nil) async throws -> [ExplainedImage] {
-        let opened = try opened ?? OpenedProject.open(project)
+        let opened = try opened ?? OpenedProject.open(project.options)
         let mask = SecretMask(opened.project.images)
         return try await withParts(repo) { parts in
             let all = try await BuildPreview(opened, parts, images: images, depth: depth).images()
@@ -36,7 +38,7 @@ struct ExplainFlags: ParsableArguments {
 
 /// Runs `body` with this node's parts, for commands that only look; warnings go to standard error.
 func withParts<Value>(_ flags: RepoFlags, _ body: (NodeParts) async throws -> Value) async throws -> Value {
-    let parts = try NodeParts(flags) { event in
+    let parts = try NodeParts(flags.options) { event in
         if case .warning(let text) = event { Failure.note("Warning: " + text) }
     }
     // Nothing is left half done by a command that only looks.

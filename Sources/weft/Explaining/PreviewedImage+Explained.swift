@@ -1,4 +1,5 @@
 // From what was seen of an image to what is said of it.
+import BuildDriver
 import Digests
 import Projects
 import Reports

@@ -1,4 +1,5 @@
 // Why a stage is rebuilt: its inputs now beside those of the last build, down to where the difference begins.
+import BuildDriver
 import Digests
 import Projects
 import Reports

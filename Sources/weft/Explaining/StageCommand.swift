@@ -1,5 +1,7 @@
 // `weft stage`: names of published stages.
 import ArgumentParser
+import BuildDriver
+import CommandSupport
 import Projects
 import Reports
 
@@ -29,7 +31,7 @@ struct StageCommand: AsyncParsableCommand {
         @OptionGroup(title: "Output") var log: LogFlags
 
         func run() async throws {
-            let opened = try OpenedProject.open(project)
+            let opened = try OpenedProject.open(project.options)
             let names = opened.project.images.map(\.name)
             guard let name = image ?? (names.count == 1 ? names.first : nil) else {
                 throw UsageError("specify an image: \(names.joined(separator: ", "))")

@@ -1,4 +1,6 @@
 // `IMAGE/STAGE` as users write it: names of images have slashes, too.
+import BuildDriver
+import CommandSupport
 import Projects
 import Reports
 import Stages

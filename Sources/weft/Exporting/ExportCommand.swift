@@ -1,5 +1,7 @@
 // `weft export`: copies images to where others use them, without what only builds need.
 import ArgumentParser
+import BuildDriver
+import CommandSupport
 import Projects
 import Publishing
 import Reports
@@ -46,16 +48,16 @@ struct ExportCommand: AsyncParsableCommand {
         let labels = try Self.labels(target.addLabel)
         let reportPath = try build.saveBuildReport ? BuildReportPath(build.buildReportPath) : nil
         let console = try Console(log)
-        let opened = try OpenedProject.open(project, store: repo)
+        let opened = try OpenedProject.open(project.options, store: repo.options)
         let names = try opened.project.select(images, finalOnly: images.isEmpty || build.finalImagesOnly).chosen
         guard !names.isEmpty else { throw UsageError("no final images in \(opened.project.configPath)") }
         for target in targets { try target.check(names, project: opened.project.name) }
-        let parts = try NodeParts(repo, network: network.backendNetwork) { console.show($0) }
+        let parts = try NodeParts(repo.options, network: network.backendNetwork) { console.show($0) }
         do {
             let (summary, records): ([String], [ImageRecord]) = try await BuildSession(
-                opened: opened, parts: parts, flags: build
+                opened: opened, parts: parts, flags: build.options
             ).build(names, copyingTo: finals.finalRepo) { outcome, supply in
-                if let failure = BuildCommand.failure(of: outcome) { throw UsageError(failure) }
+                if let failure = outcome.errorMessage { throw UsageError(failure) }
                 let export = try parts.export(of: opened.project, from: supply)
                 let jobs = try targets.map { try job(names, outcome, labels, to: $0, export, opened.project) }
                 for job in jobs { try await job.run() }

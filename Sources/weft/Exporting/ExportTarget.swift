@@ -1,4 +1,5 @@
 // Where `weft export` puts images, and what it calls them there.
+import CommandSupport
 import Images
 import Solver
 import SystemPackage

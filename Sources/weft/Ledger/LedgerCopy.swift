@@ -1,4 +1,5 @@
 // A ledger as a file: the questions that bring it back, and the SHA-256 of all before it.
+import CommandSupport
 import Digests
 import Glibc
 import Mesh

@@ -1,4 +1,5 @@
 // Publications as `weft mesh ledger show` prints them.
+import CommandSupport
 import Digests
 import Images
 import Ledgers

@@ -1,4 +1,5 @@
 // Commands ask voters again while those can't say, and tell once that they wait.
+import CommandSupport
 import Ledgers
 import Peering
 

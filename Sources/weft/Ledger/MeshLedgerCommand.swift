@@ -1,6 +1,8 @@
 // `weft mesh ledger`: makes the record of what was published, and shows it.
 import ArgumentParser
+import CommandSupport
 import Ledgers
+import MeshAccess
 import Peering
 
 struct MeshLedgerCommand: AsyncParsableCommand {

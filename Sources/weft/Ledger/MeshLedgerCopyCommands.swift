@@ -1,5 +1,6 @@
 // `weft mesh ledger save` and `restore`: the ledger as a file, and back from it.
 import ArgumentParser
+import CommandSupport
 import Ledgers
 import Mesh
 import Peering

@@ -1,5 +1,6 @@
 // `weft mesh voter`: who keeps the ledger, and how that changes.
 import ArgumentParser
+import CommandSupport
 import Mesh
 import Peering
 import Reports

@@ -1,7 +1,9 @@
 // The records that a voter opens to whoever may ask: their epoch is the one that this host knows, or its successor's.
+import BuildDriver
 import Etcd
 import Ledgers
 import Logging
+import MeshAccess
 import Settings
 import Synchronization
 

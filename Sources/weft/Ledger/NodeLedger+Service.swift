@@ -1,4 +1,5 @@
 // Who keeps the ledger and who may have it record what, as a node's config and the mesh say.
+import BuildDriver
 import Ledgers
 import Membership
 import Mesh

@@ -3,6 +3,7 @@ import Etcd
 import FoundationEssentials
 import Ledgers
 import Logging
+import MeshAccess
 import Peering
 import Settings
 import Synchronization

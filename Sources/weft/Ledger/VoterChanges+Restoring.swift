@@ -1,4 +1,5 @@
 // Voters that all lost their data begin a new ledger together.
+import CommandSupport
 import Ledgers
 import Mesh
 import Peering

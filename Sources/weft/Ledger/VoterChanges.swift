@@ -1,8 +1,10 @@
 // How an administrator's command sees the voters and changes them: each step may be done again, so a command that was cut
 // short is simply repeated.
 import Authority
+import CommandSupport
 import Ledgers
 import Mesh
+import MeshAccess
 import Peering
 import Settings
 import Tasks

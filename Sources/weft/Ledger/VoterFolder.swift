@@ -1,5 +1,6 @@
 // What a voter keeps on its disk: etcd's data, a note of its part in the ledger, and certificates that it was sent.
 import Authority
+import CommandSupport
 import FoundationEssentials
 import Mesh
 import Settings

@@ -1,4 +1,5 @@
 // The listener of werf's lock API: the same for `weft synchronization` and for nodes.
+import CommandSupport
 import FoundationEssentials
 import LockServer
 import Logging

@@ -1,5 +1,7 @@
 // `weft synchronization`: a lock server for werf on one host, with werf's flags (Locks.md#servers).
 import ArgumentParser
+import BuildDriver
+import CommandSupport
 import FoundationEssentials
 import LockServer
 import Logging

@@ -2,8 +2,10 @@
 import ArgumentParser
 import Authority
 import Availability
+import CommandSupport
 import Digests
 import Mesh
+import MeshAccess
 import Stages
 
 private struct AvailabilityRow: Encodable {

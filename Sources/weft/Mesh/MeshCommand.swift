@@ -1,9 +1,11 @@
 // `weft mesh`: what a mesh looks like from its nodes.
 import ArgumentParser
+import CommandSupport
 import Digests
 import Logging
 import Membership
 import Mesh
+import MeshAccess
 import Peering
 import Tasks
 

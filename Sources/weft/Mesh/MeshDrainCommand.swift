@@ -1,6 +1,8 @@
 // `weft mesh drain`: a node takes no more work, or takes it again.
 import ArgumentParser
+import CommandSupport
 import Mesh
+import MeshAccess
 import Peering
 
 struct MeshDrainCommand: AsyncParsableCommand {

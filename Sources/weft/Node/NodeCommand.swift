@@ -1,7 +1,9 @@
 // `weft node`: runs a node of a mesh until it is asked to end.
 import ArgumentParser
 import Authority
+import CommandSupport
 import Logging
+import MeshAccess
 import Settings
 import SystemPackage
 

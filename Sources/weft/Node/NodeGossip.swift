@@ -2,9 +2,12 @@
 import Authority
 import Availability
 import BlobStore
+import BuildDriver
+import CommandSupport
 import Logging
 import Membership
 import Mesh
+import MeshAccess
 import Peering
 import Settings
 import Synchronization

@@ -1,4 +1,5 @@
 // A node's log: lines for people, or JSON for collectors; one line a message on standard error.
+import CommandSupport
 import FoundationEssentials
 import Logging
 import Settings

@@ -1,8 +1,10 @@
 // The files that say who a node is and whom it believes: renewed in time, and read again when they change.
 import Authority
+import CommandSupport
 import Logging
 import Membership
 import Mesh
+import MeshAccess
 import Peering
 
 extension NodeProcess {

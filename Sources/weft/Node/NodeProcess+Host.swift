@@ -1,6 +1,8 @@
 // What a node's host needs of the other parts: who it is, how it runs steps, and whom it asks and tells.
 import Availability
 import BlobStore
+import BuildDriver
+import CommandSupport
 import Digests
 import Executor
 import Fetching
@@ -10,6 +12,7 @@ import Linux
 import Logging
 import Membership
 import Mesh
+import MeshAccess
 import Peering
 import Registry
 import Settings
@@ -18,7 +21,7 @@ import SystemPackage
 import Transport
 
 extension NodeProcess {
-    static let program = "weft-" + Weft.version
+    static let program = "weft-" + Program.version
 
     /// What the node says of itself to all.
     static func card(_ settings: NodeSettings, _ peers: PeerSettings, _ leaf: [UInt8]) -> MemberCard {

@@ -2,12 +2,15 @@
 import Authority
 import Availability
 import BlobStore
+import BuildDriver
+import CommandSupport
 import Executor
 import FoundationEssentials
 import HTTPMessages
 import Logging
 import Membership
 import Mesh
+import MeshAccess
 import Peering
 import Registry
 import RegistryServer

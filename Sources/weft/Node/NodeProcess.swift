@@ -2,6 +2,8 @@
 import Authority
 import Availability
 import BlobStore
+import BuildDriver
+import CommandSupport
 import Digests
 import FoundationEssentials
 import Images

@@ -1,6 +1,7 @@
 // Who a node is, and whom it believes: its certificates, whom the mesh denied, and the keys of results.
 import Authority
 import Logging
+import MeshAccess
 import Peering
 import Settings
 import SystemPackage

@@ -1,5 +1,7 @@
 // A node without a mesh: the registry of one host, and a cache of others. Nobody gives it stages to build.
 import BlobStore
+import BuildDriver
+import CommandSupport
 import FoundationEssentials
 import HTTPMessages
 import HTTPTypes

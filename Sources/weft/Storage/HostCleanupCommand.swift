@@ -2,6 +2,7 @@
 import ArgumentParser
 import BlobStore
 import Cleaning
+import CommandSupport
 import Reports
 import Settings
 import SystemPackage

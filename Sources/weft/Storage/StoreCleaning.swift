@@ -1,5 +1,7 @@
 // Cleaning of this host's store, with all that says what must stay: of the command, and of a node now and then.
 import BlobStore
+import BuildDriver
+import CommandSupport
 import Executor
 import FoundationEssentials
 import Publishing

@@ -1,0 +1,12 @@
+// The time of this host, as certificates count it.
+import FoundationEssentials
+
+package enum Clock {
+    /// Unix seconds.
+    package static var seconds: Int64 { Int64(Date().timeIntervalSince1970) }
+
+    /// RFC 3339, UTC.
+    package static func text(_ seconds: Int64) -> String {
+        Date(timeIntervalSince1970: Double(seconds)).formatted(.iso8601)
+    }
+}

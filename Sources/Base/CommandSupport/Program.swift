@@ -1,0 +1,6 @@
+// What the program says of itself.
+
+package enum Program {
+    /// Without the commit: peers, reports and registries see this.
+    package static let version = "0.1.0"
+}

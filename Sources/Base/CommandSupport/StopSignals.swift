@@ -1,0 +1,85 @@
+// Signals: Ctrl-C, SIGTERM and a closed terminal end weft in order; SIGHUP has a node read its files again.
+import Dispatch
+import Glibc
+import Synchronization
+
+/// Watches from its making on: made before there is anything that an end would leave behind.
+// Safety: the sources are made once and never changed; what they call is behind a mutex.
+package final class StopSignals: @unchecked Sendable {
+    private struct State {
+        var isStopped = false
+        var isUnread = false
+        var stop: (@Sendable () -> Void)?
+    }
+
+    private let state = Mutex(State())
+    private var sources: [any DispatchSourceSignal] = []
+
+    /// - Parameter hangsUp: a closed terminal is an end, too, unless weft was started to outlive it (nohup).
+    package init(hangsUp: Bool = true) {
+        let numbers = [SIGINT, SIGTERM] + (hangsUp && !Self.ignoresHangUps ? [SIGHUP] : [])
+        sources = numbers.map { number in
+            signal(number, SIG_IGN)
+            let source = DispatchSource.makeSignalSource(signal: number, queue: .global())
+            source.setEventHandler { [weak self] in
+                // Whoever asks twice means it.
+                signal(number, SIG_DFL)
+                self?.stop()
+            }
+            source.resume()
+            return source
+        }
+    }
+
+    // Safety: the handler is looked at as a number, and never called.
+    private static var ignoresHangUps: Bool {
+        var action = sigaction()
+        guard unsafe sigaction(SIGHUP, nil, &action) == 0 else { return false }
+        let handler = unsafe unsafeBitCast(action.__sigaction_handler.sa_handler, to: Int.self)
+        let ignored = unsafe unsafeBitCast(SIG_IGN, to: Int.self)
+        return handler == ignored
+    }
+
+    /// As a signal would.
+    package func stop() {
+        let stop = state.withLock { state in
+            state.isStopped = true
+            return state.stop
+        }
+        stop?()
+    }
+
+    /// Nobody reads any more what this program writes: it ends, without a word.
+    package func stopUnread() {
+        state.withLock { $0.isUnread = true }
+        stop()
+    }
+
+    package var isUnread: Bool { state.withLock { $0.isUnread } }
+    package var isStopped: Bool { state.withLock { $0.isStopped } }
+
+    /// From now on `stop` is what a signal calls; at once when one has come already.
+    package func call(_ stop: @escaping @Sendable () -> Void) {
+        let isStopped = state.withLock { state in
+            state.stop = stop
+            return state.isStopped
+        }
+        if isStopped { stop() }
+    }
+}
+
+/// SIGHUP, once for all that come before somebody looks.
+// Safety: the source is made once and never changed.
+package final class ReloadSignals: @unchecked Sendable {
+    package let received: AsyncStream<Void>
+    private let source: any DispatchSourceSignal
+
+    package init() {
+        let (received, sender) = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
+        self.received = received
+        signal(SIGHUP, SIG_IGN)
+        source = DispatchSource.makeSignalSource(signal: SIGHUP, queue: .global())
+        source.setEventHandler { sender.yield() }
+        source.resume()
+    }
+}

@@ -1,0 +1,133 @@
+// A client's way into a mesh: its config, its certificate, and links to nodes.
+package import Authority
+import CommandSupport
+package import Logging
+package import Mesh
+package import Peering
+package import Settings
+import SystemPackage
+package import TLS
+
+package struct MeshClient {
+    package typealias Warning = @Sendable (String) -> Void
+
+    package let settings: ClientSettings
+    /// As its certificate says.
+    package let own: CertifiedPeer
+    let renewal: CertificateRenewal
+    package let files: MeshFiles
+    /// With what new links begin.
+    package let context: CurrentTLSContext
+    /// Hears what people should know of the certificate.
+    package let warn: Warning
+    package let links: PeerLinks
+    package let verdicts: StepVerdicts
+    private let denials: DenialNews
+    /// The fingerprint of its authority: two meshes never have the same.
+    package let mesh: String
+
+    /// Nil where no config says that there is a mesh, or only one that can't be used and that nobody named.
+    package static func open(_ option: String?, _ logger: Logger, warn: @escaping Warning) throws -> MeshClient? {
+        guard let settings = try SettingsFile.client(option: option, unfit: warn) else { return nil }
+        return try MeshClient(settings, logger, warn: warn)
+    }
+
+    init(_ settings: ClientSettings, _ logger: Logger, warn: @escaping Warning) throws {
+        self.settings = settings
+        self.warn = warn
+        let authority = try AuthorityCertificate(file: FilePath(settings.authority))
+        mesh = authority.fingerprint
+        let denied = DeniedPeers(
+            authority, memory: FilePath(settings.certificate).removingLastComponent().appending(DeniedPeers.memoryName),
+            logger: logger)
+        renewal = try CertificateRenewal(settings.tls, denied, logger)
+        try renewal.settle()
+        files = MeshFiles(settings.tls)
+        let read = try files.read(for: settings)
+        own = read.peer
+        verdicts = try StepVerdicts(files, signer: nil, denial: { denied.current.isDenied($0) }, logger)
+        let name = read.peer.role == .node ? PeerIdentity.guest(of: read.peer.name) : read.peer.name
+        let system = MeshSystem(name: name, program: "weft-" + Program.version, clock: MeshClock(ContinuousClock()))
+        context = try CurrentTLSContext(read.settings(.client))
+        links = PeerLinks(
+            system: system, context: context, denied: denied, absenceMax: LastingStages.absenceMax, logger: logger)
+        let join = Self.join(settings)
+        denials = DenialNews(denied, links) { join }
+    }
+
+    package var join: [PeerAddress] { Self.join(settings) }
+
+    private static func join(_ settings: ClientSettings) -> [PeerAddress] {
+        settings.join.map { PeerAddress(host: $0.host, port: $0.port) }
+    }
+
+    /// For nodes of the config to say whom the mesh denies, before any of them is given work.
+    private static let denialTimeMax = Duration.seconds(1)
+    /// For nodes to hear what they are to stop.
+    private static let settleTimeMax = Duration.seconds(1)
+
+    /// Runs `body` while the links run.
+    package func run<Value: Sendable>(_ body: @escaping @Sendable () async throws -> Value) async throws -> Value {
+        try await withThrowingTaskGroup(of: Value?.self) { group in
+            group.addTask { [links] in
+                await links.run()
+                return nil
+            }
+            group.addTask { [denials] in
+                await denials.run()
+                return nil
+            }
+            group.addTask { [denials, join, links] in
+                // All are asked: one that is denied itself would keep it from us.
+                await denials.compare(with: join, within: Self.denialTimeMax)
+                await keepCertificate()
+                let result: Result<Value, any Error>
+                do { result = .success(try await body()) } catch { result = .failure(error) }
+                await links.system.settle(within: Self.settleTimeMax)
+                return try result.get()
+            }
+            while let value = try await group.next() {
+                guard let value else { continue }
+                group.cancelAll()
+                return value
+            }
+            throw CancellationError()
+        }
+    }
+
+    /// What a node says of itself; nil when it says nothing in time.
+    package func card(at address: PeerAddress) async -> NodeCard? { await answer(of: address) { try await $0.card() } }
+
+    /// What a node says of its part in the ledger; nil when it says nothing in time.
+    package func voterStatus(at address: PeerAddress) async -> VoterStatus? {
+        await answer(of: address) { desk in
+            guard case .status(let status) = try await desk.ledger(LedgerQuery(.status)) else { return nil }
+            return status
+        }
+    }
+
+    /// Nil when there is none in time.
+    package func answer<Value: Sendable>(
+        of address: PeerAddress, _ question: @escaping @Sendable (NodeDesk) async throws -> Value?
+    ) async -> Value? {
+        await withTaskGroup(of: Value?.self) { group in
+            group.addTask { [links] in try? await question(links.node(at: address).desk) }
+            group.addTask {
+                try? await Task.sleep(for: Self.answerTimeMax)
+                return nil
+            }
+            defer { group.cancelAll() }
+            return await group.next() ?? nil
+        }
+    }
+
+    private static let answerTimeMax = Duration.seconds(2)
+
+    /// The first node of the config that answers.
+    package func desk() async throws -> NodeDesk {
+        let (desk, failures) = try await firstAnswer(of: join) { [links] in try await links.node(at: $0).desk }
+        if let desk { return desk }
+        let reasons = zip(join, failures).map { "\($0): \($1)" }
+        throw UsageError("no mesh node is reachable:\n  " + reasons.joined(separator: "\n  "))
+    }
+}

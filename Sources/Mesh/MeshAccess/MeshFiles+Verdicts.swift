@@ -1,0 +1,25 @@
+// With what a node signs its results, and by what those of others are checked: made of the files of its certificate.
+package import Authority
+import CommandSupport
+package import Logging
+package import Peering
+import SystemPackage
+
+extension MeshFiles {
+    package func signer(_ read: Read) throws -> StepVerdicts.Signer {
+        guard let signer = StepVerdicts.Signer(key: read.key, certificate: read.leaf) else {
+            throw UsageError("the key \(key) does not match \(certificate): run `weft ca renew` to issue a new pair")
+        }
+        return signer
+    }
+}
+
+extension StepVerdicts {
+    package convenience init(
+        _ files: MeshFiles, signer: Signer?, denial: @escaping @Sendable (CertifiedPeer) -> String?, _ logger: Logger
+    ) throws {
+        self.init(
+            signer: signer, authority: try AuthorityCertificate(file: FilePath(files.authority)), denial: denial,
+            now: { Clock.seconds }, logger: logger)
+    }
+}

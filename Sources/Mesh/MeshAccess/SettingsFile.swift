@@ -1,0 +1,56 @@
+// Config files of nodes and clients on this host: found, read, and checked against the files that they name.
+import Authority
+import FoundationEssentials
+package import Settings
+import SystemPackage
+
+package enum SettingsFile {
+    /// `weft node --config FILE`
+    package static func node(_ path: String) throws -> NodeSettings {
+        try NodeSettings.read(try text(path), from: source(path))
+    }
+
+    /// Beside a node's config: the mesh of all who build on its host and have none of their own.
+    package static let clientOfHost = "/etc/weft/mesh.yaml"
+
+    /// Of `--mesh FILE`, `$WEFT_MESH`, `~/.weft/mesh.yaml` or this host's; nil when nothing says that there is a mesh.
+    /// - Parameter unfit: hears why this host's is not used.
+    package static func client(
+        option: String?, environment: [String: String] = ProcessInfo.processInfo.environment,
+        ofHost: String = clientOfHost, unfit: (String) -> Void = { _ in }
+    ) throws -> ClientSettings? {
+        switch ClientSettingsPlace(option: option, environment: environment) {
+        case .named(let path): return try readClient(path)
+        case .usual(let path) where CertificateFiles.exists(FilePath(path)): return try readClient(path)
+        case .usual, .nowhere: return readClient(ofHost: ofHost, unfit)
+        case .refused: return nil
+        }
+    }
+
+    /// Who builds has not named it, and it may be left of a node that is gone: then there is no mesh, and no error.
+    private static func readClient(ofHost path: String, _ unfit: (String) -> Void) -> ClientSettings? {
+        // Who may not look into the host's folder has no mesh there.
+        guard CertificateFiles.exists(FilePath(path)) else { return nil }
+        do {
+            let settings = try readClient(path)
+            _ = try MeshFiles(settings.tls).read(for: settings)
+            return settings
+        } catch {
+            unfit("ignoring the mesh config \(path): \(error)")
+            return nil
+        }
+    }
+
+    private static func readClient(_ path: String) throws -> ClientSettings {
+        try ClientSettings.read(try text(path), from: source(path))
+    }
+
+    private static func text(_ path: String) throws -> String { try CertificateFiles.read(FilePath(path)) }
+
+    static func source(_ path: String) -> SettingsSource {
+        let host = ProcessInfo.processInfo
+        return SettingsSource(
+            file: path, folder: FilePath(path).removingLastComponent().string, cores: host.activeProcessorCount,
+            memory: Int(clamping: host.physicalMemory), exists: { FileManager.default.isReadableFile(atPath: $0) })
+    }
+}

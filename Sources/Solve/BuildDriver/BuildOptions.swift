@@ -1,0 +1,28 @@
+// How a build runs: the values of the flags of the same names.
+import CommandSupport
+import Settings
+
+package struct BuildOptions: Sendable {
+    package var parallel: Bool
+    package var parallelTasksLimit: Int
+    package var keepGoing: Bool
+    package var checkBuiltImages: Bool
+    package var finalImagesOnly: Bool
+    package var publishTimeout: String
+
+    package init(parallel: Bool, parallelTasksLimit: Int, keepGoing: Bool, checkBuiltImages: Bool, finalImagesOnly: Bool, publishTimeout: String) {
+        self.parallel = parallel
+        self.parallelTasksLimit = parallelTasksLimit
+        self.keepGoing = keepGoing
+        self.checkBuiltImages = checkBuiltImages
+        self.finalImagesOnly = finalImagesOnly
+        self.publishTimeout = publishTimeout
+    }
+
+    func publishPatience() throws -> Duration {
+        guard let span = TimeSpan(publishTimeout) else {
+            throw UsageError("--publish-timeout=\(publishTimeout): expected a duration such as 30s, 5m or 1h")
+        }
+        return span.duration
+    }
+}

@@ -1,0 +1,35 @@
+// Once an hour a build tells the ledger what was cleaned away from its repo (Publishing.md).
+import CommandSupport
+import Images
+import Ledgers
+import MeshAccess
+import Peering
+import Publishing
+import Reports
+import Settings
+
+extension MeshBuild {
+    /// A build is right without it: what goes wrong is said in the log, and tried again an hour later.
+    func sweep(_ repo: any RejectingRepo) async {
+        do {
+            let name = try parts.repository().description
+            let times = SweepTimes(ledger: ledgerFolder)
+            guard !parts.signals.isStopped, try times.isDue(RepoID(name: name)) else { return }
+            let sweeping = Task { try await sweep(repo, named: name, times) }
+            parts.signals.call { sweeping.cancel() }
+            try await sweeping.value
+        } catch {
+            parts.report(
+                .detail("cannot record all stages deleted from \(parts.flags.repo) in the ledger: \(error)"))
+        }
+    }
+
+    private func sweep(_ repo: any RejectingRepo, named name: String, _ times: SweepTimes) async throws {
+        try await times.look(at: RepoID(name: name)) { [client] in
+            let voters = LedgerVoters(client.links, join: client.join)
+            guard try await voters.find() == .voters else { return nil }
+            let records = LinkLedger(voters, repo: name, buildClass: client.settings.buildClass)
+            return { last in try await repo.sweep(records, after: last) }
+        }
+    }
+}

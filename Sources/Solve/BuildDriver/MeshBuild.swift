@@ -1,0 +1,205 @@
+// The mesh's part in one build: its nodes as workers, their layers at hand, what they were given remembered.
+import BlobStore
+import CommandSupport
+import Digests
+import DockerfileFrontend
+import Fetching
+import FoundationEssentials
+import Images
+import Ledgers
+import Locks
+import Logging
+import Mesh
+import MeshAccess
+import Peering
+import Publishing
+import Registry
+import Reports
+import Scheduling
+import Settings
+import Solver
+import Stages
+import SystemPackage
+import Tasks
+
+struct MeshBuild {
+    let client: MeshClient
+    let nodes: MeshNodes
+    let layers: PeerLayers
+    let parts: NodeParts
+
+    init(_ client: MeshClient, _ parts: NodeParts, _ logger: Logger) {
+        self.client = client
+        self.parts = parts
+        let nodes = MeshNodes(
+            client.links, join: client.join, buildClass: client.settings.buildClass
+        ) { try await Task.sleep(for: $0) }
+        self.nodes = nodes
+        layers = PeerLayers(
+            store: parts.store, links: client.links, threads: parts.threads, nodes: { nodes.holders },
+            beliefs: AskedBeliefs(client.links) { nodes.holders }, distrust: Distrust(logger: logger), logger: logger)
+    }
+
+    /// The nodes of a build: this process, which publishes and, where the config says so or nobody else is there, builds
+    /// too; and those of the mesh that answer.
+    func join(
+        _ own: any WorkerLink, slots: Int, transfers: Int, _ supply: LayerSupply, _ table: ImageTable
+    ) async throws -> Coordinator.Nodes {
+        let (nodes, name) = (nodes, UUID().uuidString.lowercased())
+        let build = RemoteWorker.Build(
+            name: name, links: client.links, supply: supply, shipment: { try await table.shipment(for: $0) },
+            store: parts.store, threads: parts.threads,
+            nodeName: { nodes.name(of: $0) }, newName: { UUID().uuidString.lowercased() },
+            buildClass: client.settings.buildClass, verdicts: client.verdicts)
+        let (work, ownSlots) = (client.settings.workHere, min(slots, client.settings.slots))
+        func here(_ run: Int) -> NodeArrival {
+            NodeArrival(
+                id: BuildMachine.ownNode, name: "", capacity: .init(run: run, transfer: transfers),
+                worker: NotingWorker(worker: own, note: note))
+        }
+        nodes.whenAlone(work == .auto ? (alone: here(ownSlots), withOthers: here(0)) : nil)
+        let arrivals = await nodes.start { [note = self.note] in
+            NotingWorker(worker: RemoteWorker(build, at: $0), note: note)
+        }
+        let isAlone = !arrivals.contains { $0.capacity.run > 0 }
+        let nobody = "no mesh node " + (arrivals.isEmpty ? "is reachable" : "accepts work")
+        guard !isAlone || work != .never else {
+            throw UsageError("\(nobody), and the config disables local builds" + troubles)
+        }
+        if isAlone { parts.report(.warning("\(nobody): building locally" + troubles)) }
+        let first = nodes.own ?? here(work == .always ? ownSlots : 0)
+        return Coordinator.Nodes([first] + arrivals, changes: nodes.changes) { try await Task.sleep(for: $0) }
+    }
+
+    /// What this host remembers of the mesh's ledger.
+    var ledgerFolder: FilePath { parts.store.root.appending("ledgers").appending(client.mesh) }
+
+    /// The mesh's ledger of `repo`; nil where the mesh has none. When no node says whether it has one, it has one if it had:
+    /// this host remembers the epoch, or the repo does.
+    func ledger(of repo: RepositoryName) async throws -> LinkLedger? {
+        let voters = LedgerVoters(client.links, join: client.join)
+        let memory = EpochFile(folder: ledgerFolder)
+        let known = try memory.read()
+        func isMarked() async throws -> Bool { RegistryRepo.hasLedger(try await parts.client.tagsOrNone(of: repo)) }
+        switch try await voters.find() {
+        case .voters: break
+        // A node that has just begun says so, too, until it has heard of the voters.
+        case .none: guard known != nil, try await isMarked() else { return nil }
+        case .silence: if known == nil, try await !isMarked() { return nil }
+        }
+        return LinkLedger(
+            voters, repo: repo.description, buildClass: client.settings.buildClass, epoch: known ?? "",
+            learned: { try memory.write($0) })
+    }
+
+    /// Says what would keep the build from publishing now. Nobody waits for it, and no patience begins with it.
+    func look(at ledger: LinkLedger?) async {
+        do {
+            try await ledger?.requireReady()
+        } catch LedgerError.refused(let reason) {
+            parts.report(
+                .warning(
+                    "cannot publish: \(reason). Stages already in the repo are reused. To keep missing stages on this "
+                        + "host instead, replace --repo with --secondary-repo=\(parts.flags.repo)"))
+        } catch {
+            guard !Task.isCancelled else { return }
+            parts.report(.warning("cannot publish right now; the build continues: \(error)"))
+        }
+    }
+
+    func patient(_ ledger: LinkLedger, limit: Duration) -> any Ledger {
+        let report = parts.report
+        return PatientLedger(ledger, limit: limit, clock: ContinuousClock()) { news in
+            switch news {
+            case .waits(let reason, let limit):
+                report(
+                    .warning(
+                        "publishing waits up to \(limit.components.seconds) s for the ledger (--publish-timeout); the "
+                            + "build continues: \(reason)"))
+            case .goesOn(let time):
+                report(.warning("publishing resumed: the ledger is available again after \(time.components.seconds) s"))
+            }
+        }
+    }
+
+    /// Milliseconds by which this host's clock is off each node's, by node.
+    @Sendable func clockOffsets() -> [String: Int64] { client.links.clockOffsets(now: NodeParts.now()) }
+
+    /// Throws where the mesh serves none, before anything is built. Voters that are silent may answer in time.
+    func requireLocks() async throws {
+        do { _ = try await lockServers() } catch is LedgerError {}
+    }
+
+    /// Where voters serve locks: those that answer.
+    @Sendable func lockServers() async throws -> [String] {
+        let voters = try await LedgerVoters(client.links, join: client.join).list()
+        return try await Self.lockServers(voters) { await client.card(at: $0) }
+    }
+
+    /// A voter that has no address yet, since the node that named it has just started, is one that does not answer.
+    static func lockServers(
+        _ voters: [LedgerVoter], card: @escaping @Sendable (PeerAddress) async -> NodeCard?
+    ) async throws -> [String] {
+        let cards = try await mapBounded(voters, atOnce: LedgerLimits.votersMax) { voter -> NodeCard? in
+            guard let place = PeerAddress(voter.address) else { return nil }
+            return await card(place)
+        }
+        let addresses = cards.compactMap { $0?.locksAddress }.filter { !$0.isEmpty }
+        guard !addresses.isEmpty || cards.contains(nil) else {
+            throw LockError(
+                "the mesh has no lock server: set `locks.listen` in the configs of all voters, or pass another address "
+                    + "to --synchronization")
+        }
+        return addresses.map { "http://" + $0 }
+    }
+
+    private var troubles: String { nodes.troubles.map { "\n  " + $0 }.joined() }
+
+    /// Where layers are that this process may have to fetch.
+    @Sendable func note(_ holders: [BlobDigest: [Scheduler.NodeID]]) {
+        for (diffID, numbers) in holders { layers.note(numbers.compactMap { nodes.name(of: $0.raw) }, have: diffID) }
+    }
+}
+
+/// A worker whose layers this process may have to fetch, for itself or for its node: told first where they are.
+private struct NotingWorker: WorkerLink {
+    let worker: any WorkerLink
+    let note: @Sendable ([BlobDigest: [Scheduler.NodeID]]) -> Void
+
+    func remembered(_ steps: [StageDigest]) async throws -> [StageDigest: RememberedStep] {
+        try await worker.remembered(steps)
+    }
+
+    func perform(
+        _ shard: [StageOrder], report: @escaping @Sendable (BuildEvent) -> Void,
+        made: @escaping @Sendable (Int, StageResult) -> Void
+    ) async throws {
+        for order in shard { note(order.holders) }
+        try await worker.perform(shard, report: report, made: made)
+    }
+}
+
+/// A repo that is told where the layers are of what it publishes.
+struct MeshRepo: RejectingRepo {
+    let repo: any RejectingRepo
+    let note: @Sendable ([BlobDigest: [Scheduler.NodeID]]) -> Void
+
+    func tags() async throws -> [String] { try await repo.tags() }
+    func describe(_ id: StageID) async throws -> PublishedStage? { try await repo.describe(id) }
+    func secondaryTags() async throws -> [[String]] { try await repo.secondaryTags() }
+    func inspect(_ id: StageID, in place: Int) async throws -> PublishedStage? { try await repo.inspect(id, in: place) }
+    func adopt(_ id: StageID, from place: Int, selection: Selection) async throws -> PublishedStage? {
+        try await repo.adopt(id, from: place, selection: selection)
+    }
+    func rejectBroken() async throws -> Bool { try await repo.rejectBroken() }
+    func keep(_ images: [KeptImage]) async throws { try await repo.keep(images) }
+    func reject(_ id: StageID, reason: String) async throws { try await repo.reject(id, reason: reason) }
+    func sweep(_ records: any ListedLedger, after last: StageID?) async throws -> StageID? {
+        try await repo.sweep(records, after: last)
+    }
+
+    func publish(_ order: PublishOrder) async throws -> PublishOutcome {
+        note(order.holders)
+        return try await repo.publish(order)
+    }
+}

@@ -1,0 +1,274 @@
+// The parts of this node that commands join: store, registry client, repo, runner, coordinator.
+package import BlobStore
+package import CommandSupport
+import Digests
+package import DockerfileFrontend
+package import Executor
+package import Fetching
+import FileTrees
+import FoundationEssentials
+import Images
+import Ledgers
+package import Linux
+package import Logging
+import Peering
+package import Projects
+package import Publishing
+package import Registry
+package import Reports
+import Sandbox
+import Scheduling
+package import Settings
+package import SystemPackage
+
+/// Everything that a build on this node needs beside the project.
+package struct NodeParts {
+    package let store: Store
+    package let client: RegistryClient
+    private let remotes: RemoteFiles
+    package let flags: RepoOptions
+    package let threads: BlockingThreads
+    package let signals: StopSignals
+    package let logger: Logger
+    private let hasFromStage: Bool
+    private let others: OtherRepos
+    let lockPlace: LockPlace
+    private let networks: BuildNetworks
+    /// Nil: each image's own.
+    private let backendNetwork: BackendNetwork?
+    /// Shared by everything that reports.
+    package let report: @Sendable (BuildEvent) -> Void
+
+    /// Where OCI runtimes keep their state: memory, gone with the host's.
+    package static let stateFolder = "/run/weft"
+
+    /// Only root can list it, and what is in it is private to root. Steps with users of their own begin below it.
+    package static func makeStateFolder() throws {
+        let mode: [FileAttributeKey: Any] = [.posixPermissions: 0o711]
+        try FileManager.default.createDirectory(
+            atPath: stateFolder, withIntermediateDirectories: true, attributes: mode)
+        try FileManager.default.setAttributes(mode, ofItemAtPath: stateFolder)
+    }
+
+    /// Threads that may block on disks at the same time.
+    package static let blockingThreads = 16
+
+    static let platform = OpenedProject.hostPlatform
+
+    /// - Parameter network: --backend-network.
+    package init(_ flags: RepoOptions, network: String? = nil, report: @escaping @Sendable (BuildEvent) -> Void) throws {
+        lockPlace = try LockPlace(flags)
+        hasFromStage = try Self.isSecondVersion(ProcessInfo.processInfo.environment)
+        backendNetwork = BackendNetwork(network, ProcessInfo.processInfo.environment)
+        networks = BuildNetworks { report(.warning($0)) }
+        self.flags = flags
+        self.report = report
+        signals = StopSignals()
+        var logger = Logger(label: "mesh")
+        logger.logLevel = .error
+        self.logger = logger
+        store = try Store(root: FilePath(flags.backendStoragePath)) { report(.detail($0)) }
+        try Self.makeStateFolder()
+        try Self.endDead(of: store, report)
+        // What may throw comes first: a client must be closed.
+        others = try OtherRepos(flags, Self.configuration(flags), report: report)
+        client = RegistryClient(Self.configuration(flags))
+        remotes = RemoteFiles(store: store, sharing: client)
+        threads = BlockingThreads(count: Self.blockingThreads)
+    }
+
+    private static func configuration(_ flags: RepoOptions) -> RegistryConfiguration {
+        var configuration = registry(dockerConfig: flags.dockerConfig)
+        configuration.allowsPlainHTTP = flags.insecureRegistry
+        configuration.skipsTLSVerification = flags.skipTlsVerifyRegistry
+        configuration.dockerHubMirrors = flags.containerRegistryMirror
+        return configuration
+    }
+
+    /// - Parameter dockerConfig: folder of Docker's config; nil: that of the user's home.
+    package static func registry(dockerConfig: String?) -> RegistryConfiguration {
+        var logger = Logger(label: "registry")
+        logger.logLevel = .error
+        var configuration = RegistryConfiguration(
+            now: Self.now, jitter: { Double.random(in: 0..<1) }, logger: logger,
+            environment: ProcessInfo.processInfo.environment)
+        configuration.userAgent = "weft/" + Program.version
+        let home = ProcessInfo.processInfo.environment["HOME"] ?? "/root"
+        let directory = FilePath(dockerConfig ?? home + "/.docker")
+        configuration.credentials = DockerCredentials(directory: directory, logger: logger)
+        return configuration
+    }
+
+    /// Of a node: it may speak plain HTTP with the upstreams that its config names so.
+    package static func registry(of settings: NodeSettings) throws -> RegistryConfiguration {
+        var configuration = registry(dockerConfig: nil)
+        configuration.plainHTTPHosts = try UpstreamRegistries.plainHTTPHosts(of: settings.registry.upstreams)
+        return configuration
+    }
+
+    package var ownStateRoot: String { stateRoot(of: store.work.path) }
+
+    private func stateRoot(of area: FilePath) -> String { Self.stateRoot(of: area) }
+
+    package static func stateRoot(of area: FilePath) -> String {
+        stateFolder + "/" + (area.lastComponent?.string ?? "unknown")
+    }
+
+    /// What a killed weft left: its containers are ended, its work area goes, and caches that it had not made yet.
+    package static func endDead(of store: Store, _ report: (BuildEvent) -> Void) throws {
+        for area in try store.reapDead() {
+            do {
+                let ended = try Runtime.reap(stateRoot: stateRoot(of: area.path))
+                for container in ended {
+                    report(.detail("stopped container \(container), left by a killed weft process"))
+                }
+                try area.remove()
+            } catch { report(.warning("cannot clean up after a killed weft process: \(error)")) }
+        }
+        do {
+            try CacheMounts.removeDrafts(in: store.root.appending("caches").string)
+        } catch { report(.warning("cannot clean up cache mounts of a killed weft process: \(error)")) }
+    }
+
+    var isLocal: Bool { flags.repo == ":local" }
+
+    /// The repo's name as reports and dependencies have it.
+    package func repoName(_ project: Project) -> String { isLocal ? project.name : flags.repo }
+
+    func repository() throws -> RepositoryName {
+        do {
+            return try RepositoryName(flags.repo)
+        } catch {
+            throw UsageError("--repo=\(flags.repo): \(error)")
+        }
+    }
+
+    /// As in werf, WERF_HOME goes before --home-dir (Commands.md#files).
+    package static func homeDirectory(_ written: String?, _ environment: [String: String]) -> String {
+        if let home = environment["WERF_HOME"], !home.isEmpty { return home }
+        return written ?? (environment["HOME"] ?? "/root") + "/.werf"
+    }
+
+    /// WERF_STAGED_DOCKERFILE_VERSION: whether a stage has a stage of its own for its base.
+    static func isSecondVersion(_ environment: [String: String]) throws -> Bool {
+        switch environment["WERF_STAGED_DOCKERFILE_VERSION"] ?? "" {
+        case "", "v1": false
+        case "v2": true
+        case let other: throw UsageError("WERF_STAGED_DOCKERFILE_VERSION=\(other): must be v1 or v2")
+        }
+    }
+
+    /// Unix milliseconds.
+    @Sendable package static func now() -> Int64 { Int64(Date().timeIntervalSince1970 * 1_000) }
+
+    func ownStages(_ project: Project) throws -> any OwnStages & PublishedLayers {
+        isLocal
+            ? LocalImages(store: store, project: project.name)
+            : RegistryImages(client: client, repository: try repository(), store: store)
+    }
+
+    func supply(_ project: Project, elsewhere: (any LayersElsewhere)? = nil) throws -> LayerSupply {
+        LayerSupply(
+            store: store, registry: client, published: try ownStages(project), elsewhere: elsewhere,
+            caches: others.caches)
+    }
+
+    /// Copies images out of the repo.
+    package func export(of project: Project, from supply: LayerSupply) throws -> ImageExport {
+        ImageExport(store: store, client: client, supply: supply, images: try ownStages(project), report: report)
+    }
+
+    /// With the stages of secondary repos.
+    ///
+    /// - Parameters:
+    ///   - ledger: the mesh's; nil for this host's own.
+    ///   - clockOffsets: of this host's clock from those of the mesh's nodes, in milliseconds.
+    ///   - lockServers: where the mesh's voters serve locks.
+    func repo(
+        _ opened: OpenedProject, _ supply: LayerSupply, ledger: (any Ledger)? = nil,
+        clockOffsets: @escaping @Sendable () -> [String: Int64] = { [:] },
+        lockServers: @escaping @Sendable () async throws -> [String] = { [] }
+    ) throws -> any RejectingRepo {
+        others.beside(try ownRepo(opened, supply, ledger, clockOffsets, lockServers), of: opened.project.name, self)
+    }
+
+    /// What this build published and fetched is copied to the cache repos.
+    func fillCaches() async {
+        guard let caches = others.caches, !isLocal, !signals.isStopped, let repository = try? repository() else {
+            return
+        }
+        let images = RegistryImages(client: client, repository: repository, store: store)
+        let filling = Task { [store] in await caches.fill(from: images, store) }
+        signals.call { filling.cancel() }
+        await filling.value
+    }
+
+    private func ownRepo(
+        _ opened: OpenedProject, _ supply: LayerSupply, _ ledger: (any Ledger)?,
+        _ clockOffsets: @escaping @Sendable () -> [String: Int64],
+        _ lockServers: @escaping @Sendable () async throws -> [String]
+    ) throws -> any AdoptingRepo {
+        guard !isLocal else {
+            return LocalRepo(
+                store: store, project: opened.project.name, locks: try lockPlace.files(), supply: supply,
+                platform: Self.platform, now: Self.now, report: report)
+        }
+        let repository = try repository()
+        let place = RegistryRepo.Place(
+            client: client, repository: repository, name: flags.repo, project: opened.project.name, store: store,
+            isSharedUnknown: !lockPlace.isNamed && ledger == nil, isLockNamed: lockPlace.isNamed,
+            isOfThisHost: Endpoint(registry: repository.registry)?.isLoopback == true)
+        let meta = opened.project.meta
+        let keepsCommits = !opened.isDevelopment && !meta.gitHistoryBasedCleanupDisabled && !opened.commit.isEmpty
+        let markers = MarkerImages(
+            client: client, repository: place.repository, project: place.project, platform: Self.platform, now: Self.now
+        )
+        return RegistryRepo(
+            place, locks: try lockPlace.locks(markers, voters: lockServers, ledger: ledger, report: report),
+            ledger: try ledger ?? FileLedger(root: store.root, repo: RepoID(name: place.repository.description)),
+            supply: supply, platform: Self.platform,
+            cleanup: meta.cleanupDisabled ? nil : CleanupTags(commit: keepsCommits ? opened.commit : nil),
+            now: Self.now, nodesClockOffsets: clockOffsets, nonce: { UUID().uuidString.lowercased() }, report: report)
+    }
+
+    /// Everything that reads the project for a build of `images`.
+    package func source(_ opened: OpenedProject, _ table: ImageTable) throws -> ProjectSource {
+        let bases = BaseImages(
+            registry: client, own: try ownStages(opened.project), platform: Self.platform)
+        return ProjectSource(
+            images: table, bases: bases, platform: Self.platform, hasFromStage: hasFromStage)
+    }
+
+    /// Where names of contents that were computed before are kept.
+    static func hashesFolder(_ store: FilePath) -> FilePath { store.appending("hashes") }
+
+    package func table(_ opened: OpenedProject, _ images: [DockerfileImage]) throws -> ImageTable {
+        let folder = Self.hashesFolder(store.root)
+        try FileManager.default.createDirectory(atPath: folder.string, withIntermediateDirectories: true)
+        let hashes = try BlobHashes(cacheDirectory: folder)
+        let hasher = TreeHasher(
+            threadCount: ProcessInfo.processInfo.activeProcessorCount, index: FileIndex(cacheDirectory: folder))
+        return ImageTable(
+            images: images.map { backendNetwork?.given(to: $0) ?? $0 }, tree: opened.tree, files: opened.files,
+            hashes: hashes, hasher: hasher, environment: ProcessInfo.processInfo.environment, remotes: remotes)
+    }
+
+    package func runner(_ table: ImageTable, _ supply: LayerSupply) -> NodeRunner {
+        let preferred = ProcessInfo.processInfo.environment["WEFT_OCI_RUNTIME"]
+        let runtimes = RuntimeChoice(preferred: preferred) { [report] in report(.warning($0)) }
+        return NodeRunner(
+            store: store, supply: supply, runtimes: runtimes, inputs: table, threads: threads,
+            stateRoot: stateRoot(of: store.work.path),
+            policy: StepPolicy(network: .ownOrHost(networks), limits: StepLimits()))
+    }
+
+    package func close() async {
+        await fillCaches()
+        try? await client.shutdown()
+        try? await others.caches?.client.shutdown()
+        await networks.end()
+        // Nothing of this process runs any more: what the runtime kept of it is empty.
+        try? FileManager.default.removeItem(atPath: ownStateRoot)
+        try? store.close()
+    }
+}

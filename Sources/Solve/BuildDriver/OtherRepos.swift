@@ -1,0 +1,99 @@
+// The repos beside --repo: those whose stages are used, too, and those near this host that have layers.
+import CommandSupport
+import Digests
+import Fetching
+import Images
+import MeshAccess
+import Publishing
+import Registry
+import Reports
+import Settings
+import Stages
+import TLS
+
+/// Of the flags --secondary-repo and --cache-repo, checked.
+struct OtherRepos {
+    private let secondaries: [RepositoryName]
+    /// Nil without any.
+    let caches: CacheRepos?
+
+    /// werf accepts it as a secondary repo, though it is the first one of every build with a registry.
+    private static let local = ":local"
+
+    init(
+        _ flags: RepoOptions, _ configuration: RegistryConfiguration, report: @escaping @Sendable (BuildEvent) -> Void
+    ) throws {
+        if flags.repo == Self.local, flags.secondaryRepo.contains(Self.local) {
+            report(.warning("--secondary-repo=\(Self.local) is the same as --repo and has no effect"))
+        }
+        secondaries = try Self.names(
+            flags.secondaryRepo.filter { $0 != Self.local }, "--secondary-repo", besides: flags.repo, report)
+        let names = try Self.names(flags.cacheRepo, "--cache-repo", besides: flags.repo, report)
+        caches =
+            names.isEmpty
+            ? nil : CacheRepos(names, client: RegistryClient(try Self.near(configuration, flags)), report: report)
+    }
+
+    /// A name that is the repo's own would only be asked twice.
+    private static func names(
+        _ written: [String], _ flag: String, besides repo: String, _ report: (BuildEvent) -> Void
+    ) throws -> [RepositoryName] {
+        let own = try? RepositoryName(repo)
+        var names: [RepositoryName] = []
+        for text in written {
+            let name: RepositoryName
+            do {
+                name = try RepositoryName(text)
+            } catch { throw UsageError("\(flag)=\(text): \(error)") }
+            if name == own {
+                report(.warning("\(flag)=\(text) is the same as --repo and has no effect"))
+            } else if !names.contains(name) {
+                names.append(name)
+            }
+        }
+        return names
+    }
+
+    /// Who waits long for a cache has no use of it. Nodes of the client's mesh know it by its certificate.
+    private static func near(
+        _ configuration: RegistryConfiguration, _ flags: RepoOptions
+    ) throws -> RegistryConfiguration {
+        var configuration = configuration
+        if let mesh = try SettingsFile.client(option: flags.mesh) {
+            let read = try MeshFiles(mesh.tls).read()
+            configuration.identity = try RegistryIdentity(
+                certificates: read.identity.certificates, key: read.identity.key, authorities: read.authority)
+        }
+        configuration.timeouts.connect = .seconds(3)
+        configuration.timeouts.idle = .seconds(20)
+        configuration.timeouts.commit = .seconds(60)
+        configuration.bounds.attemptsMax = 2
+        configuration.bounds.retryWaitMax = .seconds(5)
+        configuration.bounds.blobLossesInRowMax = 2
+        return configuration
+    }
+
+    /// `repo`, with the stages of the secondary repos. As in werf, `:local` is the first of them.
+    func beside(_ repo: any AdoptingRepo, of project: String, _ parts: NodeParts) -> any RejectingRepo {
+        let local: [SecondaryRepo] = parts.isLocal ? [] : [.local(LocalImages(store: parts.store, project: project))]
+        let others = local + secondaries.map { SecondaryRepo($0, client: parts.client, store: parts.store) }
+        guard !others.isEmpty else { return repo }
+        return RepoWithSecondaries(repo, others, now: NodeParts.now, report: parts.report)
+    }
+}
+
+/// The stages that a build would use: the repo's own, and those that it would copy. For those who look and copy nothing.
+struct ReachableStages: OwnStages, PublishedLayers {
+    let own: any OwnStages & PublishedLayers
+    /// Nil without secondary repos.
+    let repo: RepoWithSecondaries?
+
+    var isLocal: Bool { own.isLocal }
+    func stage(_ reference: ImageReference) -> StageID? { own.stage(reference) }
+    func image(named name: String) async throws -> BaseImage? { try await own.image(named: name) }
+
+    func image(of stage: StageID) async throws -> BaseImage {
+        if let image = try await repo?.offeredImage(stage) { return image }
+        return try await own.image(of: stage)
+    }
+}
