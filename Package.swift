@@ -36,8 +36,7 @@ let modules: [Target] = [
     // Actors: the machines, running. They ask for the world through protocols.
     module("Tasks", in: .base),
     module(
-        "Solver", in: .solve,
-        uses: ["Digests", "Images", "Membership", "Projects", "Reports", "Scheduling", "Stages", "Tasks"]),
+        "Solver", in: .solve, uses: ["Digests", "Images", "Membership", "Reports", "Scheduling", "Stages", "Tasks"]),
     module(
         "Mesh", in: .mesh,
         uses: [
@@ -75,7 +74,7 @@ let modules: [Target] = [
         "DockerfileFrontend", in: .frontend,
         uses: [
             "Digests", "DockerfileStages", "Dockerfiles", "Fetching", "FileTrees", "Git", "Images", "Projects",
-            "Solver", "Stages", "Tasks", .system,
+            "Reports", "Solver", "Stages", "Tasks", .system,
         ]),
     module(
         "Executor", in: .execute,

@@ -36,7 +36,7 @@ package struct BuildRun: Sendable {
         coordinator = Coordinator(
             drawn.request(mode, tasksLimit: tasksLimit, keepsGoing: keepsGoing, durations: durations),
             world: Coordinator.World(
-                source: project, repo: repo,
+                frontend: project, repo: repo,
                 nodes: Coordinator.Nodes(nodes, changes: mesh?.changes) { try await world.clock.sleep(for: $0) },
                 report: { [tries] event in
                     tries.note(event)

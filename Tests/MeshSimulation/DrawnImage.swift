@@ -1,5 +1,6 @@
 // Images and their stages as tests draw them: as lowering would make them, named by the same rules.
 package import Projects
+import Reports
 import Scheduling
 package import Solver
 import Stages
@@ -64,6 +65,11 @@ package struct DrawnImage: Sendable {
     package var needs: [Need] = []
     /// The images inside it, with the last stage of each; ascending.
     package var inner: [(name: String, last: Int)] = []
+    /// What its stages depend on beside their digests' inputs; nil: they are published without records.
+    package var hiddenInput: String?
+    /// What a base adds to that, which only the expansion of an unstaged image finds.
+    package var baseInput: String?
+    package var ignoresCache = false
 
     package static func staged(_ name: String, _ stages: DrawnStage...) -> DrawnImage {
         DrawnImage(name: name, isStaged: true, stages: stages)
@@ -102,23 +108,16 @@ package struct DrawnProject: Sendable {
 
     package func request(
         _ mode: BuildRequest.Mode = .build, tasksLimit: Int? = nil, keepsGoing: Bool = false, runsAhead: Bool = true,
-        durations: [UInt8] = []
+        durations: [UInt8] = [], retries: Int = 0
     ) -> BuildRequest {
-        let requests = images.map { image in
-            var config = DockerfileImage(
-                name: image.name, dockerfile: "Dockerfile", location: ConfigLocation(file: "werf.yaml", line: 1))
-            config.staged = image.isStaged
-            config.dependencies = image.needs.map { need in
-                Dependency(
-                    image: images.indices.contains(need.image) ? images[need.image].name : "", imports: need.imports)
-            }
-            return ImageRequest(image: config, platform: "linux/amd64", dependencies: image.needs.map(\.image))
+        let targets = images.map { image in
+            BuildTarget(
+                name: image.name, platform: "linux/amd64", needs: image.needs.map(\.image), isFinal: true,
+                configType: image.isStaged ? .staged : .dockerfile)
         }
         return BuildRequest(
-            project: "shop", images: requests, mode: mode, tasksLimit: tasksLimit, keepsGoing: keepsGoing,
-            runsAhead: runsAhead,
-            durations: durations, commit: "c0ffee", builder: "weft-1", repo: Self.repo,
-            beganAt: Timestamps.greatest - Timestamps.aheadMax)
+            targets: targets, mode: mode, tasksLimit: tasksLimit, keepsGoing: keepsGoing, runsAhead: runsAhead,
+            durations: durations, retries: retries, repo: Self.repo, beganAt: Timestamps.greatest - Timestamps.aheadMax)
     }
 
     /// As if each stage had taken so many nanoseconds in an earlier build: one that takes much longer gets a second node.

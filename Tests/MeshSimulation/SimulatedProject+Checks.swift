@@ -1,6 +1,5 @@
 // What must hold of a build that says that all is done: every name is computed again from what was chosen.
 import Digests
-import Projects
 import Reports
 import Solver
 import Stages
@@ -15,34 +14,16 @@ extension SimulatedProject {
         for (number, image) in images.enumerated() {
             let record = outcome.records[number]
             world.require(record.facts == record.stages.last?.facts, "\(image.name) is not its last stage")
-            let arguments = arguments(of: image, outcome.records)
+            let arguments = image.arguments(from: image.needs.map { outcome.records[$0.image].facts })
             if image.isStaged {
                 check(record, image.lowered(image: number, arguments: arguments), number)
             } else {
                 var namer = Namer()
-                let named = namer.step(.added(StageIndex(image: number, number: -1), image.rule(arguments)))
+                let named = namer.step(.added(StageIndex(image: number, number: 0), image.rule(arguments)))
                 world.require(
                     digests(named) == [record.facts.id.digest], "\(image.name) has another digest than its inputs")
             }
         }
-    }
-
-    private func arguments(of image: DrawnImage, _ records: [ImageRecord]) -> [String: String] {
-        var arguments: [String: String] = [:]
-        for need in image.needs {
-            let facts = records[need.image].facts
-            for item in need.imports {
-                arguments[item.targetBuildArg] =
-                    switch item.type {
-                    case .imageName: facts.name
-                    case .imageTag: facts.id.description
-                    case .imageRepo: DrawnProject.repo
-                    case .imageID: facts.imageID.description
-                    case .imageDigest: facts.manifestDigest?.description ?? ""
-                    }
-            }
-        }
-        return arguments
     }
 
     /// Each stage has the digest that follows from what was chosen below it, and is not older than its parent.

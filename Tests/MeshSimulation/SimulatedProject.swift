@@ -1,13 +1,13 @@
 // The project as one builder reads it; it knows what each stage is built on, and checks orders against that.
 import Digests
 import Reports
-import Solver
+package import Solver
 package import Stages
 import Synchronization
 
-package final class SimulatedProject: ImageSource {
+package final class SimulatedProject: Frontend {
     private struct State {
-        var lowered: [Int: LoweredImage] = [:]
+        var stages: [Int: [Stage]] = [:]
         /// Digests of the steps of unstaged images.
         var digests: [StageIndex: StageDigest] = [:]
         var asking = 0
@@ -52,22 +52,27 @@ package final class SimulatedProject: ImageSource {
         try world.mayFail(percent ?? world.faults.failingQuestions, what)
     }
 
-    // MARK: ImageSource
+    /// The build starts over.
+    func forgetFailure() { state.withLock { $0.hasFailed = false } }
 
-    package func name(image: Int, arguments: [String: String]) async throws -> NameRule {
-        try await ask("name of \(drawn.images[image].name)", failing: world.faults.failingReads) {
-            try await world.pass(longest: 50)
-        }
-        return drawn.images[image].rule(arguments)
+    // MARK: Frontend
+
+    package func isCurrent(
+        _ stage: Stage, at index: StageIndex, commit: String, dependencies: [PublishedStage]
+    ) async -> Bool {
+        try? await world.pass(longest: 50)
+        return true
     }
 
-    package func lower(image: Int, arguments: [String: String]) async throws -> LoweredImage {
-        try await ask("Dockerfile of \(drawn.images[image].name)", failing: world.faults.failingReads) {
+    package func expand(_ request: ExpansionRequest) async throws -> Expansion {
+        let (image, drawn) = (request.image, drawn.images[request.image])
+        let what = drawn.defers(request) ? "name" : "Dockerfile"
+        try await ask("\(what) of \(drawn.name)", failing: world.faults.failingReads) {
             try await world.pass(longest: 50)
         }
-        let lowered = drawn.images[image].lowered(image: image, arguments: arguments)
+        let expansion = drawn.expansion(request)
         var namer = Namer()
-        for (number, stage) in lowered.stages.enumerated() {
+        for (number, stage) in expansion.stages.enumerated() {
             let index = StageIndex(image: image, number: number)
             guard case .base(let base) = stage.work else {
                 note(namer.step(.added(index, stage.rule)))
@@ -75,8 +80,8 @@ package final class SimulatedProject: ImageSource {
             }
             note(namer.step(.resolved(index, manifest: base.manifestDigest)))
         }
-        state.withLock { $0.lowered[image] = lowered }
-        return lowered
+        state.withLock { $0.stages[image] = expansion.stages }
+        return expansion
     }
 
     private func note(_ effects: [Namer.Effect]) {
@@ -98,11 +103,8 @@ package final class SimulatedProject: ImageSource {
     }
 
     func check(_ order: PublishOrder) {
-        guard order.stage.number >= 0 else {
-            let last = state.withLock { $0.lowered[order.stage.image]?.last }
-            return check(order.content, is: last, for: order.title)
-        }
         guard let stage = stage(order.stage) else { return }
+        guard !stage.collectsSteps else { return check(order.content, is: stage.parent, for: order.title) }
         // A staged stage is what it is built on, which is in the repo, and at most one layer.
         let below = StageContent(root: order.content.root)
         if let layer = order.content.layers.last {
@@ -175,6 +177,6 @@ package final class SimulatedProject: ImageSource {
     }
 
     private func stage(_ index: StageIndex) -> Stage? {
-        state.withLock { $0.lowered[index.image]?.stages[index.number] }
+        state.withLock { $0.stages[index.image]?[index.number] }
     }
 }

@@ -44,6 +44,9 @@ package final class SimulatedRepo: StageRepo {
     package var publicationCount: Int { counts.withLock { $0.made } }
 
     package func tags() async throws -> [String] {
+        // Each round of a build begins with this.
+        counts.withLock { ($0.published, $0.described) = ([:], [:]) }
+        project.forgetFailure()
         try await project.ask("list") { try await world.pass(longest: 50) }
         if let publisher { return try await publisher.tags() }
         return world.state.withLock { $0.tags }
@@ -58,6 +61,17 @@ package final class SimulatedRepo: StageRepo {
         try await project.ask("describe \(id)") { try await world.pass(longest: 50) }
         if let publisher { return try await publisher.describe(id) }
         return look(id)
+    }
+
+    package func inspect(_ id: StageID, in repo: Int) async throws -> PublishedStage? {
+        try await project.ask("inspect \(id)") { try await world.pass(longest: 50) }
+        let isUsable = world.state.withLock { $0.stored[id] != nil && !$0.broken.contains(id) }
+        return isUsable ? Self.published(id) : nil
+    }
+
+    package func rejectBroken() async throws -> Bool {
+        try await world.pass(longest: 50)
+        return false
     }
 
     /// Nil, and rejected, when it can't be used.

@@ -17,12 +17,14 @@ struct Registry {
     var time: Int64 = 1_000
     /// Publications by `IMAGE/STAGE`, the last one of each.
     var ids: [String: StageID] = [:]
+    var labels: [StageID: [String: String]] = [:]
 
     mutating func publish(_ order: PublishOrder) -> StageID {
         time = max(time, order.parent?.timestamp ?? 0) + 1
         let id = StageID(digest: order.digest, timestamp: time)
         tags.append(id.description)
         ids[order.title.description] = id
+        labels[id] = order.labels
         return id
     }
 
@@ -36,13 +38,18 @@ struct Registry {
 
     mutating func remove(_ title: String) { tags.removeAll { $0 == ids[title]?.description } }
 
-    static func published(_ id: StageID) -> PublishedStage {
+    func described(_ id: StageID) -> PublishedStage? {
+        gone.contains(id) ? nil : Self.published(id, labels: labels[id] ?? [:])
+    }
+
+    static func published(_ id: StageID, labels: [String: String] = [:]) -> PublishedStage {
         let digest = BlobDigest(of: Array(id.description.utf8))
         return PublishedStage(
             facts: StageFacts(
                 id: id, name: DrawnProject.repo + ":" + id.description, imageID: digest,
                 manifestDigest: BlobDigest(of: Array(digest.hex.utf8)), createdAt: 0, byteCount: 0, addedByteCount: nil,
-                commit: ""))
+                commit: ""),
+            labels: labels)
     }
 }
 
@@ -60,6 +67,11 @@ struct Teller {
     var adopted: [String: StageID] = [:]
     /// Those have the same files as what was made here.
     var areAdoptedAlike = false
+    var secondaries: [Registry] = []
+    /// Commits at which the stages had other inputs.
+    var outdatedCommits: Set<String> = []
+    /// Stages that lack a layer, by `IMAGE/STAGE`: delivering fails until they are rejected.
+    var broken: Set<String> = []
 
     private(set) var lines: [String] = []
     private(set) var outcome: BuildOutcome?
@@ -75,13 +87,14 @@ struct Teller {
     init(
         _ project: DrawnProject, _ registry: Registry = Registry(), mode: BuildRequest.Mode = .build,
         slots: Int = 8, tasksLimit: Int? = nil, keepsGoing: Bool = false, runsAhead: Bool = true,
-        durations: [UInt8] = []
+        durations: [UInt8] = [], retries: Int = 0
     ) {
         self.project = project
         self.registry = registry
         machine = BuildMachine(
             project.request(
-                mode, tasksLimit: tasksLimit, keepsGoing: keepsGoing, runsAhead: runsAhead, durations: durations),
+                mode, tasksLimit: tasksLimit, keepsGoing: keepsGoing, runsAhead: runsAhead, durations: durations,
+                retries: retries),
             nodes: [
                 NodeArrival(
                     id: BuildMachine.ownNode, name: "", capacity: .init(run: slots, transfer: slots), worker: NoWorker()
@@ -126,8 +139,9 @@ struct Teller {
             switch effect {
             case .run(_, let shard): for order in shard { orders[order.title.description] = order }
             case .publish(_, let order): publications[order.title.description] = order
-            case .name(let image, let arguments), .lower(let image, let arguments):
-                self.arguments[project.images[image].name] = arguments
+            case .expand(let request):
+                let image = project.images[request.image]
+                arguments[image.name] = image.arguments(from: request.dependencies)
             case .stop(let job): stop(job)
             case .end(let outcome): self.outcome = outcome
             default: break
@@ -154,16 +168,26 @@ struct Teller {
     private mutating func answer(_ effect: BuildMachine.Effect) -> BuildMachine.Event? {
         let line = line(effect) ?? ""
         switch effect {
-        case .list: return .listed(registry.tags)
-        case .name(let image, let arguments): return .named(image: image, project.images[image].rule(arguments))
-        case .lower(let image, let arguments):
-            if let message = failing[line] { return .imageFailed(image: image, message: message) }
-            return .lowered(image: image, project.images[image].lowered(image: image, arguments: arguments))
+        case .list: return .listed(registry.tags, secondary: secondaries.map(\.tags))
+        case .expand(let request):
+            if let message = failing[line] { return .imageFailed(image: request.image, message: message) }
+            return .expanded(image: request.image, project.images[request.image].expansion(request))
         case .remember(let image, let digests):
             let known = steps.filter { digests.contains($0.key) }
             return .remembered(image: image, [NodeMemory(node: BuildMachine.ownNode, steps: known)])
-        case .describe(let stage, let id):
-            return .described(stage, id, registry.gone.contains(id) ? nil : Registry.published(id))
+        case .describe(let id): return .described(id, registry.described(id))
+        case .inspect(let id, let repo): return .described(id, ([registry] + secondaries)[repo].described(id))
+        case .adopt(let id, let repo, _):
+            guard failing[line] == nil else { return .adopted(id, nil) }
+            registry.tags.append(id.description)
+            registry.labels[id] = secondaries[repo - 1].labels[id]
+            return .adopted(id, registry.described(id))
+        case .verify(let key, _): return .verified(key, isCurrent: !outdatedCommits.contains(key.commit))
+        case .deliver: return broken.isEmpty ? .delivered : .failed(message: "a layer is missing")
+        case .rejectBroken:
+            defer { broken = [] }
+            registry.tags += broken.compactMap { registry.ids[$0] }.map { "\($0)-rejected" }
+            return .rejected(!broken.isEmpty)
         case .run(let jobs, let orders):
             // One node never goes on by itself.
             let (job, order) = (jobs[0], orders[0])
@@ -194,10 +218,15 @@ struct Teller {
     private func line(_ effect: BuildMachine.Effect) -> String? {
         switch effect {
         case .list: "list"
-        case .name(let image, _): "name \(project.images[image].name)"
-        case .lower(let image, _): "lower \(project.images[image].name)"
+        case .expand(let request):
+            (project.images[request.image].defers(request) ? "name " : "lower ") + project.images[request.image].name
         case .remember(let image, _): "remember \(project.images[image].name)"
-        case .describe(_, let id): "describe @\(id.timestamp)"
+        case .describe(let id): "describe @\(id.timestamp)"
+        case .inspect(let id, let repo): "inspect @\(id.timestamp) in \(repo)"
+        case .adopt(let id, let repo, _): "adopt @\(id.timestamp) from \(repo)"
+        case .verify(let key, _): "verify at \(key.commit)"
+        case .deliver: nil
+        case .rejectBroken: "reject broken"
         case .run(_, let orders): "run \(orders[0].title) on \(text(orders[0].parent))"
         case .publish(_, let order): "publish \(order.title) of \(text(order.content))"
         case .stop: "stop"

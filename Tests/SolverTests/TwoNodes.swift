@@ -31,14 +31,14 @@ struct TwoNodes {
     ///   - learned: nanoseconds that each step took before.
     ///   - memories: what the nodes remember of an image's steps.
     init(
-        _ project: DrawnProject, steps: [String], learned: Int64 = 500_000_000,
+        _ project: DrawnProject, steps: [String], learned: Int64 = 500_000_000, retries: Int = 0,
         memories: @escaping ([StageDigest]) -> [NodeMemory] = { _ in [] }
     ) throws {
         (self.project, self.memories) = (project, memories)
         var book = DurationBook()
         for step in steps { book.record("run \(step)", duration: learned) }
         machine = BuildMachine(
-            project.request(durations: book.encode()),
+            project.request(durations: book.encode(), retries: retries),
             nodes: [Self.arrival(0, run: 0), Self.arrival(1, run: 1), Self.arrival(2, run: 1)],
             now: Scheduler.Moment(nanoseconds: 0))
         take(machine.start(), 0)
@@ -80,12 +80,8 @@ struct TwoNodes {
         for effect in effects {
             switch effect {
             case .list: send(.listed([]), at: seconds)
-            case .name(let image, let arguments):
-                send(.named(image: image, project.images[image].rule(arguments)), at: seconds)
-            case .lower(let image, let arguments):
-                send(
-                    .lowered(image: image, project.images[image].lowered(image: image, arguments: arguments)),
-                    at: seconds)
+            case .expand(let request):
+                send(.expanded(image: request.image, project.images[request.image].expansion(request)), at: seconds)
             case .remember(let image, let steps): send(.remembered(image: image, memories(steps)), at: seconds)
             case .run(let jobs, _): shards.append(jobs)
             case .publish(let job, let order):
@@ -94,7 +90,9 @@ struct TwoNodes {
             case .end(let outcome): self.outcome = outcome
             case .stop(let job): stopped.insert(job)
             case .recall(let job): recalled.append(job)
-            case .describe, .report: break
+            case .deliver: send(.delivered, at: seconds)
+            case .rejectBroken: send(.rejected(false), at: seconds)
+            case .describe, .inspect, .adopt, .verify, .report: break
             }
         }
     }

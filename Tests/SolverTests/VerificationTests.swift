@@ -39,6 +39,8 @@ import Testing
 
     private struct EmptyRepo: StageRepo {
         func tags() async throws -> [String] { [] }
+        func inspect(_ id: StageID, in repo: Int) async throws -> PublishedStage? { nil }
+        func rejectBroken() async throws -> Bool { false }
         func describe(_ id: StageID) async throws -> PublishedStage? { nil }
         func keep(_ images: [KeptImage]) async throws {}
 
@@ -66,7 +68,7 @@ import Testing
             let coordinator = Solver.Coordinator(
                 project.request(),
                 world: Solver.Coordinator.World(
-                    source: SimulatedProject(project, world, builder: "weft"), repo: EmptyRepo(),
+                    frontend: SimulatedProject(project, world, builder: "weft"), repo: EmptyRepo(),
                     nodes: Solver.Coordinator.Nodes(Self.arrivals(makers)), report: { _ in }, now: { world.moment }),
                 isVerified: true)
             _ = await coordinator.run()

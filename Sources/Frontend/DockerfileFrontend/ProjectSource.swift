@@ -4,26 +4,29 @@ package import DockerfileStages
 package import Fetching
 package import Images
 import Projects
-import Solver
-package import Stages
+import Stages
 
-package struct ProjectSource: ImageSource {
-    private let images: ImageTable
+package struct ProjectSource: Sendable {
+    let images: ImageTable
     private let bases: BaseImages
     private let platform: Platform
     private let hasFromStage: Bool
+    let publisher: PublisherInfo
 
     /// Rounds of looking for base images: a base's ONBUILD may name others, and theirs again.
     private static let baseRoundsMax = 32
 
-    package init(images: ImageTable, bases: BaseImages, platform: Platform, hasFromStage: Bool) {
+    package init(
+        images: ImageTable, bases: BaseImages, platform: Platform, hasFromStage: Bool, publisher: PublisherInfo
+    ) {
         self.images = images
         self.bases = bases
         self.platform = platform
         self.hasFromStage = hasFromStage
+        self.publisher = publisher
     }
 
-    package func name(image: Int, arguments: [String: String]) async throws -> NameRule {
+    func name(image: Int, arguments: [String: String]) async throws -> NameRule {
         if arguments.isEmpty, let ahead = images.nameAhead(of: image) {
             let context = try images.context(of: image)
             // Otherwise it is named once more, to say where the error is.
@@ -41,7 +44,7 @@ package struct ProjectSource: ImageSource {
         images.keep(ImageTable.NameAhead(rule: rule, sources: names.sources), of: image)
     }
 
-    package func lower(image: Int, arguments: [String: String]) async throws -> LoweredImage {
+    func lower(image: Int, arguments: [String: String]) async throws -> LoweredImage {
         let recipe = try recipe(image, arguments)
         let context = try images.context(of: image)
         var known: [String: BaseImage] = [:]

@@ -36,13 +36,12 @@ package struct ImageMemory: Codable, Equatable {
         self.stages = stages
     }
 
-    init(image: String, commit: String, named: NamedImage, wholeTitle: String) {
-        var stages = named.whole.map { [Stage(wholeTitle, text: "", $0)] } ?? []
-        for (number, title) in named.titles.enumerated() {
-            guard let stage = named.lowered?.stages[number], stage.publicity != .base,
-                let inputs = named.inputs(number)
-            else { continue }
-            stages.append(Stage(title, text: stage.title.text, inputs))
+    init(image: String, commit: String, solved: SolvedImage) {
+        var stages: [Stage] = []
+        for (number, title) in solved.titles.enumerated() {
+            guard let inputs = solved.inputs(number) else { continue }
+            let stage = solved.stages[number]
+            stages.append(Stage(title, text: stage.collectsSteps ? "" : stage.title.text, inputs))
         }
         self.init(image: image, commit: commit, stages: stages)
     }

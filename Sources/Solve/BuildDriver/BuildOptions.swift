@@ -10,7 +10,10 @@ package struct BuildOptions: Sendable {
     package var finalImagesOnly: Bool
     package var publishTimeout: String
 
-    package init(parallel: Bool, parallelTasksLimit: Int, keepGoing: Bool, checkBuiltImages: Bool, finalImagesOnly: Bool, publishTimeout: String) {
+    package init(
+        parallel: Bool, parallelTasksLimit: Int, keepGoing: Bool, checkBuiltImages: Bool, finalImagesOnly: Bool,
+        publishTimeout: String
+    ) {
         self.parallel = parallel
         self.parallelTasksLimit = parallelTasksLimit
         self.keepGoing = keepGoing
@@ -18,6 +21,11 @@ package struct BuildOptions: Sendable {
         self.finalImagesOnly = finalImagesOnly
         self.publishTimeout = publishTimeout
     }
+
+    /// For a dry run, in which only the choice of images matters.
+    package static let preview = BuildOptions(
+        parallel: true, parallelTasksLimit: 0, keepGoing: false, checkBuiltImages: false, finalImagesOnly: false,
+        publishTimeout: "1m")
 
     func publishPatience() throws -> Duration {
         guard let span = TimeSpan(publishTimeout) else {

@@ -1,4 +1,4 @@
-// A build and what follows it: final images are copied and tagged, a command uses them, what is lost by then is built again.
+// A build and what follows it: final images are copied and tagged, and a command uses them.
 import CommandSupport
 package import Fetching
 import Images
@@ -6,52 +6,46 @@ import Projects
 import Publishing
 package import Reports
 package import Solver
+import Synchronization
+
+package struct BuildResult<Value: Sendable>: Sendable {
+    package let outcome: BuildOutcome
+    /// Nil unless the images were built and used.
+    private let delivered: (value: Value, records: [ImageRecord])?
+
+    /// As reports have them: final images in the final repo.
+    package var records: [ImageRecord] { delivered?.records ?? outcome.records }
+
+    fileprivate init(_ outcome: BuildOutcome, _ delivered: (value: Value, records: [ImageRecord])?) {
+        (self.outcome, self.delivered) = (outcome, delivered)
+    }
+
+    /// Throws where the build failed.
+    package func value() throws -> Value {
+        guard outcome.errorMessage == nil, let delivered else {
+            throw UsageError(outcome.errorMessage ?? "the images were not built")
+        }
+        return delivered.value
+    }
+}
 
 extension BuildSession {
     /// Builds the images that `patterns` select and everything that they need, copies final ones to `finalRepo`, gives them
-    /// their further tags, and hands the outcome to `use`, a failed build's, too. A build reuses stages without a look at
-    /// their layers: where a layer turns out to be lost afterwards, the stage is rejected, and all of this done again.
-    /// Beside the result of `use`: the images' records as reports have them.
+    /// their further tags, and hands their records to `use`. A build reuses stages without a look at their layers: where a
+    /// layer turns out to be lost here, the build starts over and `use` is called again.
     package func build<Value: Sendable>(
         _ patterns: [String], copyingTo finalRepo: String?, tagging customTags: [String] = [],
-        then use: @escaping @Sendable (BuildOutcome, LayerSupply) async throws -> Value
-    ) async throws -> (Value, [ImageRecord]) {
-        let supply = try parts.supply(opened.project)
-        let images = try finalImages(patterns, finalRepo, customTags, supply)
-        var session = self
-        session.broken = supply.broken
-        let reading = try plan(patterns)
-        var retries = 0
-        while true {
-            let outcome = try await session.build(reading)
-            do {
-                return try await stoppable {
-                    let isDone = outcome.errorMessage == nil
-                    let delivered = try await isDone ? images?.deliver(outcome.records) : nil
-                    return (try await use(outcome, supply), delivered ?? outcome.records)
-                }
-            } catch {
-                guard !supply.broken.isEmpty, !parts.signals.isStopped else { throw error }
-                guard retries < Self.retriesMax else {
-                    throw UsageError(
-                        "image blobs went missing after each of \(retries + 1) build attempts: find out what deletes "
-                            + "blobs from \(parts.repoName(opened.project)), and build again. Last error: \(error)")
-                }
-                retries += 1
-                parts.report(Self.again)
-            }
+        then use: @escaping @Sendable ([ImageRecord], LayerSupply) async throws -> Value
+    ) async throws -> BuildResult<Value> {
+        // Wrong flags are refused before anything is built.
+        _ = try finalImages(patterns, finalRepo, customTags, parts.supply(opened.project))
+        let delivered = Mutex<(value: Value, records: [ImageRecord])?>(nil)
+        let outcome = try await build(patterns) { records, supply in
+            let copied = try await finalImages(patterns, finalRepo, customTags, supply)?.deliver(records)
+            let value = try await use(records, supply)
+            delivered.withLock { $0 = (value, copied ?? records) }
         }
-    }
-
-    /// Ctrl-C cancels it.
-    private func stoppable<Value: Sendable>(
-        _ work: @escaping @Sendable () async throws -> Value
-    ) async throws -> Value {
-        let working = Task { try await work() }
-        parts.signals.call { working.cancel() }
-        do {
-            return try await working.value
-        } catch is CancellationError { throw UsageError("stopped by the user") }
+        return BuildResult(outcome, delivered.withLock { $0 })
     }
 
     /// Nil when nothing is wanted of them.

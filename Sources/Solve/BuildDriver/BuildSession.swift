@@ -4,7 +4,7 @@ import CommandSupport
 import Digests
 import DockerfileFrontend
 import Executor
-package import Fetching
+import Fetching
 import FoundationEssentials
 import Git
 import Images
@@ -25,158 +25,158 @@ package struct BuildSession {
     package let flags: BuildOptions
     /// Make every stage that is made a second time, and compare the files.
     var verifies = false
-    /// Stages that turned out to be of no use since the last build: the next one marks them before it begins.
-    var broken = BrokenStages()
-
-    package init(
-        opened: OpenedProject, parts: NodeParts, flags: BuildOptions, verifies: Bool = false,
-        broken: BrokenStages = BrokenStages()
-    ) {
-        self.opened = opened
-        self.parts = parts
-        self.flags = flags
-        self.verifies = verifies
-        self.broken = broken
-    }
 
     /// Publications and pulls at once.
     private static let transfersMax = 8
-    /// Builds after one that met a broken stage, as in werf (Publishing.md#broken-stages).
-    static let retriesMax = 3
-    static let again = BuildEvent.warning("retrying the build without the rejected or lost stages")
+
+    /// Uses the images of a build that succeeded; `supply` reads their layers.
+    typealias Delivery = @Sendable ([ImageRecord], _ supply: LayerSupply) async throws -> Void
 
     /// What a build was asked for, read and not yet acted on.
-    package struct Reading: Sendable {
-        fileprivate let images: [ImageRequest]
+    struct Reading: Sendable {
+        let images: [ImageRequest]
         fileprivate let table: ImageTable
         fileprivate let sets: [[PlannedImage]]
     }
 
-    /// Builds the images that `patterns` select and everything that they need.
-    package func build(_ patterns: [String]) async throws -> BuildOutcome { try await build(plan(patterns)) }
-
-    package func plan(_ patterns: [String]) throws -> Reading {
-        let reading = try opened.changes.reading { try read(patterns) }
-        try opened.changes.settle()
-        parts.report(.planned(sets: reading.sets, limit: limit))
-        for warning in reading.table.warnings { parts.report(.warning(warning)) }
-        return reading
+    /// What the solver runs on.
+    private struct Backend {
+        let supply: LayerSupply
+        let repo: any RejectingRepo
+        let nodes: Coordinator.Nodes
+        let isVerified: Bool
+        /// Hears which nodes have a layer.
+        var note: @Sendable ([BlobDigest: [Scheduler.NodeID]]) -> Void = { _ in }
     }
 
-    package func build(_ reading: Reading) async throws -> BuildOutcome {
-        let outcome = try await outcome(of: reading)
+    package init(opened: OpenedProject, parts: NodeParts, flags: BuildOptions, verifies: Bool = false) {
+        self.opened = opened
+        self.parts = parts
+        self.flags = flags
+        self.verifies = verifies
+    }
+
+    /// Builds the images that `patterns` select and everything that they need.
+    package func build(_ patterns: [String]) async throws -> BuildOutcome { try await build(patterns) { _, _ in } }
+
+    func build(_ patterns: [String], delivering deliver: @escaping Delivery) async throws -> BuildOutcome {
+        let reading = try read(patterns)
+        try refuseDigestsOfLocalImages(reading.images.map(\.image))
+        try reading.table.checkSecrets()
+        parts.report(.planned(sets: reading.sets, limit: limit))
+        for warning in reading.table.warnings { parts.report(.warning(warning)) }
+        let mode: BuildRequest.Mode = flags.checkBuiltImages ? .check : .build
+        let outcome = try await withBackend(reading, mode) { try await build(reading, mode, on: $0, deliver) }
         await parts.fillCaches()
         return outcome
     }
 
-    private func outcome(of reading: Reading) async throws -> BuildOutcome {
-        let client = try MeshClient.open(parts.flags.mesh, parts.logger) { [report = parts.report] in
-            report(.warning($0))
+    /// A dry run of the same machine on the same repos and nodes.
+    func plan(_ patterns: [String], expandsAll: Bool) async throws -> (images: [ImageRequest], outcome: BuildOutcome) {
+        let (reading, mode) = (try read(patterns), BuildRequest.Mode.plan(expandsAll: expandsAll))
+        let outcome = try await withBackend(reading, mode) { backend in
+            await (try coordinator(reading, mode, on: backend, durations: []) { _, _ in }).run()
         }
-        guard let client else { return try await attempts(reading, nil) }
-        return try await client.run { try await attempts(reading, client) }
-    }
-
-    /// - Parameter client: nil where this host builds alone.
-    private func attempts(_ reading: Reading, _ client: MeshClient?) async throws -> BuildOutcome {
-        for _ in 0..<Self.retriesMax {
-            let (outcome, isWorthAnother) = try await attempt(reading.images, reading.table, client)
-            guard outcome.failure != nil, isWorthAnother, !parts.signals.isStopped else { return outcome }
-            parts.report(Self.again)
-        }
-        return try await attempt(reading.images, reading.table, client).outcome
+        return (reading.images, outcome)
     }
 
     private func read(_ patterns: [String]) throws -> Reading {
-        let selection = try opened.project.select(patterns, finalOnly: flags.finalImagesOnly)
-        let images = try opened.requests(selection.needed)
-        try refuseDigestsOfLocalImages(images.map(\.image))
-        let table = try parts.table(opened, images.map(\.image))
-        try table.checkSecrets()
-        let source = try parts.source(opened, table)
-        let sets = BuildPlan(opened.project, images, source).sets(selection.needed)
-        // git needs one of the processors only: the other would be idle.
-        for (number, request) in images.enumerated() where request.dependencies.isEmpty && !request.image.staged {
-            guard opened.changes.isLooking else { break }
-            source.nameAhead(image: number)
+        let reading = try opened.changes.reading {
+            let selection = try opened.project.select(patterns, finalOnly: flags.finalImagesOnly)
+            let images = try opened.requests(selection.needed)
+            let table = try parts.table(opened, images.map(\.image))
+            let source = try parts.source(opened, table)
+            let sets = BuildPlan(opened.project, images, source).sets(selection.needed)
+            // git needs one of the processors only: the other would be idle.
+            for (number, request) in images.enumerated() where request.target.needs.isEmpty && !request.image.staged {
+                guard opened.changes.isLooking else { break }
+                source.nameAhead(image: number)
+            }
+            return Reading(images: images, table: table, sets: sets)
         }
-        return Reading(images: images, table: table, sets: sets)
+        try opened.changes.settle()
+        return reading
     }
 
-    /// Builds once; stages of the repo that turned out to be broken on the way are marked as rejected.
-    private func attempt(
-        _ images: [ImageRequest], _ table: ImageTable, _ client: MeshClient?
-    ) async throws -> (outcome: BuildOutcome, isWorthAnother: Bool) {
-        guard let client else {
-            let supply = try parts.supply(opened.project)
-            let here = NodeArrival(
-                id: BuildMachine.ownNode, name: "",
-                capacity: .init(run: limit ?? Self.slots, transfer: Self.transfersMax),
-                worker: Worker(runner: parts.runner(table, supply)))
-            return try await attempt(
-                images, table, supply, try parts.repo(opened, supply), nodes: Coordinator.Nodes([here]),
-                isVerified: verifies)
+    /// This host alone, or with the nodes of its mesh.
+    private func withBackend(
+        _ reading: Reading, _ mode: BuildRequest.Mode,
+        _ body: @escaping @Sendable (Backend) async throws -> BuildOutcome
+    ) async throws -> BuildOutcome {
+        let client = try MeshClient.open(parts.flags.mesh, parts.logger) { [report = parts.report] in
+            report(.warning($0))
         }
+        if let client { return try await client.run { try await withMesh(client, reading.table, mode, body) } }
+        let supply = try parts.supply(opened.project)
+        let here = NodeArrival(
+            id: BuildMachine.ownNode, name: "", capacity: .init(run: limit ?? Self.slots, transfer: Self.transfersMax),
+            worker: Worker(runner: parts.runner(reading.table, supply)))
+        return try await body(
+            Backend(
+                supply: supply, repo: try parts.repo(opened, supply), nodes: Coordinator.Nodes([here]),
+                isVerified: verifies))
+    }
+
+    private func withMesh(
+        _ client: MeshClient, _ table: ImageTable, _ mode: BuildRequest.Mode,
+        _ body: @escaping @Sendable (Backend) async throws -> BuildOutcome
+    ) async throws -> BuildOutcome {
         let mesh = MeshBuild(client, parts, parts.logger)
         let supply = try parts.supply(opened.project, elsewhere: mesh.layers)
         let nodes = try await mesh.join(
             Worker(runner: parts.runner(table, supply)), slots: limit ?? Self.slots, transfers: Self.transfersMax,
-            supply,
-            table)
-        let ledger = parts.isLocal ? nil : try await mesh.ledger(of: parts.repository())
+            supply, table, isDryRun: mode.isPlan)
+        let ledger = parts.isLocal || mode.isPlan ? nil : try await mesh.ledger(of: parts.repository())
         let patience = try flags.publishPatience()
         let repo = MeshRepo(
             repo: try parts.repo(
                 opened, supply, ledger: ledger.map { mesh.patient($0, limit: patience) },
                 clockOffsets: mesh.clockOffsets, lockServers: mesh.lockServers),
             note: mesh.note)
-        let isVerified = verifies || client.settings.verifies
-        if parts.lockPlace.isMesh, !flags.checkBuiltImages { try await mesh.requireLocks() }
-        async let _: Void = mesh.look(at: flags.checkBuiltImages ? nil : ledger)
+        let backend = Backend(
+            supply: supply, repo: repo, nodes: nodes, isVerified: verifies || client.settings.verifies, note: mesh.note)
+        if parts.lockPlace.isMesh, mode == .build { try await mesh.requireLocks() }
+        async let _: Void = mesh.look(at: mode == .build ? ledger : nil)
         return try await mesh.nodes.watched {
-            let end = try await attempt(
-                images, table, supply, repo, nodes: nodes, isVerified: isVerified, note: mesh.note)
-            if ledger != nil, !flags.checkBuiltImages, end.outcome.failure == nil { await mesh.sweep(repo) }
-            return end
+            let outcome = try await body(backend)
+            if ledger != nil, mode == .build, outcome.failure == nil { await mesh.sweep(repo) }
+            return outcome
         }
     }
 
-    /// - Parameter note: hears which nodes have a layer.
-    private func attempt(
-        _ images: [ImageRequest], _ table: ImageTable, _ supply: LayerSupply, _ repo: any RejectingRepo,
-        nodes: Coordinator.Nodes, isVerified: Bool,
-        note: @escaping @Sendable ([BlobDigest: [Scheduler.NodeID]]) -> Void = { _ in }
-    ) async throws -> (outcome: BuildOutcome, isWorthAnother: Bool) {
-        try await reject(broken, in: repo)
+    private func build(
+        _ reading: Reading, _ mode: BuildRequest.Mode, on backend: Backend, _ deliver: @escaping Delivery
+    ) async throws -> BuildOutcome {
         let learned = LearnedDurations(root: parts.store.root, project: opened.project.name, report: parts.report)
-        let request = BuildRequest(
-            project: opened.project.name, images: images, mode: flags.checkBuiltImages ? .check : .build,
-            tasksLimit: limit, keepsGoing: flags.keepGoing, runsAhead: nodes.hasOthers,
-            durations: learned.read(), commit: opened.commit,
-            builder: "weft-" + Program.version,
-            repo: parts.repoName(opened.project), beganAt: NodeParts.now())
-        let clock = ContinuousClock()
-        let start = clock.now
-        let source = RecordingSource(try parts.source(opened, table))
-        let world = Coordinator.World(
-            source: source, repo: repo, nodes: nodes, report: parts.report,
-            now: { Scheduler.Moment(nanoseconds: start.duration(to: clock.now).nanoseconds) })
-        let coordinator = Coordinator(request, world: world, isVerified: isVerified)
+        let coordinator = try coordinator(reading, mode, on: backend, durations: learned.read(), deliver)
         parts.signals.call { coordinator.stop(.user) }
         var outcome = await coordinator.run()
-        if isVerified, outcome.failure == nil { outcome.verification = await verify(coordinator, supply, note) }
-        remember(outcome, images, source)
+        if backend.isVerified, outcome.failure == nil {
+            outcome.verification = await verify(coordinator, backend.supply, backend.note)
+        }
+        remember(outcome, reading.images)
         learned.add(outcome.durations)
-        let hasRejected = try await reject(supply.broken, in: repo)
-        return (outcome, hasRejected || outcome.mustPlanAgain)
+        // A build that was stopped, or got by without them, may have met broken stages, too.
+        _ = try await backend.repo.rejectBroken()
+        return outcome
     }
 
-    /// False when there is none.
-    @discardableResult
-    private func reject(_ broken: BrokenStages, in repo: any RejectingRepo) async throws -> Bool {
-        let stages = broken.take()
-        for (stage, reason) in stages { try await repo.reject(stage, reason: reason) }
-        return !stages.isEmpty
+    private func coordinator(
+        _ reading: Reading, _ mode: BuildRequest.Mode, on backend: Backend, durations: [UInt8],
+        _ deliver: @escaping Delivery
+    ) throws -> Coordinator {
+        let request = BuildRequest(
+            targets: reading.images.map(\.target), mode: mode, tasksLimit: limit, keepsGoing: flags.keepGoing,
+            runsAhead: backend.nodes.hasOthers, durations: durations,
+            retries: mode.isPlan ? 0 : BuildRequest.retriesMax, repo: parts.repoName(opened.project),
+            beganAt: NodeParts.now())
+        let clock = ContinuousClock()
+        let start = clock.now
+        let world = Coordinator.World(
+            frontend: try parts.source(opened, reading.table), repo: backend.repo, nodes: backend.nodes,
+            report: parts.report, now: { Scheduler.Moment(nanoseconds: start.duration(to: clock.now).nanoseconds) },
+            deliver: { [supply = backend.supply] in try await deliver($0, supply) })
+        return Coordinator(request, world: world, isVerified: backend.isVerified)
     }
 
     private func verify(

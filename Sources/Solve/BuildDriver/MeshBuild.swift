@@ -43,7 +43,8 @@ struct MeshBuild {
     /// The nodes of a build: this process, which publishes and, where the config says so or nobody else is there, builds
     /// too; and those of the mesh that answer.
     func join(
-        _ own: any WorkerLink, slots: Int, transfers: Int, _ supply: LayerSupply, _ table: ImageTable
+        _ own: any WorkerLink, slots: Int, transfers: Int, _ supply: LayerSupply, _ table: ImageTable,
+        isDryRun: Bool
     ) async throws -> Coordinator.Nodes {
         let (nodes, name) = (nodes, UUID().uuidString.lowercased())
         let build = RemoteWorker.Build(
@@ -63,10 +64,13 @@ struct MeshBuild {
         }
         let isAlone = !arrivals.contains { $0.capacity.run > 0 }
         let nobody = "no mesh node " + (arrivals.isEmpty ? "is reachable" : "accepts work")
-        guard !isAlone || work != .never else {
+        guard !isAlone || work != .never || isDryRun else {
             throw UsageError("\(nobody), and the config disables local builds" + troubles)
         }
-        if isAlone { parts.report(.warning("\(nobody): building locally" + troubles)) }
+        if isAlone {
+            let consequence = isDryRun ? "the plan may miss steps that nodes have cached" : "building locally"
+            parts.report(.warning("\(nobody): \(consequence)" + troubles))
+        }
         let first = nodes.own ?? here(work == .always ? ownSlots : 0)
         return Coordinator.Nodes([first] + arrivals, changes: nodes.changes) { try await Task.sleep(for: $0) }
     }

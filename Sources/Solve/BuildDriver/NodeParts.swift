@@ -56,7 +56,8 @@ package struct NodeParts {
     static let platform = OpenedProject.hostPlatform
 
     /// - Parameter network: --backend-network.
-    package init(_ flags: RepoOptions, network: String? = nil, report: @escaping @Sendable (BuildEvent) -> Void) throws {
+    package init(_ flags: RepoOptions, network: String? = nil, report: @escaping @Sendable (BuildEvent) -> Void) throws
+    {
         lockPlace = try LockPlace(flags)
         hasFromStage = try Self.isSecondVersion(ProcessInfo.processInfo.environment)
         backendNetwork = BackendNetwork(network, ProcessInfo.processInfo.environment)
@@ -235,8 +236,11 @@ package struct NodeParts {
     package func source(_ opened: OpenedProject, _ table: ImageTable) throws -> ProjectSource {
         let bases = BaseImages(
             registry: client, own: try ownStages(opened.project), platform: Self.platform)
+        let publisher = PublisherInfo(
+            project: opened.project.name, builder: "weft-" + Program.version, commit: opened.commit,
+            repo: repoName(opened.project))
         return ProjectSource(
-            images: table, bases: bases, platform: Self.platform, hasFromStage: hasFromStage)
+            images: table, bases: bases, platform: Self.platform, hasFromStage: hasFromStage, publisher: publisher)
     }
 
     /// Where names of contents that were computed before are kept.

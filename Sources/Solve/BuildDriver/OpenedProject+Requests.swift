@@ -2,7 +2,14 @@
 import CommandSupport
 import Images
 import Projects
+import Reports
 import Solver
+
+/// An image of werf.yaml, and what the solver is told of it.
+struct ImageRequest: Sendable {
+    let image: DockerfileImage
+    let target: BuildTarget
+}
 
 extension OpenedProject {
     /// Dependencies before those that need them.
@@ -13,9 +20,11 @@ extension OpenedProject {
             guard let image = project.image(named: name) else {
                 throw UsageError("no image \"\(name)\" in \(project.configPath)")
             }
-            return ImageRequest(
-                image: image, platform: NodeParts.platform.description,
-                dependencies: image.dependencies.compactMap { places[$0.image] })
+            let target = BuildTarget(
+                name: name, platform: NodeParts.platform.description,
+                needs: image.dependencies.compactMap { places[$0.image] }, isFinal: image.final,
+                configType: image.staged ? .staged : .dockerfile)
+            return ImageRequest(image: image, target: target)
         }
     }
 }

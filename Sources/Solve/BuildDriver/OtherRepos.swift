@@ -81,19 +81,3 @@ struct OtherRepos {
         return RepoWithSecondaries(repo, others, now: NodeParts.now, report: parts.report)
     }
 }
-
-/// The stages that a build would use: the repo's own, and those that it would copy. For those who look and copy nothing.
-struct ReachableStages: OwnStages, PublishedLayers {
-    let own: any OwnStages & PublishedLayers
-    /// Nil without secondary repos.
-    let repo: RepoWithSecondaries?
-
-    var isLocal: Bool { own.isLocal }
-    func stage(_ reference: ImageReference) -> StageID? { own.stage(reference) }
-    func image(named name: String) async throws -> BaseImage? { try await own.image(named: name) }
-
-    func image(of stage: StageID) async throws -> BaseImage {
-        if let image = try await repo?.offeredImage(stage) { return image }
-        return try await own.image(of: stage)
-    }
-}

@@ -1,4 +1,5 @@
 // The rows at the bottom of a terminal: progress, running stages, transfers.
+import Stages
 
 struct LiveBlock {
     /// Below so few columns a row says nothing; no block is drawn.

@@ -53,7 +53,7 @@ extension BuildMachine {
     /// The publications of `stages`, and of the images whose names `image` is given; each once.
     func publications(behind stages: [StageIndex], of image: Int, but parent: StageID?) -> [StageID] {
         let read = stages.map { images[$0.image].states[$0.number].id }
-        let named = request.images[image].dependencies.map { images[$0].published?.id }
+        let named = dependencies(of: image).map { Optional($0.id) }
         var found: [StageID] = []
         for case let id? in read + named where id != parent && !found.contains(id) { found.append(id) }
         return found

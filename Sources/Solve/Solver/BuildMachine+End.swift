@@ -32,9 +32,9 @@ extension BuildMachine {
             if request.keepsGoing, case .failed(_, let count) = outcome, count > 1 {
                 failure = "\(failure ?? "") (the first of \(count) failed stages)"
             }
-            return end()
+            return endOrRetry()
         }
-        guard request.mode == .build else { return end() }
+        guard request.mode == .build else { return deliver() }
         // All images are done: what werf's cleanup must know is written last. As in werf the names of all images are
         // made sure of as soon as anything was built.
         phase = .keeping
@@ -42,12 +42,13 @@ extension BuildMachine {
         return [.keep(records.map { KeptImage(name: $0.name, stage: $0.facts.id, isNew: isNew) })]
     }
 
-    mutating func keepingStep(_ event: Event) -> [Effect] {
+    mutating func closingStep(_ event: Event) -> [Effect] {
         switch event {
-        case .kept: return end()
+        case .kept: return deliver()
+        case .delivered: return end()
         case .failed(let message):
             failure = message
-            return end()
+            return endOrRetry(isAfterDelivery: phase == .delivering)
         case .cancelled(let reason):
             failure = Self.text(reason)
             return end()
@@ -55,7 +56,13 @@ extension BuildMachine {
         }
     }
 
-    private mutating func end() -> [Effect] {
+    private mutating func deliver() -> [Effect] {
+        guard !request.mode.isPlan, images.allSatisfy(\.missing.isEmpty) else { return end() }
+        phase = .delivering
+        return [.deliver(records)]
+    }
+
+    mutating func end() -> [Effect] {
         phase = .over
         return [.end(outcome())]
     }
@@ -78,7 +85,7 @@ extension BuildMachine {
     func outcome() -> BuildOutcome {
         BuildOutcome(
             records: records, missing: images.flatMap(\.missing), failure: failure, durations: measured,
-            mustPlanAgain: mustPlanAgain)
+            mustPlanAgain: mustPlanAgain, images: images.map { SolvedImage(state: $0, repos: repos) })
     }
 }
 
@@ -94,6 +101,8 @@ package struct BuildOutcome: Sendable {
     package let durations: [String: Int64]
     /// It failed because something was lost with a node: the same request may succeed now.
     package let mustPlanAgain: Bool
+    /// In the request's order.
+    package let images: [SolvedImage]
     /// Nil when nothing was made a second time.
     package var verification: Verification?
 }

@@ -1,11 +1,10 @@
 // What fails: jobs that end without a result, and all that a build which keeps going has to give up with them.
-import Projects
 import Reports
 import Scheduling
 import Stages
 
 extension BuildMachine {
-    /// `follower` has the digest that `maker` makes: it waits for the publication, or fails with the maker.
+    /// `follower` has the key that `maker` makes: it waits for the publication, or fails with the maker.
     mutating func follow(_ maker: StageIndex, _ follower: StageIndex) {
         guard !lost.contains(maker) else {
             images[follower.image].hasFailed = true
@@ -38,9 +37,10 @@ extension BuildMachine {
         return effects
     }
 
-    /// The image can't even be named or taken apart.
+    /// The frontend could not expand the image.
     mutating func imageFailed(_ image: Int, _ message: String) -> [Effect] {
-        let text = "image \(request.images[image].image.displayName): \(message)"
+        images[image].pending -= 1
+        let text = "image \(images[image].target.displayName): \(message)"
         guard request.keepsGoing else { return fail(text) }
         if failure == nil { failure = text }
         images[image].hasFailed = true
@@ -49,10 +49,10 @@ extension BuildMachine {
 
     /// An image of which something failed is over when all that does not depend on that is done.
     mutating func closeIfFailed(_ image: Int) -> [Effect] {
-        guard images[image].hasFailed, [.opening, .building].contains(images[image].phase),
-            images[image].underWay == 0, images[image].describing == 0
+        guard images[image].hasFailed, images[image].phase == .building, images[image].underWay == 0,
+            images[image].pending == 0
         else { return [] }
-        return loseFollowers(of: .whole(of: image)) + close(image)
+        return close(image)
     }
 }
 

@@ -1,6 +1,5 @@
-// Images: opened in the order of their dependencies, named, taken apart, done.
+// Images: opened in the order of their dependencies, expanded by their frontend, done.
 import Digests
-import Projects
 import Reports
 import Scheduling
 import Stages
@@ -13,112 +12,98 @@ extension BuildMachine {
     }
 
     private mutating func open(_ index: Int) -> [Effect] {
-        images[index].phase = .opening
+        images[index].phase = .building
         images[index].startedAt = now
         openCount += 1
-        let arguments = arguments(of: index)
-        images[index].arguments = arguments
-        let question: Effect =
-            images[index].isStaged
-            ? .lower(image: index, arguments: arguments) : .name(image: index, arguments: arguments)
-        return [.report(.imageStarted(image: images[index].name)), question]
+        return [.report(.imageStarted(image: images[index].name)), expand(index, deferred: nil)]
     }
 
-    /// What dependencies give to build arguments (WerfYaml.md#dependencies).
-    private func arguments(of index: Int) -> [String: String] {
-        let image = request.images[index]
-        var arguments: [String: String] = [:]
-        for (dependency, place) in zip(image.image.dependencies, image.dependencies) {
-            guard let stage = images[place].published else { continue }
-            for item in dependency.imports {
-                arguments[item.targetBuildArg] =
-                    switch item.type {
-                    case .imageName: stage.facts.name
-                    case .imageTag: stage.facts.tag
-                    case .imageRepo: request.repo
-                    case .imageID: stage.facts.imageID.description
-                    case .imageDigest: stage.facts.manifestDigest?.description ?? ""
-                    }
-            }
+    /// Of an image that was opened.
+    func dependencies(of image: Int) -> [PublishedStage] {
+        images[image].target.needs.compactMap { images[$0].published }
+    }
+
+    // MARK: Expansion
+
+    private mutating func expand(_ image: Int, deferred: Stage?) -> Effect {
+        images[image].next = nil
+        images[image].pending += 1
+        var chosen: [Int: PublishedStage] = [:]
+        for (number, state) in images[image].states.enumerated() { chosen[number] = state.published }
+        return .expand(
+            ExpansionRequest(
+                image: image, dependencies: dependencies(of: image), stages: images[image].stages, chosen: chosen,
+                deferred: deferred))
+    }
+
+    /// A deferred stage is the image's last.
+    mutating func expandDeferred(_ image: Int) -> [Effect] { [expand(image, deferred: images[image].removeLast())] }
+
+    mutating func expanded(_ image: Int, _ expansion: Expansion) -> [Effect] {
+        guard !expansion.stages.dropLast().contains(where: \.isDeferred) else {
+            return imageFailed(image, "its frontend deferred a stage that is not the last")
         }
-        return arguments
-    }
-
-    // MARK: Unstaged images as a whole
-
-    /// An unstaged image has its name: it is looked up as a whole.
-    mutating func named(_ image: Int, _ rule: NameRule) -> [Effect] {
-        var namer = Namer()
-        guard case .named(_, let digest)? = namer.step(.added(.whole(of: image), rule)).first else {
-            return fail(
-                "image \(request.images[image].image.displayName): its digest depends on a missing stage")
-        }
-        images[image].phase = .building
-        images[image].whole = WholeStage(rule: rule, digest: digest)
-        return chooseWhole(image)
-    }
-
-    func wholeTitle(_ image: Int) -> StageTitle {
-        let config = request.images[image].image
-        return StageTitle(
-            image: config.name, name: "dockerfile", text: config.dockerfile, place: config.location.description)
-    }
-
-    mutating func chooseWhole(_ image: Int) -> [Effect] {
-        guard let digest = images[image].whole?.digest else { return [] }
-        let index = StageIndex.whole(of: image)
-        if let id = choice(of: digest, notBefore: 0) {
-            images[image].whole?.chosen = id
-            return describe(index, id)
-        }
-        if request.mode == .check { return miss(image, wholeTitle(image), digest) }
-        guard let maker = makers[digest] else {
-            makers[digest] = index
-            return [.lower(image: image, arguments: images[image].arguments)]
-        }
-        if let published = images[maker.image].published { return takeWhole(image, published) }
-        follow(maker, index)
-        return closeIfFailed(image)
-    }
-
-    /// The same image was made under another name.
-    mutating func takeWhole(_ image: Int, _ published: PublishedStage) -> [Effect] {
-        images[image].isNew = true
-        return reuseWhole(image, published)
-    }
-
-    mutating func reuseWhole(_ image: Int, _ published: PublishedStage) -> [Effect] {
-        let title = wholeTitle(image)
-        let record = StageRecord(reused: published.facts, name: title.keyword)
-        return [.report(.stageReused(title, published.facts))] + done(image, published, [record])
-    }
-
-    // MARK: Taking apart
-
-    mutating func lowered(_ image: Int, _ lowered: LoweredImage) -> [Effect] {
-        images[image].phase = .building
-        images[image].take(lowered)
+        images[image].pending -= 1
+        images[image].append(expansion)
         images[image].nameStages()
-        guard images[image].isStaged else {
-            let steps = zip(images[image].stages, images[image].states).filter { $0.0.work.changesFiles }
-            return [.remember(image: image, steps.compactMap(\.1.digest))]
+        grounds[image] = nil
+        return advance(image)
+    }
+
+    /// Settles what can be settled; then asks for more stages, or ends the image, if it is that far.
+    mutating func advance(_ image: Int) -> [Effect] {
+        let effects = settleReady(image) + closeIfFailed(image)
+        guard images[image].phase == .building, images[image].pending == 0 else { return effects }
+        if request.mode == .plan(expandsAll: true), images[image].stages.last?.isDeferred == true,
+            let state = images[image].states.last, state.published != nil
+        {
+            images[image].carriedState = state
+            return effects + expandDeferred(image)
         }
-        return settle(image)
+        switch images[image].next {
+        case .done(let last):
+            if let published = images[image].states[last.number].published { return effects + done(image, published) }
+        case .needs(let stages):
+            if phase == .building, stages.allSatisfy({ images[image].states[$0.number].published != nil }) {
+                return effects + [expand(image, deferred: nil)]
+            }
+        case nil: break
+        }
+        // A dry run publishes nothing, so it gets no further.
+        return effects + (request.mode.isPlan ? close(image) : [])
     }
 
     // MARK: The end of an image
 
-    mutating func done(_ image: Int, _ published: PublishedStage, _ stages: [StageRecord]) -> [Effect] {
-        images[image].published = published
+    private mutating func done(_ image: Int, _ published: PublishedStage) -> [Effect] {
+        let inner = internalRecords(image)
+        let target = images[image].target
+        let stages = inner.isEmpty ? images[image].states.compactMap(\.record) : records(image, of: target.name)
         let nanoseconds = now.nanoseconds - images[image].startedAt.nanoseconds
         let record = ImageRecord(
-            name: images[image].name, configType: images[image].isStaged ? .staged : .dockerfile, repo: request.repo,
-            facts: published.facts, platform: request.images[image].platform,
-            isFinal: request.images[image].image.final, isRebuilt: stages.contains(where: \.isRebuilt),
+            name: target.name, configType: target.configType, repo: request.repo, facts: published.facts,
+            platform: target.platform, isFinal: target.isFinal, isRebuilt: stages.contains(where: \.isRebuilt),
             duration: .nanoseconds(nanoseconds), stages: stages)
-        images[image].record = record
+        (images[image].published, images[image].record) = (published, record)
         if record.isRebuilt { measured[DurationKey.image(record.name)] = nanoseconds }
-        return [.report(.imageFinished(record))] + close(image)
+        return (inner + [record]).map { .report(.imageFinished($0)) } + close(image)
+    }
+
+    /// The images inside an image, which werf keeps and reports like any other.
+    func internalRecords(_ image: Int) -> [ImageRecord] {
+        images[image].internalImages.filter { $0.level > 0 }.compactMap { inner in
+            let stages = records(image, of: inner.name)
+            guard let facts = images[image].states[inner.last.number].record?.facts else { return nil }
+            return ImageRecord(
+                name: inner.name, configType: .unknown, repo: request.repo, facts: facts,
+                platform: images[image].target.platform, isFinal: false,
+                isRebuilt: stages.contains(where: \.isRebuilt),
+                duration: stages.reduce(.zero) { $0 + $1.duration }, stages: stages)
+        }
+    }
+
+    private func records(_ image: Int, of name: String) -> [StageRecord] {
+        zip(images[image].stages, images[image].states).compactMap { $0.title.image == name ? $1.record : nil }
     }
 
     mutating func miss(_ image: Int, _ title: StageTitle, _ digest: StageDigest) -> [Effect] {
@@ -143,8 +128,8 @@ extension BuildMachine {
 
     private mutating func endIfOver() -> [Effect] {
         guard openCount == 0 else { return [] }
-        let waiting = images.filter { $0.phase == .waiting }.map(\.request.image.displayName)
-        guard !waiting.isEmpty else { return schedule(.sealed(Self.build)) }
+        let waiting = images.filter { $0.phase == .waiting }.map(\.target.displayName)
+        guard !waiting.isEmpty, !request.mode.isPlan else { return schedule(.sealed(Self.build)) }
         guard request.mode == .check || failure != nil else {
             return fail("the images \(waiting.joined(separator: ", ")) wait for each other")
         }

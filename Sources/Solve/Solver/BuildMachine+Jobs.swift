@@ -8,7 +8,7 @@ extension BuildMachine {
     /// The orders of one shard; nil when what it is built on is not there, which is never the case.
     mutating func assign(_ jobs: [Job]) -> [Effect]? {
         guard case .publish(let index) = vertices[jobs[0].vertex] else { return assignRuns(jobs) }
-        return (index.isWhole ? wholeOrder(index.image) : stagedOrder(index)).map { order in
+        return publishOrder(index).map { order in
             noteUser(jobs[0].vertex, of: [order.content])
             return [
                 assigned(jobs[0], order.title, .publish, order.digest),
@@ -61,52 +61,37 @@ extension BuildMachine {
             sources[source] = open.content
             awaited += open.awaited
         }
-        return StageOrder(
+        var order = StageOrder(
             stage: index, title: stage.title, digest: images[index.image].states[index.number].digest,
             work: stage.work, parent: parent, sources: sources, isRemembered: stage.publicity == .step,
             origins: stage.origins?.resolved(images[index.image].namer.text)
                 ?? StepOrigins(platform: stage.rule.platform, below: [], sources: [:]),
             holders: places.holders(of: [parent] + sources.values), awaited: awaited)
+        order.ignoresCache = stage.ignoresCache
+        return order
     }
 
-    private func wholeOrder(_ image: Int) -> PublishOrder? {
-        guard let whole = images[image].whole, let last = images[image].last, let content = content(of: last) else {
-            return nil
-        }
-        return PublishOrder(
-            stage: .whole(of: image), title: wholeTitle(image), digest: whole.digest, content: content,
-            labels: labels(image, whole.digest, whole.rule, parent: nil), parent: nil,
-            sources: publications(behind: [], of: image, but: nil), holders: places.holders(of: [content]))
-    }
-
-    private func stagedOrder(_ index: StageIndex) -> PublishOrder? {
+    private mutating func publishOrder(_ index: StageIndex) -> PublishOrder? {
         let state = images[index.image].states[index.number]
         let stage = images[index.image].stages[index.number]
         guard let digest = state.digest, let below = contentBelow(stage) else { return nil }
-        let parent = stage.parent.flatMap { images[$0.image].states[$0.number].id }
+        let selection = selection(of: index)
         let content = below.adding(layer: state.result?.layer, of: stage)
-        return PublishOrder(
-            stage: index, title: stage.title, digest: digest, content: content,
-            labels: labels(index.image, digest, stage.rule, parent: parent), parent: parent,
-            sources: publications(behind: stage.sources, of: index.image, but: parent),
-            holders: places.holders(of: [content]))
-    }
-
-    /// The labels that werf reads (Tags.md#labels).
-    private func labels(
-        _ image: Int, _ digest: StageDigest, _ rule: NameRule, parent: StageID?
-    ) -> [String: String] {
-        var labels = [
-            "werf": request.project, "werf-version": request.builder,
-            "werf-stage-content-digest": DigestFormat.content(of: digest, rule: rule).hex,
-        ]
-        if !request.commit.isEmpty { labels["werf-project-repo-commit"] = request.commit }
-        if let parent { labels["werf.io/parent-stage-id"] = parent.description }
-        for dependency in request.images[image].dependencies {
-            guard let id = images[dependency].published?.id.description else { continue }
-            labels["werf-dependency-stage-id-" + JoinedHash.sha256([id])] = id
+        var labels = stage.labels.compactMapValues { label -> String? in
+            switch label {
+            case .text(let text): text
+            case .contentDigest: DigestFormat.content(of: digest, rule: stage.rule).hex
+            case .parentID: selection.parent?.description
+            }
         }
-        return labels
+        if let record = selection.record(of: digest) { labels[InputRecord.label] = record.text }
+        var order = PublishOrder(
+            stage: index, title: stage.title, digest: digest, content: content, labels: labels,
+            parent: selection.parent,
+            sources: publications(behind: stage.sources, of: index.image, but: selection.parent),
+            holders: places.holders(of: [content]))
+        order.selection = selection
+        return order
     }
 
     // MARK: Results
@@ -126,13 +111,13 @@ extension BuildMachine {
         images[index.image].states[index.number].node = nodeNames[job.node] ?? ""
         let report = Effect.report(
             .stageRan(stage.title, duration: result.duration, layerByteCount: result.layer?.byteCount))
-        if stage.publicity == .step, let digest = images[index.image].states[index.number].digest {
+        if stage.publicity == .step, let key = images[index.image].key(of: index.number) {
             // On a layer that was lost with its node something may stand already.
-            if let known = layers[digest], known != result.layer, known.map({ places.isUsed($0.diffID) }) ?? false {
+            if let known = layers[key], known != result.layer, known.map({ places.isUsed($0.diffID) }) ?? false {
                 return [report] + planAgain("rebuilding \(stage.title) produced a different layer") + next
                     + finished(job, .done)
             }
-            layers[digest] = .some(result.layer)
+            layers[key] = .some(result.layer)
         }
         images[index.image].underWay -= 1
         measured[runKey(index)] = result.duration.wholeNanoseconds
@@ -159,27 +144,23 @@ extension BuildMachine {
         let record = record(of: index, outcome)
         images[index.image].underWay -= 1
         if !outcome.isAdopted { measured[publishKey(index)] = outcome.duration.wholeNanoseconds }
-        if index.isWhole {
-            images[index.image].isNew = true
-            effects += done(index.image, published, [record])
-        } else {
-            // The layer may have been made again while this one was being published.
-            let made = [images[index.image].states[index.number].result?.layer].compactMap { $0 }
-            effects += take(index, published, record, isAsMade: outcome.layers == made)
-        }
+        // The layer may have been made again while this one was being published. Nothing is built on collected steps
+        // before they are published.
+        let made = [images[index.image].states[index.number].result?.layer].compactMap { $0 }
+        let isAsMade = images[index.image].stages[index.number].collectsSteps || outcome.layers == made
+        effects += take(index, published, record, isAsMade: isAsMade) + advance(index.image)
         for follower in followers.removeValue(forKey: index) ?? [] {
             images[follower.image].underWay -= 1
-            effects +=
-                follower.isWhole
-                ? takeWhole(follower.image, published)
-                : take(follower, published, StageRecord(reused: published.facts, name: title(of: follower).keyword))
+            effects += share(published, with: follower) + advance(follower.image)
         }
         return effects + finished(job, .done)
     }
 
-    /// A stage that was made and published; a whole image is all its steps.
+    /// A stage that was built and published, with the steps that it collects.
     private func record(of index: StageIndex, _ outcome: PublishOutcome) -> StageRecord {
-        let states = index.isWhole ? images[index.image].states : [images[index.image].states[index.number]]
+        let image = images[index.image]
+        let steps = zip(image.stages, image.states).lazy.filter { $0.0.publicity == .step }.map(\.1)
+        let states = image.stages[index.number].collectsSteps ? Array(steps) : [image.states[index.number]]
         let results = states.compactMap(\.result)
         let nodes = outcome.isAdopted ? [] : Set(states.compactMap(\.node)).subtracting([""])
         return StageRecord(
@@ -213,9 +194,7 @@ extension BuildMachine {
         schedule(.finished(Self.build, job.vertex, job.node, job.attempt, outcome))
     }
 
-    func title(of index: StageIndex) -> StageTitle {
-        index.isWhole ? wholeTitle(index.image) : images[index.image].stages[index.number].title
-    }
+    func title(of index: StageIndex) -> StageTitle { images[index.image].stages[index.number].title }
 }
 
 extension StageAssignment.Kind {

@@ -100,7 +100,7 @@ extension BuildMachine {
         for (image, state) in images.enumerated() where state.phase == .building {
             for number in state.states.indices {
                 found.insert(StageIndex(image: image, number: number))
-                if case .follows(let maker) = state.states[number].fate, !maker.isWhole { found.insert(maker) }
+                if case .follows(let maker) = state.states[number].fate { found.insert(maker) }
             }
         }
         return found.sorted()
@@ -178,9 +178,7 @@ extension BuildMachine {
 
     /// What is published is on the coordinator's own disk, or the repo gives it to that: it is lost with no other node.
     mutating func notePublished(_ index: StageIndex, by vertex: Scheduler.StageIndex) {
-        guard hasOtherNodes, let last = index.isWhole ? images[index.image].last : index,
-            let content = content(of: last)
-        else { return }
+        guard hasOtherNodes, let content = content(of: index) else { return }
         places.add(content.layers, givenTo: vertex, alsoAt: Self.ownNode)
     }
 

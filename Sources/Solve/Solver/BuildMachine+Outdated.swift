@@ -29,10 +29,10 @@ extension BuildMachine {
         return effects + schedule(.lost(Self.build, gone))
     }
 
-    /// What runs on a stage of a staged image that gets other files is stopped, and begins again when they are there.
+    /// What runs on a published stage that gets other files is stopped, and begins again when they are there.
     /// Steps go on: `ran` sees whether what they stand on came out the same.
     private mutating func stopRuns(above index: StageIndex) -> [Effect] {
-        guard images[index.image].isStaged else { return [] }
+        guard images[index.image].stages[index.number].publicity == .published else { return [] }
         let above = Set(runs(above: index).map(\.vertex))
         let jobs = running.filter { above.contains($0.vertex) && !outdated.contains($0) }
         outdated.formUnion(jobs)

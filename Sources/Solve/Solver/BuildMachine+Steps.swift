@@ -1,72 +1,85 @@
-// The steps of an unstaged image: which are remembered, which must run.
+// The steps below a stage that collects them: which are cached, which must run.
 import Digests
 import Reports
 import Scheduling
 import Stages
 
 extension BuildMachine {
-    /// The nodes said which steps they remember: everything the image still needs is handed to the scheduler.
+    mutating func askStepCaches(_ image: Int) -> [Effect] {
+        let steps = zip(images[image].stages, images[image].states).filter { stage, state in
+            stage.publicity == .step && stage.work.changesFiles && !state.bypassesCache
+        }
+        images[image].pending += 1
+        return [.remember(image: image, steps.compactMap(\.1.digest))]
+    }
+
     mutating func remembered(_ image: Int, _ memories: [NodeMemory]) -> [Effect] {
-        markKnown(image, memories)
+        images[image].cachedSteps = memories
+        images[image].pending -= 1
+        return advance(image)
+    }
+
+    /// Adds a vertex to `batch` for each step that `index` needs and that is neither cached nor run for another image.
+    mutating func planSteps(below index: StageIndex, _ batch: inout Scheduler.StageBatch) -> [Effect] {
+        let image = index.image
+        markCached(image)
         var effects: [Effect] = []
-        var batch = Scheduler.StageBatch(first: vertices.next)
-        for number in neededSteps(image) where images[image].stages[number].work.changesFiles {
+        for number in neededSteps(below: index) where images[image].stages[number].work.changesFiles {
             if case .remembered = images[image].states[number].fate {
                 effects.append(.report(.stepRemembered(images[image].stages[number].title)))
             } else {
-                makeStep(StageIndex(image: image, number: number), &batch)
+                planStep(StageIndex(image: image, number: number), &batch)
             }
         }
-        publishWhole(image, &batch)
-        // All at once: what goes first depends on all that waits for it.
-        return effects + schedule(.stagesAdded(Self.build, batch))
+        return effects
     }
 
-    /// A step is at hand when its layer is known and what lies below it is at hand, too. A remembered layer counts
-    /// only on the layers that it was made on: on a step that was made again, another layer is made.
-    private mutating func markKnown(_ image: Int, _ memories: [NodeMemory]) {
+    /// A step is available when its layer is known and what lies below it is available, too. A cached layer counts only
+    /// on the layers that it was built on: on a step that was rebuilt, another layer is built.
+    private mutating func markCached(_ image: Int) {
         var chains = LayerChains()
         for number in images[image].stages.indices {
             let stage = images[image].stages[number]
-            let below = stage.parent.map { images[image].states[$0.number] }
             chains.begin(stage)
+            guard stage.publicity == .step, !images[image].states[number].isSettled else { continue }
+            let below = stage.parent.map { images[image].states[$0.number] }
             images[image].states[number].isFresh = below?.isFresh ?? false
             guard stage.work.changesFiles else {
                 images[image].states[number].isAtHand = below?.isAtHand ?? true
                 continue
             }
-            guard let digest = images[image].states[number].digest else { continue }
-            if makers[digest] != nil {
+            guard let key = images[image].key(of: number) else { continue }
+            if makers[key] != nil || key.bypassesCache {
                 images[image].states[number].isFresh = true
             } else if below?.isAtHand ?? true, !images[image].states[number].isFresh {
-                noteMemories(of: digest, memories, chains)
+                noteCached(key, images[image].cachedSteps ?? [], chains)
             }
-            guard let layer = layers[digest] else { continue }
+            guard let layer = layers[key] else { continue }
             images[image].states[number].fate = .remembered(layer)
             images[image].states[number].isAtHand = below?.isAtHand ?? true
             chains.add(layer)
         }
     }
 
-    /// Nodes may remember different layers of one step: the first that fits counts, and all that have it.
-    private mutating func noteMemories(of digest: StageDigest, _ memories: [NodeMemory], _ chains: LayerChains) {
+    /// Nodes may have cached different layers of one step: the first that fits counts, and all that have it.
+    private mutating func noteCached(_ key: StageKey, _ memories: [NodeMemory], _ chains: LayerChains) {
         for memory in memories {
-            guard let step = memory.steps[digest], chains.fits(step) else { continue }
-            if layers[digest] == nil { layers[digest] = .some(step.layer) }
-            guard hasOtherNodes, let layer = step.layer, layers[digest] == .some(layer) else { continue }
+            guard let step = memory.steps[key.digest], chains.fits(step) else { continue }
+            if layers[key] == nil { layers[key] = .some(step.layer) }
+            guard hasOtherNodes, let layer = step.layer, layers[key] == .some(layer) else { continue }
             places.add(layer.diffID, at: memory.node)
         }
     }
 
-    /// From the last step backwards: what is at hand needs nothing more. Ascending.
-    private func neededSteps(_ image: Int) -> [Int] {
-        guard let last = images[image].last else { return [] }
+    /// From the last step backwards: what is available needs nothing more. Ascending.
+    private func neededSteps(below collecting: StageIndex) -> [Int] {
+        let image = images[collecting.image]
         var needed: Set<Int> = []
-        var open = [last]
+        var open = image.stages[collecting.number].inputs
         while let index = open.popLast() {
-            guard needed.insert(index.number).inserted, !images[image].states[index.number].isAtHand else { continue }
-            let stage = images[image].stages[index.number]
-            if case .remembered = images[image].states[index.number].fate {
+            guard needed.insert(index.number).inserted, !image.states[index.number].isAtHand else { continue }
+            let stage = image.stages[index.number]
+            if case .remembered = image.states[index.number].fate {
                 if let parent = stage.parent { open.append(parent) }
             } else {
                 open += stage.inputs
@@ -75,27 +88,16 @@ extension BuildMachine {
         return needed.sorted()
     }
 
-    /// Gives the step a vertex, or follows another image's step with the same digest.
-    private mutating func makeStep(_ index: StageIndex, _ batch: inout Scheduler.StageBatch) {
-        guard let digest = images[index.image].states[index.number].digest else { return }
-        if let maker = makers[digest] {
-            images[index.image].states[index.number].fate = .follows(maker)
+    /// Gives the step a vertex, or follows another image's step with the same key.
+    private mutating func planStep(_ index: StageIndex, _ batch: inout Scheduler.StageBatch) {
+        guard let key = images[index.image].key(of: index.number) else { return }
+        if let maker = makers[key] {
+            if maker != index { images[index.image].states[index.number].fate = .follows(maker) }
             return
         }
-        makers[digest] = index
-        batch.append(
-            runWork(index), parents: vertices(before: images[index.image].stages[index.number].inputs),
-            held: ground(below: index).held)
-        images[index.image].states[index.number].fate = .made(run: vertices.append(.run(index)), publish: nil)
-        images[index.image].underWay += 1
-    }
-
-    /// The whole image is published after its last step.
-    private mutating func publishWhole(_ image: Int, _ batch: inout Scheduler.StageBatch) {
-        guard let last = images[image].last else { return }
-        let index = StageIndex.whole(of: image)
-        batch.append(publishWork(index), parents: vertices(before: [last]))
-        _ = vertices.append(.publish(index))
-        images[image].underWay += 1
+        makers[key] = index
+        let inputs = images[index.image].stages[index.number].inputs
+        let run = request.mode.isPlan ? nil : addRun(index, after: vertices(before: inputs), &batch)
+        images[index.image].states[index.number].fate = .made(run: run, publish: nil)
     }
 }

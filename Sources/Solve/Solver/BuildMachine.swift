@@ -1,90 +1,27 @@
 // Decides everything in a build: what is named, reused, run, published, and when it ends. Does nothing itself.
-package import Digests
-import Projects
-package import Reports
+import Digests
+import Reports
 package import Scheduling
-package import Stages
+import Stages
 
-/// The heart of a coordinator: a plain value that is told what happened and answers what to do.
+/// The state of a build: a value that is told what happened and answers what to do.
 ///
-/// An image is opened when the images that it depends on are done, because their names are its arguments. An unstaged
-/// image is looked up under one name first, and only taken apart into steps when nobody has it. Every stage is settled
-/// once: reused, followed (the same digest is being built for another image), or made. A digest has one content in a
-/// build, and nothing is made on a publication that was not found to be there. What is built on a stage that is still being
-/// published is built again when other files win than those.
+/// An image is opened when the images that it depends on are done, and its frontend then gives its stages, in one or more
+/// expansions. Every stage is settled once: reused, followed (the same key is being built for another image), or built. A
+/// key has one content in a build, and nothing is built on a publication that was not found to be there. What is built on
+/// a stage that is still being published is built again when other files win than those.
 ///
-/// After `end` nothing is answered any more. After a failure or a stop nothing new is asked for.
+/// After `end` nothing is answered any more. After a failure or a stop nothing new is asked for, unless the build starts
+/// over.
 package struct BuildMachine: Sendable {
-    package enum Event: Sendable {
-        case listed([String])
-        case named(image: Int, NameRule)
-        case lowered(image: Int, LoweredImage)
-        /// What each node that was asked remembers.
-        case remembered(image: Int, [NodeMemory])
-        /// Nil: the publication can't be used.
-        case described(StageIndex, StageID, PublishedStage?)
-        case ran(Job, StageResult)
-        case published(Job, PublishOutcome)
-        /// The worker began with it; before that it waits at its node.
-        case began(Job)
-        /// What it is built on is on its way to its node, or is there.
-        case supply(Job, isUnderWay: Bool)
-        case jobFailed(Job, message: String, JobEnd)
-        case nodeJoined(NodeArrival)
-        case nodeLeft(Scheduler.NodeID, Scheduler.Departure, reason: String)
-        /// Time passed: what waits or takes too long is looked at.
-        case tick
-        case imageFailed(image: Int, message: String)
-        case cancelled(Scheduler.StopReason)
-        case kept
-        case failed(message: String)
-    }
-
-    package enum Effect: Sendable {
-        case list
-        case name(image: Int, arguments: [String: String])
-        case lower(image: Int, arguments: [String: String])
-        case remember(image: Int, [StageDigest])
-        case describe(StageIndex, StageID)
-        /// The orders of one shard: its node goes from one to the next, and each job has an end of its own.
-        case run([Job], [StageOrder])
-        case publish(Job, PublishOrder)
-        case stop(Job)
-        /// Take the job back from its node if it did not begin.
-        case recall(Job)
-        case report(BuildEvent)
-        case keep([KeptImage])
-        case end(BuildOutcome)
-    }
-
-    /// One assignment of one piece of work.
-    package struct Job: Hashable, Sendable {
-        package let vertex: Scheduler.StageIndex
-        package let node: Scheduler.NodeID
-        package let attempt: Scheduler.Attempt
-    }
-
-    /// How a job ended that has no result.
-    package enum JobEnd: Hashable, Sendable {
-        case failed
-        /// The fault lies with the node or the way to it: another try may succeed.
-        case retryable
-        /// A layer that it stands on could not be had.
-        case missed(BlobDigest)
-        /// Somebody wanted it to end.
-        case stopped
-        /// It was taken back before it began.
-        case returned
-        /// Its node does not take it.
-        case refused
-    }
-
-    enum Phase: Sendable {
+    enum Phase: Equatable, Sendable {
         case building
         /// Failed or stopped: what runs is waited for.
         case stopping
         /// All is built, the last tags are being written.
         case keeping
+        case delivering
+        case retrying(Retry)
         case over
     }
 
@@ -92,16 +29,18 @@ package struct BuildMachine: Sendable {
 
     let request: BuildRequest
     var scheduler = Scheduler()
-    var listing = TagListing()
+    var repos = RepoKnowledge()
     var images: [ImageState]
     var vertices = VertexTable()
-    /// Who makes each digest in this build; others with the same digest follow.
-    var makers: [StageDigest: StageIndex] = [:]
+    /// Who makes each key in this build; others with the same key follow.
+    var makers: [StageKey: StageIndex] = [:]
     /// Who waits for a publication of this build, by its maker.
     var followers: [StageIndex: [StageIndex]] = [:]
-    /// The layers of steps, as this build was first told of them or made them: one content for a digest.
-    var layers: [StageDigest: LayerName?] = [:]
-    var descriptions: [StageID: Description] = [:]
+    /// The layers of steps, as this build was first told of them or made them: one content for a key.
+    var layers: [StageKey: LayerName?] = [:]
+    /// By digest, the newest tag that a stage which ignores the cache supersedes. It is kept when the build starts over, so
+    /// that what this build published is a cache hit then.
+    var superseded: [StageDigest: Int64] = [:]
     /// On which nodes the layers lie that no repo has.
     var places = LayerPlaces()
     var nodeNames: [Scheduler.NodeID: String] = [:]
@@ -125,7 +64,7 @@ package struct BuildMachine: Sendable {
     var lostForGood = ""
     /// It ended because of that.
     var mustPlanAgain = false
-    /// Stages, and whole images, that failed or can't be made because one did: who has their digest fails, too.
+    /// Stages that failed or can't be made because one did: who has their key fails, too.
     var lost: Set<StageIndex> = []
     var durations: ExpectedDurations
     /// Of each image, nanoseconds that are likely to pass after it; empty while nobody asked.
@@ -137,6 +76,16 @@ package struct BuildMachine: Sendable {
     var now: Scheduler.Moment
     var failure: String?
     var phase = Phase.building
+    /// It was stopped from outside, and does not start over.
+    var isCancelled = false
+    /// How often the build has started over.
+    var round = 0
+    /// Of the first round.
+    var startedAt: Scheduler.Moment
+    /// The nodes as they are now, for the next round.
+    var arrivals: [Scheduler.NodeID: NodeArrival] = [:]
+    /// Questions without an answer; the first is that of `start`.
+    var openQuestions = 1
 
     /// Tries of a stage that fails through no fault of its own.
     package static let attemptsMax = 4
@@ -146,12 +95,13 @@ package struct BuildMachine: Sendable {
 
     package init(_ request: BuildRequest, nodes: [NodeArrival], now: Scheduler.Moment) {
         self.request = request
-        self.now = now
+        (self.now, startedAt) = (now, now)
         durations = ExpectedDurations(request.durations)
-        images = request.images.enumerated().map { ImageState(number: $0, request: $1) }
-        for (index, image) in request.images.enumerated() {
-            for dependency in image.dependencies { images[dependency].dependents.append(index) }
+        images = request.targets.enumerated().map { ImageState(number: $0, target: $1) }
+        for (index, target) in request.targets.enumerated() {
+            for dependency in target.needs { images[dependency].dependents.append(index) }
         }
+        for node in nodes { arrivals[node.id] = node }
         let limits = Scheduler.BuildLimits(
             keepGoing: request.keepsGoing, tasksPerNode: request.tasksLimit, attempts: Self.attemptsMax)
         for node in nodes { _ = join(node) }
@@ -162,9 +112,19 @@ package struct BuildMachine: Sendable {
 
     package mutating func step(_ event: Event, now: Scheduler.Moment) -> [Effect] {
         self.now = now
+        noteNodes(event)
+        if event.isAnswer { openQuestions -= 1 }
+        if case .cancelled = event { isCancelled = true }
+        let effects = decide(event)
+        openQuestions += effects.count(where: \.isQuestion)
+        return effects
+    }
+
+    private mutating func decide(_ event: Event) -> [Effect] {
         switch (phase, event) {
         case (.over, _): return []
-        case (.keeping, _): return keepingStep(event)
+        case (.keeping, _), (.delivering, _): return closingStep(event)
+        case (.retrying(let retry), _): return retryingStep(event, retry)
         case (_, .ran(let job, let result)): return ran(job, result)
         case (_, .published(let job, let outcome)): return published(job, outcome)
         case (_, .jobFailed(let job, let message, let end)): return jobFailed(job, message, end)
@@ -184,23 +144,25 @@ package struct BuildMachine: Sendable {
     /// An answer of the world to a question.
     private mutating func answered(_ event: Event) -> [Effect] {
         switch event {
-        case .listed(let tags):
-            listing = TagListing(tags, now: request.beganAt)
+        case .listed(let tags, let secondary):
+            let clock = request.beganAt + (now.nanoseconds - startedAt.nanoseconds) / 1_000_000
+            repos.listings = ([tags] + secondary).map { TagListing($0, now: clock) }
             return warnings() + openFirst()
-        case .named(let image, let rule): return named(image, rule)
-        case .lowered(let image, let lowered): return self.lowered(image, lowered)
+        case .expanded(let image, let expansion): return expanded(image, expansion)
         case .remembered(let image, let steps): return remembered(image, steps)
-        case .described(_, let id, let published): return described(id, published)
-        case .imageFailed(let image, let message):
-            return imageFailed(image, message)
+        case .described(let id, let published): return described(id, published)
+        case .adopted(let id, let published): return adopted(id, published)
+        case .verified(let key, let isCurrent): return verified(key, isCurrent)
+        case .imageFailed(let image, let message): return imageFailed(image, message)
         case .failed(let message): return fail(message)
-        case .ran, .published, .began, .supply, .jobFailed, .nodeJoined, .nodeLeft, .tick, .cancelled, .kept:
+        case .ran, .published, .began, .supply, .jobFailed, .nodeJoined, .nodeLeft, .tick, .cancelled, .kept,
+            .delivered, .rejected, .rejectionFailed:
             return []
         }
     }
 
     private func warnings() -> [Effect] {
-        guard let id = listing.ahead else { return [] }
+        guard let id = repos.listings.first?.ahead else { return [] }
         let minutes = (id.timestamp - request.beganAt) / 60_000
         return [
             .report(
@@ -220,19 +182,19 @@ package struct BuildMachine: Sendable {
         for effect in scheduler.step(event, now: now) {
             switch effect {
             case .assign(_, let shard, let node, let attempt):
-                let jobs = shard.map { Job(vertex: $0, node: node, attempt: attempt) }
+                let jobs = shard.map { Job(vertex: $0, node: node, attempt: attempt, round: round) }
                 running.formUnion(jobs)
                 for (job, next) in zip(jobs, jobs.dropFirst()) { upNext[job] = next }
                 if let assigned = assign(jobs) { effects += assigned } else { broken.append(jobs[0]) }
             case .stop(_, let vertex, let node, let attempt, _):
-                effects.append(.stop(Job(vertex: vertex, node: node, attempt: attempt)))
+                effects.append(.stop(Job(vertex: vertex, node: node, attempt: attempt, round: round)))
             case .ended(_, let outcome): effects += ended(outcome)
             case .failed(_, let vertex):
                 effects += gaveUp(vertex)
                 lost.append(vertex)
             case .skipped(_, let vertex, _): lost.append(vertex)
             case .recall(_, let vertex, let node, let attempt):
-                effects.append(.recall(Job(vertex: vertex, node: node, attempt: attempt)))
+                effects.append(.recall(Job(vertex: vertex, node: node, attempt: attempt, round: round)))
             }
         }
         // After the loop: the events of one step of the scheduler stay together.

@@ -1,63 +1,74 @@
-// One user request, from arguments to report: what a coordinator is given.
-import Digests
-package import Projects
+// What a coordinator is asked to build, and how.
+package import Reports
 
 package struct BuildRequest: Sendable {
-    package enum Mode: Sendable {
+    package enum Mode: Hashable, Sendable {
         case build
         /// Everything must be there already; what is not is reported, and nothing is built.
         case check
+        /// A dry run: it decides as a build does, and runs, publishes, copies and rejects nothing.
+        ///
+        /// - Parameter expandsAll: deferred stages are expanded on a cache hit, too.
+        case plan(expandsAll: Bool)
+
+        package var isPlan: Bool { if case .plan = self { true } else { false } }
     }
 
-    /// Name of the project: the label `werf` of every stage.
-    package let project: String
     /// Dependencies before those that need them.
-    package let images: [ImageRequest]
+    package let targets: [BuildTarget]
     package let mode: Mode
     /// Images and stages at once on one node; nil: as many as there are slots.
     package let tasksLimit: Int?
     /// After a failure go on with everything that does not depend on it.
     package let keepsGoing: Bool
-    /// Stages of staged images run before those below them are published. Only where nodes keep what they made: elsewhere a
+    /// Published stages run before those below them are in the repo. Only where nodes keep what they built: elsewhere a
     /// failure, which ends all publications, would cost the stages below it, too.
     package let runsAhead: Bool
     /// How long stages took in earlier builds: an encoded `DurationBook`; empty when none is known.
     package let durations: [UInt8]
-    /// The commit that the files come from; empty outside git.
-    package let commit: String
-    /// `weft-VERSION`: the label `werf-version`.
-    package let builder: String
+    /// How often the build starts over after it met a broken stage or lost layers (Publishing.md#broken-stages).
+    package let retries: Int
     package let repo: String
-    /// Unix milliseconds of the host when the build began: by it publications of the future are told.
+    /// Unix milliseconds of the host when the build began; tags far ahead of it are ignored.
     package let beganAt: Int64
 
+    /// As in werf.
+    package static let retriesMax = 3
+
     package init(
-        project: String, images: [ImageRequest], mode: Mode, tasksLimit: Int?, keepsGoing: Bool = false,
-        runsAhead: Bool = true, durations: [UInt8] = [], commit: String, builder: String, repo: String, beganAt: Int64
+        targets: [BuildTarget], mode: Mode, tasksLimit: Int? = nil, keepsGoing: Bool = false, runsAhead: Bool = true,
+        durations: [UInt8] = [], retries: Int = 0, repo: String, beganAt: Int64
     ) {
-        self.project = project
-        self.images = images
+        self.targets = targets
         self.mode = mode
         self.tasksLimit = tasksLimit
         self.keepsGoing = keepsGoing
         self.runsAhead = runsAhead
         self.durations = durations
-        self.commit = commit
-        self.builder = builder
+        self.retries = retries
         self.repo = repo
         self.beganAt = beganAt
     }
 }
 
-package struct ImageRequest: Sendable {
-    package let image: DockerfileImage
+/// An image to build, whatever it is made from.
+package struct BuildTarget: Sendable {
+    /// Empty for a project's nameless image.
+    package let name: String
     package let platform: String
-    /// Places in `BuildRequest.images`, in the order of `image.dependencies`.
-    package let dependencies: [Int]
+    /// Places in `BuildRequest.targets`.
+    package let needs: [Int]
+    package let isFinal: Bool
+    /// Only passed on to the build report.
+    package let configType: ImageRecord.ConfigType
 
-    package init(image: DockerfileImage, platform: String, dependencies: [Int]) {
-        self.image = image
+    package init(name: String, platform: String, needs: [Int], isFinal: Bool, configType: ImageRecord.ConfigType) {
+        self.name = name
         self.platform = platform
-        self.dependencies = dependencies
+        self.needs = needs
+        self.isFinal = isFinal
+        self.configType = configType
     }
+
+    var displayName: String { name.isEmpty ? "~" : name }
 }

@@ -1,6 +1,7 @@
 // Questions of a build to the world: each is answered with one event, failures too.
 import Digests
 import Scheduling
+import Stages
 
 extension Coordinator.World {
     /// Asks a question; its failure is an answer, too.
@@ -9,23 +10,32 @@ extension Coordinator.World {
     ) async -> BuildMachine.Event {
         do {
             switch question {
-            case .name(let image, let arguments):
-                return .named(image: image, try await source.name(image: image, arguments: arguments))
-            case .lower(let image, let arguments):
-                return .lowered(image: image, try await source.lower(image: image, arguments: arguments))
+            case .expand(let request): return .expanded(image: request.image, try await frontend.expand(request))
+            case .verify(let key, let check):
+                return .verified(key, isCurrent: await check.isCurrent(at: key.commit, by: frontend))
             case .remember(let image, let steps):
                 return .remembered(image: image, await memories(of: steps, Array(nodes.values)))
-            case .describe(let stage, let id): return .described(stage, id, try await repo.describe(id))
+            case .describe(let id): return .described(id, try await repo.describe(id))
+            case .inspect(let id, let place): return .described(id, try await repo.inspect(id, in: place))
+            case .adopt(let id, let place, let selection):
+                return .adopted(id, try await repo.adopt(id, from: place, selection: selection))
+            case .rejectBroken: return .rejected(try await repo.rejectBroken())
+            case .deliver(let records):
+                try await deliver(records)
+                return .delivered
             case .keep(let images):
                 try await repo.keep(images)
                 return .kept
-            case .list: return .listed(try await repo.tags())
+            case .list:
+                async let secondary = repo.secondaryTags()
+                return .listed(try await repo.tags(), secondary: try await secondary)
             case .run, .publish, .stop, .recall, .report, .end: preconditionFailure("only questions are answered")
             }
         } catch {
             switch question {
-            case .name(let image, _), .lower(let image, _):
-                return .imageFailed(image: image, message: Coordinator.message(of: error))
+            case .expand(let request):
+                return .imageFailed(image: request.image, message: Coordinator.message(of: error))
+            case .rejectBroken: return .rejectionFailed(message: Coordinator.message(of: error))
             default: return .failed(message: Coordinator.message(of: error))
             }
         }

@@ -9,21 +9,25 @@ import Tasks
 package actor Coordinator {
     /// What a coordinator needs of the world.
     package struct World: Sendable {
-        package let source: any ImageSource
+        package let frontend: any Frontend
         package let repo: any StageRepo
         package let nodes: Nodes
         package let report: @Sendable (BuildEvent) -> Void
         package let now: @Sendable () -> Scheduler.Moment
+        /// Uses the images once all are in the repo. Called again if it fails on a broken stage and the build starts over.
+        package let deliver: @Sendable ([ImageRecord]) async throws -> Void
 
         package init(
-            source: any ImageSource, repo: any StageRepo, nodes: Nodes,
-            report: @escaping @Sendable (BuildEvent) -> Void, now: @escaping @Sendable () -> Scheduler.Moment
+            frontend: any Frontend, repo: any StageRepo, nodes: Nodes,
+            report: @escaping @Sendable (BuildEvent) -> Void, now: @escaping @Sendable () -> Scheduler.Moment,
+            deliver: @escaping @Sendable ([ImageRecord]) async throws -> Void = { _ in }
         ) {
-            self.source = source
+            self.frontend = frontend
             self.repo = repo
             self.nodes = nodes
             self.report = report
             self.now = now
+            self.deliver = deliver
         }
     }
 
@@ -73,11 +77,14 @@ package actor Coordinator {
     /// Questions that are asked when another is answered, in order.
     private var questions: ArraySlice<BuildMachine.Effect> = []
     private var questionsUnderWay = 0
+    /// Of a dry run, whose result must not depend on which answer is faster.
+    private let orderedAnswers: OrderedAnswers?
 
     /// - Parameter isVerified: `verify` is called afterwards.
     package init(_ request: BuildRequest, world: World, isVerified: Bool = false) {
         self.world = world
         self.isVerified = isVerified
+        orderedAnswers = request.mode.isPlan ? OrderedAnswers() : nil
         machine = BuildMachine(request, nodes: world.nodes.first, now: world.now())
         for node in world.nodes.first { nodes[node.id] = node }
         // Never longer than the number of effects under way, each of which sends one event, and of calls of `stop`.
@@ -116,7 +123,7 @@ package actor Coordinator {
         return BuildOutcome(
             records: outcome.records, missing: outcome.missing,
             failure: outcome.failure ?? BuildMachine.text(.shutdown), durations: outcome.durations,
-            mustPlanAgain: false)
+            mustPlanAgain: false, images: outcome.images)
     }
 
     /// Hears of nodes, and of time where work may move between them.
@@ -147,10 +154,14 @@ package actor Coordinator {
             case .stop(let job): stoppers[job]?.stop()
             case .recall(let job): recall(job)
             case .run(let jobs, let orders): run(jobs, orders, in: &group)
-            case .publish(let job, let order):
-                start([job], in: &group) { [world] end in end(.published(job, try await world.repo.publish(order))) }
+            case .publish(let job, var order):
+                let check = machine.commitCheck(of: order.stage)
+                order.isCurrent = { [world] in await check.isCurrent(at: $0, by: world.frontend) }
+                start([job], in: &group) { [world, order] end in
+                    end(.published(job, try await world.repo.publish(order)))
+                }
             case .end(let outcome): return outcome
-            case .list, .name, .lower, .remember, .describe, .keep:
+            case .list, .expand, .remember, .describe, .inspect, .adopt, .verify, .keep, .deliver, .rejectBroken:
                 questions.append(effect)
                 ask(in: &group)
             }
@@ -165,13 +176,24 @@ package actor Coordinator {
         while questionsUnderWay < Self.questionsMax, let question = questions.popFirst() {
             questionsUnderWay += 1
             let (world, nodes, sender) = (world, nodes, sender)
-            group.addTask { sender.yield(await world.answer(question, nodes)) }
+            let (ordered, place) = (orderedAnswers, orderedAnswers?.nextPlace() ?? 0)
+            group.addTask {
+                let answer = await world.answer(question, nodes)
+                guard let ordered else { return _ = sender.yield(answer) }
+                ordered.put(answer, at: place) { sender.yield($0) }
+            }
         }
     }
 
     /// What an event says about the work that it ends.
     private func note(_ event: BuildMachine.Event, in group: inout DiscardingTaskGroup) {
+        if event.isAnswer {
+            questionsUnderWay -= 1
+            ask(in: &group)
+        }
         switch event {
+        // The build begins, or starts over.
+        case .listed: made = [:]
         case .ran(let job, let result):
             if let order = orders[job] {
                 let name = nodes[job.node]?.name ?? ""
@@ -180,16 +202,14 @@ package actor Coordinator {
             forget(job)
         case .published(let job, _): forget(job)
         // With it the rest of its shard has its end.
-        case .jobFailed(let job, _, _): stoppers.keys.filter { $0.attempt == job.attempt }.forEach(forget)
+        case .jobFailed(let job, _, _):
+            stoppers.keys.filter { $0.attempt == job.attempt && $0.round == job.round }.forEach(forget)
         case .began(let job): begun.insert(job)
         case .nodeJoined(let node): nodes[node.id] = node
         case .nodeLeft(let node, .lost, _): nodes[node] = nil
         // What it remembers is still asked for.
         case .nodeLeft(let node, .draining, _): nodes[node]?.capacity.run = 0
-        case .supply, .tick, .cancelled: break
-        case .listed, .named, .lowered, .remembered, .described, .imageFailed, .kept, .failed:
-            questionsUnderWay -= 1
-            ask(in: &group)
+        default: break
         }
     }
 

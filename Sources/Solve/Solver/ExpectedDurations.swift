@@ -7,7 +7,7 @@ import Stages
 enum DurationKey {
     /// - Parameter occurrence: of this title in its image: two Dockerfile stages may have a `COPY1` each.
     static func run(_ title: StageTitle, _ occurrence: Int) -> String { key("run", title, occurrence) }
-    static func publish(_ title: StageTitle, _ occurrence: Int = 0) -> String { key("publish", title, occurrence) }
+    static func publish(_ title: StageTitle, _ occurrence: Int) -> String { key("publish", title, occurrence) }
     /// An image that was built, from its opening to its end.
     static func image(_ name: String) -> String { "image \(name)" }
     /// Not a duration but bytes: those of the layer that a run made.
@@ -64,8 +64,7 @@ extension BuildMachine {
     }
 
     mutating func publishKey(_ index: StageIndex) -> String {
-        guard !index.isWhole else { return DurationKey.publish(title(of: index)) }
-        return DurationKey.publish(title(of: index), images[index.image].occurrence(of: index.number))
+        DurationKey.publish(title(of: index), images[index.image].occurrence(of: index.number))
     }
 
     /// … and of its publication, after which come stages and images that are not named yet.
@@ -79,7 +78,6 @@ extension BuildMachine {
     private mutating func expectedAfter(_ index: StageIndex) -> Int64 {
         let image = index.image
         if expectedAfterImages.isEmpty { learnAfterImages() }
-        guard !index.isWhole else { return expectedAfterImages[image] }
         if images[image].expectedAfter.isEmpty { learnAfterStages(image) }
         return images[image].expectedAfter[index.number]
     }
@@ -90,17 +88,17 @@ extension BuildMachine {
         for image in images.indices.reversed() {
             let own = durations.expected(DurationKey.image(images[image].name))
             let total = after[image].addingWithoutOverflow(own)
-            for dependency in request.images[image].dependencies where dependency < image {
+            for dependency in images[image].target.needs where dependency < image {
                 after[dependency] = max(after[dependency], total)
             }
         }
         expectedAfterImages = after
     }
 
-    /// The stages of a staged image are named one after the other: what they will take is known from earlier builds.
+    /// Published stages may be named one after the other: what they will take is known from earlier builds.
     private mutating func learnAfterStages(_ image: Int) {
         var after = [Int64](repeating: 0, count: images[image].stages.count)
-        if let last = images[image].last { after[last.number] = expectedAfterImages[image] }
+        after[images[image].last?.number ?? after.count - 1] = expectedAfterImages[image]
         for number in after.indices.reversed() {
             let index = StageIndex(image: image, number: number)
             let own = durations.expected(runKey(index)).addingWithoutOverflow(durations.expected(publishKey(index)))

@@ -5,9 +5,12 @@ import Stages
 extension ImageState {
     /// Names all that can be named, from the start: also after a stage that was chosen is not there.
     mutating func nameStages() {
-        (namer, ready, deferred) = (Namer(), [], [])
+        (namer, ready, postponed) = (Namer(), [], [])
         for number in states.indices where !states[number].isSettled {
-            states[number].waits = 1 + stages[number].inputs.count { !states[$0.number].isSettled }
+            let open = stages[number].inputs.count { input in
+                stages[input.number].publicity == .published && !states[input.number].isSettled
+            }
+            states[number].waits = 1 + open
         }
         var events: [Namer.Event] = []
         for (number, stage) in stages.enumerated() {
@@ -39,27 +42,30 @@ extension ImageState {
         for following in followings[number] { release(following) }
     }
 
+    /// Steps are not settled one by one, but with the stage that collects them.
     private mutating func release(_ number: Int) {
-        guard !states[number].isSettled else { return }
+        guard !states[number].isSettled, stages[number].publicity == .published else { return }
         states[number].waits -= 1
         if states[number].waits == 0 { ready.append(number) }
     }
 
-    /// The stages to settle next; those that were put off come back when no description is under way.
+    /// The stages to settle next; those that were postponed come back when nothing is pending.
     mutating func takeReady() -> [Int] {
         defer { ready = [] }
-        guard ready.isEmpty, describing == 0 else { return ready }
-        defer { deferred = [] }
-        return deferred
+        guard ready.isEmpty, pending == 0 else { return ready }
+        defer { postponed = [] }
+        return postponed
     }
 
-    /// The publication of a stage is not there: neither it nor what was chosen on top of it is settled any more.
+    /// A tentative choice is taken back: neither the stage nor what was chosen on top of it is settled any more.
     mutating func reset(_ number: Int) {
         var open = [number]
         while let number = open.popLast() {
             guard states[number].isSettled else { continue }
-            if states[number].awaitedID != nil { describing -= 1 }
+            if states[number].awaitedID != nil { pending -= 1 }
+            let bypassesCache = states[number].bypassesCache
             states[number] = StageState(stages[number])
+            states[number].bypassesCache = bypassesCache
             open += followings[number]
         }
     }

@@ -1,39 +1,35 @@
 // How far one image of a build is.
 import Digests
-import Projects
 import Reports
 import Scheduling
 import Stages
 
 struct ImageState: Sendable {
     enum Phase: Sendable {
-        /// Another image is not done.
+        /// A dependency is not done.
         case waiting
-        /// Its name, or its Dockerfile, is being read.
-        case opening
         case building
         case done
     }
 
     /// Its place in the request.
     let number: Int
-    let request: ImageRequest
+    let target: BuildTarget
     var phase = Phase.waiting
-    /// Entries of `dependencies` whose image is not done.
+    /// Entries of `target.needs` whose image is not done.
     var waitsFor: Int
     /// Images that depend on this one, once for each dependency.
     var dependents: [Int] = []
     var startedAt = Scheduler.Moment(nanoseconds: 0)
-    /// What the dependencies gave.
-    var arguments: [String: String] = [:]
-    /// The stage of the whole unstaged image; nil for a staged one.
-    var whole: WholeStage?
-    /// Empty for an unstaged image that was found as a whole.
     private(set) var stages: [Stage] = []
     var states: [StageState] = []
-    private(set) var last: StageIndex?
-    /// Of a staged image: its Dockerfile's stages, itself included.
+    /// Nil while the frontend is being asked.
+    var next: Expansion.Next?
     private(set) var internalImages: [InternalImage] = []
+    /// Of a deferred stage that is expanded although it was a cache hit: its replacement takes it over.
+    var carriedState: StageState?
+    /// What nodes have cached of its steps; nil while they were not asked.
+    var cachedSteps: [NodeMemory]?
     var published: PublishedStage?
     /// Something was published for it during this build, by whomever.
     var isNew = false
@@ -50,93 +46,64 @@ struct ImageState: Sendable {
 
     var namer = Namer()
     /// Stages that have a stage as their parent or source, once for each.
-    var followings: [[Int]] = []
+    private(set) var followings: [[Int]] = []
     /// Stages that can be settled.
     var ready: [Int] = []
-    /// Stages that must be made, and wait for the descriptions under way.
-    var deferred: [Int] = []
-    /// Descriptions under way that this image waits for.
-    var describing = 0
+    /// Cache misses that wait until nothing is pending.
+    var postponed: [Int] = []
+    /// Stages whose choice is tentative, and open questions to the frontend and to step caches.
+    var pending = 0
 
-    init(number: Int, request: ImageRequest) {
+    init(number: Int, target: BuildTarget) {
         self.number = number
-        self.request = request
-        waitsFor = request.dependencies.count
+        self.target = target
+        waitsFor = target.needs.count
     }
 
-    var name: String { request.image.name }
-    var isStaged: Bool { request.image.staged }
+    var name: String { target.name }
 
-    mutating func take(_ lowered: LoweredImage) {
-        stages = lowered.stages
-        states = stages.map { StageState($0) }
-        last = lowered.last
-        internalImages = lowered.internalImages
-        followings = stages.map { _ in [] }
-        for (number, stage) in stages.enumerated() {
-            for input in stage.inputs { followings[input.number].append(number) }
+    /// The stage that is the image, once the frontend has said so.
+    var last: StageIndex? { if case .done(let last) = next { last } else { nil } }
+
+    mutating func append(_ expansion: Expansion) {
+        for stage in expansion.stages {
+            var state = StageState(stage)
+            state.bypassesCache = stage.ignoresCache
+            for input in stage.inputs {
+                followings[input.number].append(stages.count)
+                if states[input.number].bypassesCache { state.bypassesCache = true }
+            }
+            states.append(state)
+            stages.append(stage)
+            followings.append([])
+        }
+        if let carried = carriedState.take(), !states.isEmpty { states[states.count - 1] = carried }
+        next = expansion.next
+        internalImages += expansion.internalImages
+        (cachedSteps, expectedAfter, occurrences) = (nil, [], [])
+    }
+
+    mutating func removeLast() -> Stage {
+        let stage = stages.removeLast()
+        states.removeLast()
+        followings.removeLast()
+        for input in stage.inputs { followings[input.number].removeAll { $0 == stages.count } }
+        return stage
+    }
+
+    /// Nil while the stage has no digest.
+    func key(of number: Int) -> StageKey? {
+        states[number].digest.map {
+            StageKey(digest: $0, inputs: stages[number].selection.inputs, bypassesCache: states[number].bypassesCache)
         }
     }
 }
 
-/// The `dockerfile` stage: its name covers the whole image.
-struct WholeStage: Sendable {
-    let rule: NameRule
+/// What two stages of a build must share for one result to stand for both.
+struct StageKey: Hashable, Sendable {
     let digest: StageDigest
-    /// The publication that is being looked at.
-    var chosen: StageID?
-}
-
-/// What became of one stage.
-struct StageState: Sendable {
-    enum Fate: Sendable {
-        case unknown
-        /// In the repo before this build.
-        case reused(StageID)
-        /// Another stage of this build has the same digest.
-        case follows(StageIndex)
-        /// Is to be made; the vertices that make it.
-        case made(run: Scheduler.StageIndex?, publish: Scheduler.StageIndex?)
-        /// A step whose layer is known without running it here.
-        case remembered(LayerName?)
-        /// A base image.
-        case given
-    }
-
-    var digest: StageDigest?
-    /// `REPO:TAG`, as soon as others may be named by it.
-    var imageName: String?
-    var fate = Fate.unknown
-    /// Once the repo has it and said so.
-    var published: PublishedStage?
-    var result: StageResult?
-    /// The node that made it; empty for the coordinator's own.
-    var node: String?
-    var record: StageRecord?
-    /// The content is known without running anything.
-    var isAtHand = false
-    /// A step that this build makes, or one on top of such a step.
-    var isFresh = false
-    /// What stands before its settling: its digest, and parents and sources that are not settled.
-    var waits = 0
-
-    init(_ stage: Stage) {
-        guard case .base = stage.work else { return }
-        fate = .given
-        isAtHand = true
-    }
-
-    var isSettled: Bool { if case .unknown = fate { false } else { true } }
-
-    /// The publication that stands for it.
-    var id: StageID? {
-        if case .reused(let id) = fate { id } else { published?.id }
-    }
-
-    /// The publication whose description it waits for.
-    var awaitedID: StageID? {
-        if case .reused(let id) = fate, published == nil { id } else { nil }
-    }
+    let inputs: BlobDigest?
+    let bypassesCache: Bool
 }
 
 /// What each vertex of the scheduler stands for.
@@ -158,15 +125,10 @@ struct VertexTable: Sendable {
     var next: Scheduler.StageIndex { Scheduler.StageIndex(Int32(works.count)) }
 }
 
-extension StageIndex {
-    /// The `dockerfile` stage of an unstaged image stands outside its steps.
-    static func whole(of image: Int) -> StageIndex { StageIndex(image: image, number: wholeNumber) }
-    static let wholeNumber = -1
-
-    var isWhole: Bool { number == Self.wholeNumber }
-}
-
 extension Stage {
     /// Everything whose content it needs.
     var inputs: [StageIndex] { (parent.map { [$0] } ?? []) + sources }
+
+    /// It publishes the steps below it as one stage.
+    package var collectsSteps: Bool { if case .collect = work { true } else { false } }
 }

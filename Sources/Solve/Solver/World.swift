@@ -3,14 +3,6 @@ package import Digests
 package import Reports
 package import Stages
 
-/// Reads the project: Dockerfiles, contexts, base images.
-package protocol ImageSource: Sendable {
-    /// The name rule of a whole unstaged image.
-    func name(image: Int, arguments: [String: String]) async throws -> NameRule
-    /// The stages of an image; base images are resolved on the way.
-    func lower(image: Int, arguments: [String: String]) async throws -> LoweredImage
-}
-
 /// A stage in the repo, as its manifest and config say.
 package struct PublishedStage: Sendable {
     package let facts: StageFacts
@@ -48,13 +40,28 @@ package struct PublishOutcome: Sendable {
 
 /// Where stages are published: a registry's repository, or this node's own disk.
 package protocol StageRepo: Sendable {
-    /// All tags, once per build.
+    /// All tags of the repo itself, once per build.
     func tags() async throws -> [String]
+    /// The tags of each secondary repo, in their order; none of one that does not answer.
+    func secondaryTags() async throws -> [[String]]
     /// Nil when the stage is not there any more or can't be used; it is marked as cleaned or rejected then.
     func describe(_ id: StageID) async throws -> PublishedStage?
+    /// Reads a stage and changes nothing. Repo 0 is this one, and the secondary repos follow.
+    func inspect(_ id: StageID, in repo: Int) async throws -> PublishedStage?
+    /// Copies a stage of a secondary repo under its tag. Nil when it can't be copied, or `selection` chooses another stage
+    /// that was published meanwhile.
+    func adopt(_ id: StageID, from repo: Int, selection: Selection) async throws -> PublishedStage?
+    /// Marks the stages that were found broken since the last call; false when there is none.
+    func rejectBroken() async throws -> Bool
     func publish(_ order: PublishOrder) async throws -> PublishOutcome
     /// Tags that keep werf's cleanup from deleting what was built.
     func keep(_ images: [KeptImage]) async throws
+}
+
+/// For a repo without secondary ones.
+extension StageRepo {
+    package func secondaryTags() async throws -> [[String]] { [] }
+    package func adopt(_ id: StageID, from repo: Int, selection: Selection) async throws -> PublishedStage? { nil }
 }
 
 /// What `StageRepo.keep` writes about one image.

@@ -53,7 +53,9 @@ struct BuildCommand: AsyncParsableCommand {
         let console = try Console(log)
         let reportPath = try build.saveBuildReport ? BuildReportPath(build.buildReportPath) : nil
         let trace = try trace.map { try TraceFile($0) }
-        let opened = try project.options.keepingRendered { try OpenedProject.read(project.options, store: repo.options) }
+        let opened = try project.options.keepingRendered {
+            try OpenedProject.read(project.options, store: repo.options)
+        }
         try project.options.keepRendered(opened.project)
         let parts = try NodeParts(repo.options, network: network.backendNetwork) { event in
             trace?.record(event)
@@ -62,8 +64,9 @@ struct BuildCommand: AsyncParsableCommand {
         let outcome: BuildOutcome
         let records: [ImageRecord]
         do {
-            (outcome, records) = try await BuildSession(opened: opened, parts: parts, flags: build.options, verifies: verify)
-                .build(images, copyingTo: finals.finalRepo, tagging: tags.addCustomTag) { outcome, _ in outcome }
+            let result = try await BuildSession(opened: opened, parts: parts, flags: build.options, verifies: verify)
+                .build(images, copyingTo: finals.finalRepo, tagging: tags.addCustomTag) { _, _ in }
+            (outcome, records) = (result.outcome, result.records)
         } catch {
             console.end(failure: "\(error)")
             await parts.close()

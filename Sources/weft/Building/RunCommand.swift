@@ -57,8 +57,9 @@ struct RunCommand: AsyncParsableCommand {
         let built: BaseImage
         let records: [ImageRecord]
         do {
-            (built, records) = try await BuildSession(opened: opened, parts: parts, flags: build.options)
+            let result = try await BuildSession(opened: opened, parts: parts, flags: build.options)
                 .build([image], copyingTo: finals.finalRepo) { try await brought($0, by: $1, parts.report) }
+            (built, records) = (try result.value(), result.records)
         } catch {
             console.end(failure: "\(error)")
             await parts.close()
@@ -89,10 +90,9 @@ struct RunCommand: AsyncParsableCommand {
 
     /// The image, with its layers on this disk.
     private func brought(
-        _ outcome: BuildOutcome, by supply: LayerSupply, _ report: @escaping @Sendable (BuildEvent) -> Void
+        _ records: [ImageRecord], by supply: LayerSupply, _ report: @escaping @Sendable (BuildEvent) -> Void
     ) async throws -> BaseImage {
-        if let failure = outcome.errorMessage { throw UsageError(failure) }
-        guard let record = outcome.records.first(where: { $0.name == image }),
+        guard let record = records.first(where: { $0.name == image }),
             let built = try await supply.image(of: StageContent(root: .published(record.facts.id)))
         else { throw UsageError("the image \(image) was not built") }
         _ = try await supply.layers(of: StageContent(root: .base(built)), report: report)

@@ -60,7 +60,7 @@ struct ExplainCommand: AsyncParsableCommand {
         @OptionGroup var flags: ExplainFlags
 
         func run() async throws {
-            let images = try await flags.explain(.stages).map(\.withoutDigests)
+            let images = try await flags.explain(isPlan: false).map(\.withoutDigests)
             try flags.print(images) { ExplanationText.standard.graph(images) }
         }
     }
@@ -79,7 +79,7 @@ struct ExplainCommand: AsyncParsableCommand {
         @OptionGroup var flags: ExplainFlags
 
         func run() async throws {
-            let images = try await flags.explain(.stages)
+            let images = try await flags.explain(isPlan: false)
             try flags.print(images) { ExplanationText.standard.digests(images) }
         }
     }
@@ -97,7 +97,7 @@ struct ExplainCommand: AsyncParsableCommand {
 
         func run() async throws {
             let opened = try OpenedProject.open(flags.project.options)
-            let images = try await flags.explain(.plan, opened).map(\.withoutInputs)
+            let images = try await flags.explain(isPlan: true, opened).map(\.withoutInputs)
             let sets = opened.project.sets(of: images.map { $0.image == "~" ? "" : $0.image }).map { set in
                 set.compactMap { name in images.first { $0.image == (name.isEmpty ? "~" : name) } }
             }
@@ -133,8 +133,8 @@ struct ExplainCommand: AsyncParsableCommand {
             let opened = try OpenedProject.open(project.options)
             let name = try StageName(stage, in: opened.project)
             let explanation = try await withParts(repo) { parts in
-                let preview = try await BuildPreview(opened, parts, images: [name.image.name], depth: .stages)
-                let images = try await preview.images()
+                let images = try await BuildSession(opened: opened, parts: parts, flags: .preview)
+                    .preview([name.image.name], expandsAll: true)
                 guard let image = images.first(where: { $0.image.name == name.image.name }) else {
                     throw UsageError("no image \(name.image.displayName)")
                 }

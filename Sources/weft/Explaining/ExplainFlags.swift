@@ -19,14 +19,15 @@ struct ExplainFlags: ParsableArguments {
     @OptionGroup(title: "Project") var project: ProjectFlags
     @OptionGroup(title: "Output") var log: LogFlags
 
-    func explain(_ depth: BuildPreview.Depth, _ opened: OpenedProject? = nil) async throws -> [ExplainedImage] {
+    func explain(isPlan: Bool, _ opened: OpenedProject? = nil) async throws -> [ExplainedImage] {
         let opened = try opened ?? OpenedProject.open(project.options)
         let mask = SecretMask(opened.project.images)
         return try await withParts(repo) { parts in
-            let all = try await BuildPreview(opened, parts, images: images, depth: depth).images()
+            let all = try await BuildSession(opened: opened, parts: parts, flags: .preview)
+                .preview(images, expandsAll: !isPlan)
             // A plan is of everything that is needed; the rest is asked of images by name.
             let shown = try Set(opened.project.select(images).chosen)
-            return all.filter { depth == .plan || shown.contains($0.image.name) }
+            return all.filter { isPlan || shown.contains($0.image.name) }
                 .map { $0.explained(repo: parts.repoName(opened.project), others: all).masked(mask) }
         }
     }

@@ -10,6 +10,7 @@ enum ExplainedOutcome {
     case base
     case cached
     case notInRepo
+    case otherVariant
     case notCached
     case configOnly
     case unneeded
@@ -26,6 +27,7 @@ enum ExplainedOutcome {
         case .base: "an image of a registry"
         case .cached: "reused: this host remembers its layer"
         case .notInRepo: "rebuilt: the repo has nothing under its digest"
+        case .otherVariant: "rebuilt: the stages with its digest in the repo were built from other inputs"
         case .notCached: "rebuilt: this host remembers no layer under its digest"
         case .configOnly: "made anew: it changes the configuration only, nothing runs"
         case .unneeded: "not needed: what would need it is at hand"
@@ -38,7 +40,7 @@ enum ExplainedOutcome {
         case .inRepo(let reference): "reused: cache hit in the repo, \(reference)"
         case .imageInRepo(let reference): "skipped: cache hit for the whole image in the repo, \(reference)"
         case .imageMissing: "built: cache miss, its digest is not in the repo"
-        case .sameImage, .sameStage: json
+        case .sameImage, .sameStage, .otherVariant: json
         case .base: "base image from a registry"
         case .cached: "reused: cache hit, its layer is cached on this host"
         case .notInRepo: "rebuilt: cache miss, its digest is not in the repo"

@@ -20,7 +20,7 @@ extension PreviewedImage {
             explained.state = .waits
             explained.waitsFor = names
             return explained
-        case .found(let id, _):
+        case .found(let id):
             explained.state = .reused
             explained.published = repo + ":" + id.description
         case .missing: explained.state = sameAs == nil ? .build : .same
@@ -29,45 +29,35 @@ extension PreviewedImage {
         return explained
     }
 
-    var digest: StageDigest? { named.whole?.digest ?? named.lowered.flatMap { named.digest($0.last.number) } }
+    var digest: StageDigest? { solved.stages.indices.last.flatMap(solved.digest) }
 
     var dockerfilePath: String {
         image.context.isEmpty ? image.dockerfile : image.context + "/" + image.dockerfile
     }
 
-    private func stages(repo: String, others: [PreviewedImage]) -> [ExplainedStage]? {
-        var all = whole.map { [$0] } ?? []
-        guard let lowered = named.lowered else { return all.isEmpty ? nil : all }
-        for (number, stage) in lowered.stages.enumerated() {
-            all.append(explained(stage, number, repo: repo, others: others))
-        }
-        return all
+    /// The `dockerfile` stage comes first.
+    private func stages(repo: String, others: [PreviewedImage]) -> [ExplainedStage] {
+        solved.stages.indices.map { explained($0, repo: repo, others: others) }.sorted { $0.number < $1.number }
     }
 
-    /// The stage that covers all of an unstaged image.
-    private var whole: ExplainedStage? {
-        guard let inputs = named.whole else { return nil }
-        var stage = ExplainedStage(
-            number: 0, stage: wholeTitle, text: dockerfilePath, place: image.location.description, work: .image,
-            parent: nil, sources: [])
-        stage.digest = inputs.digest.hex
-        stage.inputs = inputs.inputs.map { ExplainedInput(label: $0.label, words: $0.words) }
-        return stage
+    /// The `dockerfile` stage is shown as 0, and the others are counted from 1.
+    private func shown(_ number: Int) -> Int {
+        guard let whole, number >= whole else { return number + 1 }
+        return number == whole ? 0 : number
     }
 
-    var wholeTitle: String { image.displayName + "/dockerfile" }
-
-    private func explained(
-        _ stage: Stage, _ number: Int, repo: String, others: [PreviewedImage]
-    ) -> ExplainedStage {
+    private func explained(_ number: Int, repo: String, others: [PreviewedImage]) -> ExplainedStage {
+        let (stage, isWhole) = (solved.stages[number], solved.stages[number].collectsSteps)
         var explained = ExplainedStage(
-            number: number + 1, stage: named.titles[number], text: stage.title.text, place: stage.title.place,
-            work: Self.work(stage.work), parent: stage.parent.map { $0.number + 1 },
-            sources: stage.sources.map { $0.number + 1 })
-        explained.digest = named.digest(number)?.hex
-        explained.inputs = named.inputs(number)?.inputs.map { ExplainedInput(label: $0.label, words: $0.words) }
-        explained.waitsFor = named.waitsFor(number).flatMap { title(of: $0) }
-        guard fates.indices.contains(number) else { return explained }
+            number: shown(number), stage: titles[number], text: isWhole ? dockerfilePath : stage.title.text,
+            place: stage.title.place, work: Self.work(stage.work),
+            parent: isWhole ? nil : stage.parent.map { shown($0.number) },
+            sources: stage.sources.map { shown($0.number) })
+        explained.digest = solved.digest(number)?.hex
+        explained.inputs = solved.inputs(number)?.inputs.map { ExplainedInput(label: $0.label, words: $0.words) }
+        explained.waitsFor = solved.waitsFor(number).map { titles[$0] }
+        // The image's state says what becomes of it as a whole, and of its steps when nothing of them is built.
+        guard !isWhole, sameAs == nil, solved.published == nil else { return explained }
         switch fates[number] {
         case .base: explained.fate = .base
         case .reused(let id):
@@ -78,16 +68,11 @@ extension PreviewedImage {
         case .config: explained.fate = .config
         case .same(let index):
             explained.fate = .same
-            explained.found = others.first { $0.named.number == index.image }?.title(of: index.number)
+            explained.found = others[index.image].titles[index.number]
         case .unneeded: explained.fate = .unneeded
         case .unnamed: explained.fate = .unnamed
         }
         return explained
-    }
-
-    private func title(of number: Int) -> String? {
-        let titles = named.titles
-        return titles.indices.contains(number) ? titles[number] : nil
     }
 
     private static func work(_ work: StageWork) -> ExplainedStage.Work {

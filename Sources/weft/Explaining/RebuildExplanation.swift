@@ -17,13 +17,13 @@ struct RebuildExplanation {
 
     /// Nil when the image has no stage of that name.
     func stage(_ title: String) -> ExplainedRebuild? {
-        if title == image.wholeTitle, let whole = image.named.whole {
-            let place = image.image.location.description
-            return explained(title, text: "", shown: image.dockerfilePath, place, outcome, whole)
+        guard let number = image.titles.firstIndex(of: title) else { return nil }
+        let stages = image.solved.stages
+        guard !stages[number].collectsSteps else {
+            return explained(
+                title, text: "", shown: image.dockerfilePath, stages[number].title.place, outcome(number, stages),
+                image.solved.inputs(number))
         }
-        guard let stages = image.named.lowered?.stages,
-            let number = image.named.titles.firstIndex(of: title)
-        else { return nil }
         var result = explained(number, stages)
         result.below = causes(of: number, stages)
         return result
@@ -32,15 +32,15 @@ struct RebuildExplanation {
     private func explained(_ number: Int, _ stages: [Stage]) -> ExplainedRebuild {
         let title = stages[number].title
         return explained(
-            image.named.titles[number], text: title.text, shown: title.text, title.place, outcome(number, stages),
-            image.named.inputs(number))
+            image.titles[number], text: title.text, shown: title.text, title.place, outcome(number, stages),
+            image.solved.inputs(number))
     }
 
     private func explained(
         _ title: String, text: String, shown: String, _ place: String, _ outcome: ExplainedOutcome,
         _ inputs: DigestInputs?
     ) -> ExplainedRebuild {
-        let present = Set((image.named.lowered?.stages ?? []).map(\.title.text))
+        let present = Set(image.solved.stages.map(\.title.text))
         let before = memory?.stage(title, text: text, present: present)
         let old = before?.digestInputs
         var result = ExplainedRebuild(
@@ -92,20 +92,15 @@ struct RebuildExplanation {
 
     // MARK: Outcomes
 
-    private var outcome: ExplainedOutcome {
-        switch image.state {
-        case .waits(let names): return .waits(names.joined(separator: ", "))
-        case .found(let id, _): return .inRepo("\(repo):\(id)")
-        case .missing:
-            guard let other = image.sameAs else { return .imageMissing }
-            return .sameImage("\(other)")
-        }
-    }
-
     private func outcome(_ number: Int, _ stages: [Stage]) -> ExplainedOutcome {
-        if let id = image.reused[number] { return .inRepo("\(repo):\(id)") }
-        if case .found(let id, _) = image.state { return .imageInRepo("\(repo):\(id)") }
-        guard image.fates.indices.contains(number) else { return outcome }
+        if let whole = image.whole, number <= whole {
+            if case .reused(let id) = image.fates[whole] {
+                return number == whole ? .inRepo("\(repo):\(id)") : .imageInRepo("\(repo):\(id)")
+            }
+            if let other = image.sameAs { return .sameImage(other) }
+        }
+        if image.solved.hasOnlyOtherVariants(number) { return .otherVariant }
+        if number == image.whole { return .imageMissing }
         switch image.fates[number] {
         case .base: return .base
         case .reused(let id): return .inRepo("\(repo):\(id)")
@@ -115,8 +110,8 @@ struct RebuildExplanation {
         case .same(let index): return .sameStage("\(index)")
         case .unneeded: return .unneeded
         case .unnamed:
-            guard let other = image.named.waitsFor(number) else { return .waits("another stage") }
-            return .waits("the result of \(image.named.titles[other])")
+            guard let other = image.solved.waitsFor(number) else { return .waits("another stage") }
+            return .waits("the result of \(image.titles[other])")
         }
     }
 }

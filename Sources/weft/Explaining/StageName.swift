@@ -3,6 +3,7 @@ import BuildDriver
 import CommandSupport
 import Projects
 import Reports
+import Solver
 import Stages
 import Templates
 
@@ -40,12 +41,10 @@ struct StageName {
             return result
         }
         let explanation = RebuildExplanation(image: image, memory: memory, repo: repo, mask: mask)
-        let last = image.named.lowered.map { image.named.titles[$0.last.number] }
-        let title = stage ?? (image.image.staged ? last : nil) ?? image.wholeTitle
+        let title = stage ?? image.titles[image.whole ?? image.titles.count - 1]
         if let found = explanation.stage(title) { return found }
-        let stages = image.named.lowered?.stages ?? []
-        let titles = zip(stages, image.named.titles).filter { $0.0.publicity != .base }.map(\.1)
-        let known = image.image.staged ? titles : [image.wholeTitle] + titles
+        let stages = zip(image.solved.stages, image.titles).filter { $0.0.publicity != .base }
+        let known = (stages.filter(\.0.collectsSteps) + stages.filter { !$0.0.collectsSteps }).map(\.1)
         let near = nearestName(to: title, among: known).map { "; did you mean \($0)?" } ?? "."
         throw UsageError("there is no stage \(title)\(near) Available stages: \(known.joined(separator: ", "))")
     }

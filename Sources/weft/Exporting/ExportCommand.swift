@@ -54,15 +54,15 @@ struct ExportCommand: AsyncParsableCommand {
         for target in targets { try target.check(names, project: opened.project.name) }
         let parts = try NodeParts(repo.options, network: network.backendNetwork) { console.show($0) }
         do {
-            let (summary, records): ([String], [ImageRecord]) = try await BuildSession(
+            let result: BuildResult<[String]> = try await BuildSession(
                 opened: opened, parts: parts, flags: build.options
-            ).build(names, copyingTo: finals.finalRepo) { outcome, supply in
-                if let failure = outcome.errorMessage { throw UsageError(failure) }
+            ).build(names, copyingTo: finals.finalRepo) { records, supply in
                 let export = try parts.export(of: opened.project, from: supply)
-                let jobs = try targets.map { try job(names, outcome, labels, to: $0, export, opened.project) }
+                let jobs = try targets.map { try job(names, records, labels, to: $0, export, opened.project) }
                 for job in jobs { try await job.run() }
                 return jobs.flatMap(\.summary)
             }
+            let (summary, records) = (try result.value(), result.records)
             console.end()
             await parts.close()
             if let reportPath { try ReportFile.write(records, to: reportPath) }
@@ -88,11 +88,11 @@ struct ExportCommand: AsyncParsableCommand {
     }
 
     private func job(
-        _ names: [String], _ outcome: BuildOutcome, _ labels: [String: String], to target: ExportTarget,
+        _ names: [String], _ records: [ImageRecord], _ labels: [String: String], to target: ExportTarget,
         _ export: ImageExport, _ project: Project
     ) throws -> ExportJob {
         let items = try names.map { name in
-            guard let record = outcome.records.first(where: { $0.name == name }) else {
+            guard let record = records.first(where: { $0.name == name }) else {
                 throw UsageError("the image \(name) was not built")
             }
             let exported = try target.name(of: name, project: project.name, contentTag: record.facts.tag)

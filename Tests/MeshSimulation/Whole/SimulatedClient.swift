@@ -10,8 +10,6 @@ import Synchronization
 
 package final class SimulatedClient: Sendable {
     static let buildClass = "ci"
-    /// Builds after one that lost what only a new plan can mend; as `weft build` does.
-    private static let retriesMax = 3
     private static let slots = 2
     private static let transfers = 2
 
@@ -53,7 +51,7 @@ package final class SimulatedClient: Sendable {
                 return nil
             }
             group.addTask {
-                let outcome = await self.attempts(drawn)
+                let outcome = await self.run(drawn)
                 await self.links.system.settle(within: .seconds(1))
                 return outcome
             }
@@ -66,16 +64,7 @@ package final class SimulatedClient: Sendable {
         }
     }
 
-    private func attempts(_ drawn: DrawnProject) async -> BuildOutcome {
-        for _ in 0..<Self.retriesMax {
-            let outcome = await attempt(drawn)
-            guard let failure = outcome.failure, outcome.mustPlanAgain, !Task.isCancelled else { return outcome }
-            world.say("\(name) plans again: \(failure)")
-        }
-        return await attempt(drawn)
-    }
-
-    private func attempt(_ drawn: DrawnProject) async -> BuildOutcome {
+    private func run(_ drawn: DrawnProject) async -> BuildOutcome {
         let clock = world.clock
         let project = SimulatedProject(drawn, world, builder: name)
         let nodes = MeshNodes(links, join: join, buildClass: Self.buildClass) { try await clock.sleep(for: $0) }
@@ -104,9 +93,9 @@ package final class SimulatedClient: Sendable {
         }
         let tries = TriedStages()
         let coordinator = Coordinator(
-            drawn.request(),
+            drawn.request(retries: BuildRequest.retriesMax),
             world: Coordinator.World(
-                source: project, repo: repo,
+                frontend: project, repo: repo,
                 nodes: Coordinator.Nodes([here(arrivals.isEmpty ? Self.slots : 0)] + arrivals, changes: nodes.changes) {
                     try await clock.sleep(for: $0)
                 },

@@ -1,0 +1,102 @@
+// What a build machine is told, and what it answers.
+package import Digests
+package import Reports
+package import Scheduling
+package import Stages
+
+extension BuildMachine {
+    package enum Event: Sendable {
+        case listed([String], secondary: [[String]] = [])
+        case expanded(image: Int, Expansion)
+        /// The step cache of each node that was asked.
+        case remembered(image: Int, [NodeMemory])
+        /// Answers `describe` and `inspect`. Nil: the publication can't be used.
+        case described(StageID, PublishedStage?)
+        case adopted(StageID, PublishedStage?)
+        case verified(VerdictKey, isCurrent: Bool)
+        case ran(Job, StageResult)
+        case published(Job, PublishOutcome)
+        /// The worker began with it; before that it waits at its node.
+        case began(Job)
+        /// What it is built on is on its way to its node, or is there.
+        case supply(Job, isUnderWay: Bool)
+        case jobFailed(Job, message: String, JobEnd)
+        case nodeJoined(NodeArrival)
+        case nodeLeft(Scheduler.NodeID, Scheduler.Departure, reason: String)
+        /// Time passed: what waits or takes too long is looked at.
+        case tick
+        case imageFailed(image: Int, message: String)
+        case cancelled(Scheduler.StopReason)
+        case kept
+        case delivered
+        /// Whether there was a broken stage to reject.
+        case rejected(Bool)
+        case rejectionFailed(message: String)
+        case failed(message: String)
+
+        /// Each question gets exactly one.
+        var isAnswer: Bool {
+            switch self {
+            case .listed, .expanded, .remembered, .described, .adopted, .verified, .imageFailed, .kept, .delivered,
+                .rejected, .rejectionFailed, .failed:
+                true
+            case .ran, .published, .began, .supply, .jobFailed, .nodeJoined, .nodeLeft, .tick, .cancelled: false
+            }
+        }
+    }
+
+    package enum Effect: Sendable {
+        case list
+        case expand(ExpansionRequest)
+        case remember(image: Int, [StageDigest])
+        case describe(StageID)
+        /// Like `describe`, of any repo and without changing it.
+        case inspect(StageID, repo: Int)
+        /// Copy a stage of a secondary repo.
+        case adopt(StageID, from: Int, Selection)
+        case verify(VerdictKey, CommitCheck)
+        /// The orders of one shard: its node goes from one to the next, and each job has an end of its own.
+        case run([Job], [StageOrder])
+        case publish(Job, PublishOrder)
+        case stop(Job)
+        /// Take the job back from its node if it did not begin.
+        case recall(Job)
+        case report(BuildEvent)
+        case keep([KeptImage])
+        /// Hand over the images: whoever reads their layers may find a stage broken.
+        case deliver([ImageRecord])
+        case rejectBroken
+        case end(BuildOutcome)
+
+        var isQuestion: Bool {
+            switch self {
+            case .list, .expand, .remember, .describe, .inspect, .adopt, .verify, .keep, .deliver, .rejectBroken: true
+            case .run, .publish, .stop, .recall, .report, .end: false
+            }
+        }
+    }
+
+    /// One assignment of one piece of work.
+    package struct Job: Hashable, Sendable {
+        package let vertex: Scheduler.StageIndex
+        package let node: Scheduler.NodeID
+        package let attempt: Scheduler.Attempt
+        /// Vertices and attempts are counted anew when the build starts over.
+        let round: Int
+    }
+
+    /// How a job ended that has no result.
+    package enum JobEnd: Hashable, Sendable {
+        case failed
+        /// The fault lies with the node or the way to it: another try may succeed.
+        case retryable
+        /// One of its input layers could not be fetched.
+        case missed(BlobDigest)
+        /// It was asked to stop.
+        case stopped
+        /// It was taken back before it began.
+        case returned
+        /// Its node does not take it.
+        case refused
+    }
+}

@@ -1,0 +1,64 @@
+// Starts a failed build over where that can help: a reused stage was broken, or layers were lost with a node.
+import Reports
+import Scheduling
+
+extension BuildMachine {
+    /// What a failed round waits for before the next one begins.
+    struct Retry: Equatable, Sendable {
+        /// The images were built, and could not be delivered.
+        let isAfterDelivery: Bool
+        /// The repo has marked its broken stages, and another round is due.
+        var isDue = false
+    }
+
+    /// Ends a failed round. The repo is asked whether it met broken stages: reuse does not look at layers.
+    mutating func endOrRetry(isAfterDelivery: Bool = false) -> [Effect] {
+        guard request.retries > 0, !isCancelled else { return end() }
+        phase = .retrying(Retry(isAfterDelivery: isAfterDelivery))
+        return [.rejectBroken]
+    }
+
+    mutating func retryingStep(_ event: Event, _ retry: Retry) -> [Effect] {
+        var retry = retry
+        switch event {
+        case .cancelled(let reason):
+            if retry.isDue || mustPlanAgain { (failure, mustPlanAgain) = (Self.text(reason), false) }
+            return end()
+        case .rejectionFailed(let message):
+            return [.report(.warning("cannot mark broken stages as rejected: \(message)"))] + end()
+        case .rejected(let hasRejected):
+            guard hasRejected || mustPlanAgain else { return end() }
+            guard round < request.retries else {
+                if retry.isAfterDelivery {
+                    failure =
+                        "image blobs went missing after each of \(round + 1) build attempts: find out what deletes "
+                        + "blobs from \(request.repo), and build again. Last error: \(failure ?? "")"
+                }
+                return end()
+            }
+            retry.isDue = true
+            phase = .retrying(retry)
+        default: break
+        }
+        // The next round would take a late answer for one to its own question.
+        return retry.isDue && openQuestions <= 0 ? startOver() : []
+    }
+
+    private mutating func startOver() -> [Effect] {
+        var next = BuildMachine(request, nodes: arrivals.values.sorted { $0.id.raw < $1.id.raw }, now: now)
+        (next.round, next.startedAt, next.superseded, next.measured) = (round + 1, startedAt, superseded, measured)
+        next.openQuestions = 0
+        self = next
+        return [.report(.warning("retrying the build without the rejected or lost stages")), .list]
+    }
+
+    /// Keeps the nodes for the next round, in every phase.
+    mutating func noteNodes(_ event: Event) {
+        switch event {
+        case .nodeJoined(let node): arrivals[node.id] = node
+        case .nodeLeft(let node, .lost, _): arrivals[node] = nil
+        case .nodeLeft(let node, .draining, _): arrivals[node]?.capacity.run = 0
+        default: break
+        }
+    }
+}

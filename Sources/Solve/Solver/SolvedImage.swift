@@ -1,0 +1,97 @@
+// The stages of one image as a build, or a dry run, left them: digests, their inputs, and what was decided.
+package import Digests
+package import Stages
+
+/// What a build decided about a stage.
+package enum StageFate: Hashable, Sendable {
+    /// An image of a registry.
+    case base
+    /// A cache hit in the repo.
+    case reused(StageID)
+    /// A cache hit in a node's step cache.
+    case remembered
+    /// Its layer has to be built.
+    case run
+    /// It has no layer of its own to build.
+    case config
+    /// Another stage of the build has the same key, and is built for both.
+    case same(StageIndex)
+    /// What needs it is cached.
+    case unneeded
+    /// Its digest depends on a stage that is not built.
+    case unnamed
+}
+
+package struct SolvedImage: Sendable {
+    let state: ImageState
+    let repos: RepoKnowledge
+
+    /// Its place in the request.
+    package var number: Int { state.number }
+    /// Empty while a dependency is missing.
+    package var stages: [Stage] { state.stages }
+    /// Nil unless the whole image is in the repo.
+    package var published: PublishedStage? { state.published }
+
+    /// Nil for a base, and while it depends on a stage that is not built.
+    package func digest(_ number: Int) -> StageDigest? { state.states[number].digest }
+
+    package func inputs(_ number: Int) -> DigestInputs? {
+        digest(number).map { state.namer.inputs(stages[number].rule, of: $0) }
+    }
+
+    /// The first stage whose digest or tag is missing from this one's digest.
+    package func waitsFor(_ number: Int) -> Int? {
+        state.namer.waiting.first { $0.stage.number == number }?.for.number
+    }
+
+    /// Whether the repo has stages with its digest, and its selection rule took none.
+    package func hasOnlyOtherVariants(_ number: Int) -> Bool {
+        guard stages[number].publicity == .published, let digest = digest(number) else { return false }
+        if case .reused = state.states[number].fate { return false }
+        return repos.candidates(of: digest).contains { if case .read = $0.state { true } else { false } }
+    }
+
+    package var fates: [StageFate] {
+        let used = usedStages
+        return stages.indices.map { number in
+            let stage = stages[number]
+            if stage.publicity == .base { return .base }
+            guard digest(number) != nil else { return .unnamed }
+            guard stage.publicity == .published || used.contains(number) else { return .unneeded }
+            switch state.states[number].fate {
+            case .reused(let id): return .reused(id)
+            case .follows(let maker) where stage.work.changesFiles || stage.collectsSteps: return .same(maker)
+            case .remembered: return .remembered
+            default: return stage.work.changesFiles ? .run : .config
+            }
+        }
+    }
+
+    /// The steps whose layers are in a stage that is built, or are read by a step that runs.
+    private var usedStages: Set<Int> {
+        var used: Set<Int> = []
+        for number in stages.indices.reversed() {
+            let stage = stages[number]
+            switch state.states[number].fate {
+            case .made where stage.collectsSteps: break
+            case .remembered where used.contains(number):
+                if let parent = stage.parent { used.insert(parent.number) }
+                continue
+            default: guard used.contains(number) else { continue }
+            }
+            used.formUnion(stage.inputs.map(\.number))
+        }
+        return used
+    }
+
+    /// `IMAGE/STAGE` of each stage. Frontends may give two stages one name: the second is called `COPY1.2`.
+    package var titles: [String] {
+        var counts: [String: Int] = [:]
+        return stages.map { stage in
+            let title = stage.title.description
+            counts[title, default: 0] += 1
+            return counts[title] == 1 ? title : "\(title).\(counts[title, default: 0])"
+        }
+    }
+}
