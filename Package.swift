@@ -47,7 +47,7 @@ let modules: [Target] = [
     // World: disks, processes and sockets.
     module("Linux", in: .base, uses: ["CLinux", .system]),
     module("FileTrees", in: .content, uses: ["CLinux", "Digests", "Linux", .system]),
-    module("Git", in: .content, uses: ["CLinux", "FileTrees", "Linux", .system]),
+    module("Git", in: .content, uses: ["FileTrees", "Linux", .system]),
     module("Layers", in: .content, uses: ["CArchive", "CISAL", "CLinux", "Digests", "Linux", .system]),
     module("BlobStore", in: .content, uses: ["CLinux", "Cleaning", "Digests", "Layers", "Linux", .system]),
     module("Sandbox", in: .execute, uses: ["CLinux", "Digests", "Linux", .system]),
@@ -55,15 +55,15 @@ let modules: [Target] = [
     module("HTTPClient", in: .network, uses: ["CCurl", "HTTPMessages", "Linux", "TLS", .httpTypes]),
     module(
         "Registry", in: .publish,
-        uses: ["Digests", "HTTPClient", "HTTPMessages", "Images", "TLS", .httpTypes, .logging, .subprocess, .system]),
+        uses: ["Digests", "HTTPClient", "HTTPMessages", "Images", "Linux", "TLS", .httpTypes, .logging, .system]),
     module("HTTP2", in: .network, uses: ["CNghttp2", .httpTypes]),
     // Before whoever keeps agreed records: it knows of etcd, and nothing of stages.
-    module("Etcd", in: .publish, uses: ["CLinux", "HTTP2", "TLS", "Wire", .httpTypes, .nioCore, .nioPosix, .system]),
+    module("Etcd", in: .publish, uses: ["HTTP2", "Linux", "TLS", "Wire", .httpTypes, .nioCore, .nioPosix, .system]),
     // Before Publishing: voters keep the records of repos that they publish nothing to.
     module("Ledgers", in: .publish, uses: ["Digests", "Etcd", "Linux", "Settings", .system]),
     module(
         "Locks", in: .publish,
-        uses: ["Digests", "HTTPClient", "Linux", "TLS", "YAML", .httpTypes, .subprocess, .system]),
+        uses: ["Digests", "HTTPClient", "Linux", "TLS", "YAML", .httpTypes, .system]),
     module(
         "Fetching", in: .content,
         uses: [
@@ -85,13 +85,16 @@ let modules: [Target] = [
     module(
         "Publishing", in: .publish,
         uses: [
-            "BlobStore", "Cleaning", "Digests", "DockerfileStages", "Fetching", "Images", "Layers", "Ledgers", "Locks",
-            "Registry", "Reports", "Solver", "Stages", "Tasks", .system,
+            "BlobStore", "Cleaning", "Digests", "DockerfileStages", "Fetching", "Images", "Layers", "Ledgers", "Linux",
+            "Locks", "Registry", "Reports", "Solver", "Stages", "Tasks", .system,
         ]),
 
     module(
         "RegistryServer", in: .mesh,
-        uses: ["BlobStore", "Cleaning", "Digests", "HTTPMessages", "Images", "Layers", "Settings", .httpTypes, .system]),
+        uses: [
+            "BlobStore", "Cleaning", "Digests", "HTTPMessages", "Images", "Layers", "Linux", "Settings", .httpTypes,
+            .system,
+        ]),
     module(
         "LockServer", in: .publish, uses: ["Digests", "Etcd", "HTTPMessages", "Linux", "Locks", .httpTypes, .system]),
     module("Authority", in: .mesh, uses: ["COpenSSL", "Digests", "Linux", .system]),
@@ -181,13 +184,13 @@ let modules: [Target] = [
     tests(of: "Linux", with: ["CLinux", .system]),
     tests(of: "FileTrees", with: ["Digests", .system]),
     tests(of: "Git", with: ["FileTrees", .system]),
-    tests(of: "Layers", with: ["CISAL", "CLinux", "Digests", .system], inputs: true),
+    tests(of: "Layers", with: ["CISAL", "CLinux", "Digests", "Linux", .system], inputs: true),
     tests(of: "BlobStore", with: ["CLinux", "Cleaning", "Digests", "Layers", "Linux", .system]),
-    tests(of: "Sandbox", with: ["CLinux", "Digests", "Layers", .system]),
+    tests(of: "Sandbox", with: ["CLinux", "Digests", "Layers", "Linux", .system]),
     tests(of: "HTTPClient", with: ["LinkTesting", "TLS", .httpTypes], inputs: true),
     tests(
         of: "Registry",
-        with: ["Digests", "HTTPClient", "Images", .httpTypes, .logging, .nioCore, .nioPosix, .subprocess, .system]),
+        with: ["Digests", "HTTPClient", "Images", "Linux", .httpTypes, .logging, .nioCore, .nioPosix, .system]),
     .target(
         name: "EtcdTesting", dependencies: ["Etcd", "TestSupport", .system], path: "Tests/EtcdTesting",
         swiftSettings: .house),
@@ -204,7 +207,7 @@ let modules: [Target] = [
     tests(
         of: "Ledgers",
         with: ["Digests", "Etcd", "EtcdTesting", "LedgerTesting", "MeshSimulation", "Settings", .system]),
-    tests(of: "DockerfileFrontend", with: ["Dockerfiles", "Sandbox"]),
+    tests(of: "DockerfileFrontend", with: ["Dockerfiles", "Linux", "Sandbox"]),
     tests(of: "Executor", with: ["Linux", "Sandbox", "Stages"]),
     tests(
         of: "Locks",
@@ -254,8 +257,8 @@ let modules: [Target] = [
         name: "FuzzTargets",
         dependencies: [
             "Availability", "BlobStore", "Digests", "DockerfileStages", "Dockerfiles", "HTTP2", "HTTPMessages",
-            "Images", "Layers", "LinkTesting", "Membership", "Mesh", "MeshSimulation", "Projects", "RegistryServer",
-            "Reports", "Settings", "Solver", "Stages", "TLS", "Templates", .httpTypes, .system,
+            "Images", "Layers", "LinkTesting", "Linux", "Membership", "Mesh", "MeshSimulation", "Projects",
+            "RegistryServer", "Reports", "Settings", "Solver", "Stages", "TLS", "Templates", .httpTypes, .system,
         ],
         path: "Tests/FuzzTargets", swiftSettings: .house),
     tests(of: "FuzzTargets"),
@@ -360,7 +363,6 @@ let package = Package(
         .package(url: "https://github.com/apple/swift-argument-parser", exact: "1.8.2"),
         .package(url: "https://github.com/apple/swift-http-types", exact: "1.8.0", traits: []),
         .package(url: "https://github.com/apple/swift-log", exact: "1.16.2"),
-        .package(url: "https://github.com/swiftlang/swift-subprocess", exact: "1.0.2", traits: []),
         .package(url: "https://github.com/apple/swift-system", exact: "1.8.1"),
     ]
         + (benchmarks.isEmpty
@@ -417,7 +419,6 @@ extension Target.Dependency {
     static var nioCore: Self { .product(name: "NIOCore", package: "swift-nio") }
     static var nioHTTP1: Self { .product(name: "NIOHTTP1", package: "swift-nio") }
     static var nioPosix: Self { .product(name: "NIOPosix", package: "swift-nio") }
-    static var subprocess: Self { .product(name: "Subprocess", package: "swift-subprocess") }
     static var system: Self { .product(name: "SystemPackage", package: "swift-system") }
 }
 

@@ -4,6 +4,7 @@ import Digests
 import Foundation
 import Glibc
 import Layers
+import Linux
 import Synchronization
 import SystemPackage
 import TestSupport

@@ -1,8 +1,7 @@
 // A temporary directory for one test.
 import Glibc
+import Linux
 import Testing
-
-@testable import Sandbox
 
 // Safety: paths are passed to system calls for the length of the call only.
 

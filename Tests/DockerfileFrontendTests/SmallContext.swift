@@ -1,6 +1,7 @@
 // A few files and links as a context on disk, and what instructions make of it.
 import Dockerfiles
 import Glibc
+import Linux
 import Testing
 
 @testable import DockerfileFrontend
@@ -85,9 +86,9 @@ enum Use: CaseIterable {
         var lines: [String] = []
         for name in try Kernel.names(in: directory) {
             let status = try #require(try Kernel.status(name, at: directory))
-            var line = "\(prefix)\(name.text) \(status.kind) \(status.mode)"
+            var line = "\(prefix)\(name.text) \(status.kind) \(status.permissions)"
             switch status.kind {
-            case .link: line += " " + (try Kernel.readLink(name, at: directory).text)
+            case .symbolicLink: line += " " + (try Kernel.readLink(name, at: directory).text)
             case .directory:
                 let below = try Kernel.openDirectory(name, at: directory)
                 lines += try listing(of: below, at: prefix + name.text + "/")

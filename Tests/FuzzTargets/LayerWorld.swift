@@ -1,6 +1,7 @@
 // A folder in memory around the roots into which archives are unpacked, with files that no archive may touch.
 import Glibc
 import Layers
+import Linux
 import SystemPackage
 
 struct LayerWorld {

@@ -1,6 +1,7 @@
 // Local archives of ADD: found out by contents, unpacked into a root that may hold hostile links.
 import Foundation
 import Layers
+import Linux
 import SystemPackage
 import Testing
 
@@ -153,7 +154,7 @@ import Testing
             $0.add("link", type: "2", owner: 1, link: "x")
             $0.add("pipe", type: "6", owner: 1)
         }
-        try unpack(scratch, archive, at: "opt", owner: FileOwner(user: 33, group: 44))
+        try unpack(scratch, archive, at: "opt", owner: FileOwner(uid: 33, gid: 44))
         for name in ["opt", "opt/new", "opt/new/file", "opt/link", "opt/pipe"] {
             let status = try #require(try scratch.status("root/" + name))
             #expect(status.owner == 33 && status.group == 44, "\(name)")

@@ -1,6 +1,7 @@
 // Archives made to harm: each is refused with a reason or kept inside, and nothing is left of those refused.
 import Foundation
 import Layers
+import Linux
 import SystemPackage
 import Testing
 

@@ -3,6 +3,7 @@ import CLinux
 import Foundation
 import Glibc
 import Layers
+import Linux
 import SystemPackage
 import Testing
 

@@ -1,5 +1,5 @@
-import Foundation
 // Who gets a lock beside whom, and when it is free again.
+import Foundation
 import Linux
 import SystemPackage
 import Testing

@@ -28,7 +28,7 @@ import Testing
         try scratch.write("tree/a/file")
         for name in ["", "tree/", "tree/.", "tree/a/..", "tree\0"] {
             let error = try #require(throws: RemovalError.self) {
-                try TreeRemoval.remove(scratch.bytes(name), in: AT_FDCWD)
+                try TreeRemoval.remove(scratch.bytes(name), in: Kernel.workingDirectory)
             }
             #expect(error.code == .invalidArgument)
         }

@@ -1,5 +1,5 @@
-import Linux
 // Stacks of work: all of it is done once, by any number of threads, and none of them waits for ever.
+import Linux
 import Synchronization
 import TestSupport
 import Testing

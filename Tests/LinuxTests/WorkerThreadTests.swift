@@ -1,5 +1,5 @@
-import Linux
 // Detached threads run their body, and a signal wakes a thread that waits for it.
+import Linux
 import Synchronization
 import Testing
 

@@ -1,6 +1,6 @@
 // The registry that Debian ships, run for one test on a free port.
 import Foundation
-import Subprocess
+import Linux
 import SystemPackage
 import TestSupport
 
@@ -31,26 +31,13 @@ struct DockerRegistry: Sendable {
             let log = folder.appending("log")
             let output = try FileDescriptor.open(
                 log, .writeOnly, options: [.create, .append], permissions: [.ownerReadWrite])
-            var value: Value?
-            _ = try await Subprocess.run(
-                .path("/usr/bin/docker-registry"), arguments: ["serve", config.string], input: .none,
-                output: .fileDescriptor(output, closeAfterSpawningProcess: false),
-                error: .fileDescriptor(output, closeAfterSpawningProcess: true)
-            ) { execution in
-                do {
-                    value = try await body(DockerRegistry(port: try await port(log), folder: folder))
-                } catch {
-                    try execution.send(signal: .kill)
-                    throw error
-                }
-                try execution.send(signal: .kill)
-            }
-            guard let value else { throw NotStarted() }
-            return value
+            let server = try ChildProcess(
+                Command(user: "/usr/bin/docker-registry", ["serve", config.string]),
+                output: .handle(Handle(owning: output.rawValue)), errors: nil)
+            defer { server.end() }
+            return try await body(DockerRegistry(port: try await port(log), folder: folder))
         }
     }
-
-    struct NotStarted: Error {}
 
     private static func port(_ log: FilePath) async throws -> Int {
         var (text, port) = ("", 0)
@@ -89,13 +76,14 @@ struct DockerRegistry: Sendable {
     }
 
     private static func makeCertificate(_ folder: FilePath) async throws {
-        _ = try await Subprocess.run(
-            .name("openssl"),
-            arguments: [
+        _ = try await Command(
+            user: "openssl",
+            [
                 "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes", "-days", "1",
                 "-subj", "/CN=test", "-addext", "subjectAltName=IP:127.0.0.1", "-keyout", "\(folder)/key.pem", "-out",
                 "\(folder)/cert.pem",
-            ], output: .discarded)
+            ]
+        ).output(bytesMax: 1 << 20, timeout: .seconds(300))
     }
 }
 

@@ -2,7 +2,7 @@
 import Digests
 import Foundation
 import Images
-import Subprocess
+import Linux
 import SystemPackage
 import TestSupport
 import Testing
@@ -79,12 +79,14 @@ struct `A real registry` {
             try await withClient { client in
                 let repository = try RepositoryName("\(registry.host)/app")
                 let pushed = try await pushImage(client, repository, tag: "v1")
-                let result = try await Subprocess.run(
-                    .name("skopeo"), arguments: ["inspect", "--tls-verify=false", "docker://\(repository):v1"],
-                    output: .string(limit: 1 << 20), error: .string(limit: 1 << 20))
-                #expect(result.terminationStatus.isSuccess, "\(result.standardError)")
-                #expect(result.standardOutput.contains(pushed.digest.description))
-                #expect(result.standardOutput.contains(#""werf": "project""#))
+                // The shell puts skopeo's complaints into the output.
+                let script = #"skopeo inspect --tls-verify=false "$0" 2>&1"#
+                let (status, bytes) = try await Command(user: "sh", ["-c", script, "docker://\(repository):v1"])
+                    .output(bytesMax: 1 << 20, timeout: .seconds(300))
+                let output = String(decoding: bytes, as: UTF8.self)
+                #expect(status == .exited(0), "\(output)")
+                #expect(output.contains(pushed.digest.description))
+                #expect(output.contains(#""werf": "project""#))
             }
         }
     }

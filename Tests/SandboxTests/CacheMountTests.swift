@@ -2,6 +2,7 @@
 import Digests
 import Foundation
 import Glibc
+import Linux
 import TestSupport
 import Testing
 
@@ -41,7 +42,7 @@ import Testing
         _ = try await caches.take(CacheMounts.Request(id: "x", owner: owner, mode: 0o1770))
         let again = try await caches.take(CacheMounts.Request(id: "x", owner: .root, mode: 0o755))
         let status = try Kernel.status(of: again.directory)
-        #expect((status.uid, status.gid, status.mode) == (7, 8, 0o1770))
+        #expect((status.owner, status.group, status.permissions) == (7, 8, 0o1770))
     }
 
     @Test func `that is shared has many users, one that is private gives each its own`() async throws {
@@ -135,7 +136,7 @@ import Testing
         request.seed = try world.root("seed")
         let lease = try await caches.take(request)
         let status = try Kernel.status(of: lease.directory)
-        #expect((status.uid, status.gid, status.mode) == (7, 8, 0o750))
+        #expect((status.owner, status.group, status.permissions) == (7, 8, 0o750))
         try world.write("seed/later")
         #expect(try await names(caches.take(request)) == ["file"])
     }

@@ -2,6 +2,7 @@
 // BuildKit's.
 import CLinux
 import Glibc
+import Linux
 import SystemPackage
 import TestSupport
 import Testing
@@ -35,7 +36,7 @@ struct CopyWorld {
     func made() throws -> [String] { try world.tree("dst") }
 
     func owner(_ name: String) throws -> FileOwner? {
-        try world.status("dst/" + name).map { FileOwner(uid: $0.uid, gid: $0.gid) }
+        try world.status("dst/" + name).map { FileOwner(uid: $0.owner, gid: $0.group) }
     }
 
     func expectCanary(_ location: SourceLocation = #_sourceLocation) throws {
@@ -155,10 +156,10 @@ let globs: CopyRequest.Parents = { pattern in
         #expect(unsafe chmod(copy.world.path + "/src/dir", 0o700) == 0)
         try copy.copy(["dir"], to: "/d")
         #expect(try copy.owner("d/x") == .root)
-        #expect(try copy.world.status("dst/d/x")?.mode == 0o4711)
-        #expect(try copy.world.status("dst/d/deep")?.mode == 0o700)
+        #expect(try copy.world.status("dst/d/x")?.permissions == 0o4711)
+        #expect(try copy.world.status("dst/d/deep")?.permissions == 0o700)
         // The destination itself is no copy of the source.
-        #expect(try copy.world.status("dst/d")?.mode == 0o755)
+        #expect(try copy.world.status("dst/d")?.permissions == 0o755)
     }
 
     @Test func `of an image keeps owners, hard links and attributes`() throws {
@@ -171,12 +172,12 @@ let globs: CopyRequest.Parents = { pattern in
         try copy.copy(["dir"], to: "/d", origin: .image)
         #expect(try copy.owner("d/x") == FileOwner(uid: 5, gid: 6))
         let first = try #require(try copy.world.status("dst/d/x"))
-        #expect(try copy.world.status("dst/d/deep/same")?.inode == first.inode)
+        #expect(try copy.world.status("dst/d/deep/same")?.identity.inode == first.identity.inode)
         let made = try Kernel.open(try FileName(copy.world.path + "/dst/d/x"), flags: O_RDONLY)
         #expect(unsafe linux_attribute(made.raw, "user.note", nil, 0) == 2)
         try copy.copy(["dir"], to: "/context")
         let plain = try #require(try copy.world.status("dst/context/x"))
-        #expect(plain.links == 1)
+        #expect(plain.linkCount == 1)
     }
 
     @Test func `takes owner and mode from flags`() throws {
@@ -189,12 +190,12 @@ let globs: CopyRequest.Parents = { pattern in
         }
         for name in ["n", "n/d", "n/d/x", "n/d/deep", "n/d/deep/z"] {
             #expect(try copy.owner(name) == FileOwner(uid: 1000, gid: 33), "\(name)")
-            #expect(try copy.world.status("dst/" + name)?.mode == 0o750, "\(name)")
+            #expect(try copy.world.status("dst/" + name)?.permissions == 0o750, "\(name)")
         }
         try copy.copy(["dir"], to: "/s") { $0.mode = "u=rwX,go=" }
-        #expect(try copy.world.status("dst/s")?.mode == 0o755)
-        #expect(try copy.world.status("dst/s/deep")?.mode == 0o700)
-        #expect(try copy.world.status("dst/s/x")?.mode == 0o600)
+        #expect(try copy.world.status("dst/s")?.permissions == 0o755)
+        #expect(try copy.world.status("dst/s/deep")?.permissions == 0o700)
+        #expect(try copy.world.status("dst/s/x")?.permissions == 0o600)
         #expect(throws: SandboxError.self) { try copy.copy(["a"], to: "/q") { $0.mode = "9" } }
         #expect(try copy.world.status("dst/q") == nil)
     }
@@ -270,11 +271,11 @@ let globs: CopyRequest.Parents = { pattern in
         #expect(unsafe chmod(copy.world.path + "/dst/shared", 0o2775) == 0)
         try copy.copy(["a"], to: "/shared/new/")
         #expect(try copy.owner("shared/new") == FileOwner(uid: 0, gid: 50))
-        #expect(try copy.world.status("dst/shared/new")?.mode == 0o2755)
+        #expect(try copy.world.status("dst/shared/new")?.permissions == 0o2755)
         #expect(try copy.owner("shared/new/a") == .root)
         try copy.copy(["a"], to: "/sticky/") { $0.mode = "1770" }
-        #expect(try copy.world.status("dst/sticky")?.mode == 0o770)
-        #expect(try copy.world.status("dst/sticky/a")?.mode == 0o1770)
+        #expect(try copy.world.status("dst/sticky")?.permissions == 0o770)
+        #expect(try copy.world.status("dst/sticky/a")?.permissions == 0o1770)
     }
 
     @Test func `leaves out what is excluded`() throws {
@@ -300,7 +301,7 @@ let globs: CopyRequest.Parents = { pattern in
         }
         #expect(summary == CopySummary(files: 1, directories: 1, bytes: 10))
         #expect(try copy.world.read("dst/bin/run") == "#!/bin/sh\n")
-        #expect(try copy.world.status("dst/bin/run")?.mode == 0o755)
+        #expect(try copy.world.status("dst/bin/run")?.permissions == 0o755)
         #expect(try copy.owner("bin/run") == FileOwner(uid: 9, gid: 9))
         try copy.copy([], to: "/two/") {
             $0.inlineFiles = ["one", "two"].map { CopyRequest.InlineFile(name: $0, content: []) }
@@ -403,8 +404,8 @@ let globs: CopyRequest.Parents = { pattern in
         try copy.copy(["dir"], to: "/d", origin: .image)
         let pipe = try #require(try copy.world.status("dst/d/pipe"))
         let null = try #require(try copy.world.status("dst/d/null"))
-        #expect((pipe.kind, pipe.mode) == (.fifo, 0o640))
-        #expect(null.kind == .characterDevice && linux_major(null.special) == 1 && linux_minor(null.special) == 3)
+        #expect((pipe.kind, pipe.permissions) == (.fifo, 0o640))
+        #expect(null.kind == .character && null.device == DeviceNumber(major: 1, minor: 3))
     }
 
     @Test func `does not follow a tree without end`() throws {

@@ -1,6 +1,7 @@
 // COPY against sources and roots that want to reach outside.
 import CLinux
 import Glibc
+import Linux
 import TestSupport
 import Testing
 

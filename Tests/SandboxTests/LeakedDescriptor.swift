@@ -1,5 +1,6 @@
 // A descriptor that a careless library would leave open across exec.
 import Glibc
+import Linux
 
 @testable import Sandbox
 

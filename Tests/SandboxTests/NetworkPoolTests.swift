@@ -1,6 +1,7 @@
 // The pool of networks: many steps, deaths of its processes, and its own end.
 import CLinux
 import Glibc
+import Linux
 import Synchronization
 import TestSupport
 import Testing

@@ -1,6 +1,7 @@
 // A node of one's own for network tests: two namespaces and a wire, servers on both sides, and no trace afterwards.
 import CLinux
 import Glibc
+import Linux
 import Synchronization
 import Testing
 
@@ -11,14 +12,14 @@ import Testing
 final class NodeWorld: Sendable {
     let node: Handle
     let outside: Handle
-    private let holders: Mutex<[(process: BackgroundProcess, input: Handle)]>
+    private let holders: Mutex<[(process: ChildProcess, input: Handle)]>
     private let servers = Mutex<[SmallServer]>([])
 
     init(v6: Bool = false) async throws {
-        var holders: [(process: BackgroundProcess, input: Handle)] = []
+        var holders: [(process: ChildProcess, input: Handle)] = []
         for _ in 0..<2 { holders.append(try Self.holder()) }
         self.holders = Mutex(holders)
-        let (first, second) = (holders[0].process.process, holders[1].process.process)
+        let (first, second) = (holders[0].process.id, holders[1].process.id)
         node = try Kernel.open(try FileName("/proc/\(first)/ns/net"), flags: O_RDONLY)
         outside = try Kernel.open(try FileName("/proc/\(second)/ns/net"), flags: O_RDONLY)
         try Self.ip(first, "link add o0 type veth peer name o1 netns \(second)")
@@ -75,15 +76,15 @@ final class NodeWorld: Sendable {
     }
 
     func change(_ line: String) throws {
-        try Self.ip(holders.withLock { $0[0].process.process }, line)
+        try Self.ip(holders.withLock { $0[0].process.id }, line)
     }
 
-    private static func holder() throws -> (process: BackgroundProcess, input: Handle) {
-        let input = try ChildProcess.pipe()
+    private static func holder() throws -> (process: ChildProcess, input: Handle) {
+        let input = try Kernel.pipe()
         try Kernel.writeAll([0], to: input.write)
         let unshare = try #require(Runtime.find("unshare", searchPath: nil))
-        let process = try BackgroundProcess([unshare, "--net", "/bin/cat"], input: input.read)
-        #expect(try Kernel.readChunk(process.output, count: 1).count == 1)
+        let process = try ChildProcess(system: [unshare, "--net", "/bin/cat"], input: input.read, errors: .lossyPipe)
+        #expect(try Kernel.readChunk(#require(process.output), count: 1).count == 1)
         return (process, input.write)
     }
 

@@ -1,4 +1,5 @@
 // Steps in real containers: what they see, what they may, and how they end.
+import Linux
 import TestSupport
 import Testing
 
@@ -95,7 +96,7 @@ import Testing
 
     @Test(arguments: Ground.ways) func `reaches no device of the host`(_ name: String) async throws {
         let step = try StepWorld(name)
-        let disk = try #require(try Kernel.status("/", at: Kernel.workingDirectory)).device
+        let disk = try #require(try Kernel.status("/", at: Kernel.workingDirectory)).identity.device
         let (major, minor) = (disk >> 8 & 0xfff, disk & 0xff)
         let result = try await step.run(
             "mknod /tmp/disk b \(major) \(minor) && (head -c1 /tmp/disk >/dev/null) 2>/dev/null || echo refused; "

@@ -1,4 +1,5 @@
 // The parts that need no container: patterns, modes, users, JSON, logs, the filter.
+import Linux
 import Testing
 
 @testable import Sandbox

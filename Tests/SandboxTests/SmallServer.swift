@@ -1,6 +1,7 @@
 // A server in some network namespace: HTTP that says one text, DNS that knows one address.
 import CLinux
 import Glibc
+import Linux
 
 @testable import Sandbox
 

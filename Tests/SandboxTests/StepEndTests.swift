@@ -1,5 +1,6 @@
 // Steps that can't start, must stop, or outlive their weft.
 import Glibc
+import Linux
 import Synchronization
 import TestSupport
 import Testing

@@ -1,5 +1,6 @@
 // What is mounted into steps, and what stays of it.
 import Glibc
+import Linux
 import Synchronization
 import SystemPackage
 import TestSupport
@@ -187,7 +188,7 @@ import Testing
     }
 
     @Test(arguments: Ground.ways) func `make devices of the image useless`(_ name: String) async throws {
-        let disk = try #require(try Kernel.status("/", at: Kernel.workingDirectory)).device
+        let disk = try #require(try Kernel.status("/", at: Kernel.workingDirectory)).identity.device
         let step = try StepWorld(name) {
             let code = unsafe mknod($0.path + "/lower/disk", S_IFBLK | 0o666, UInt(disk))
             try Kernel.check(code, "make the device", "disk")

@@ -3,6 +3,7 @@ import CLinux
 import Digests
 import Glibc
 import Layers
+import Linux
 import Synchronization
 import SystemPackage
 import TestSupport
@@ -51,17 +52,14 @@ import Testing
     /// What a process gets that has the rights of the step's root, and a folder of this host's root.
     private func read(_ name: String, behind folder: Handle, as process: String) throws -> String {
         let nsenter = try #require(Runtime.find("nsenter", searchPath: nil))
-        var child = try ChildProcess(
-            [
+        let child = try ChildProcess(
+            system: [
                 nsenter, "--target", process, "--user", "--setuid", "0", "--setgid", "0", "/bin/cat",
                 "/proc/self/fd/0/" + name,
             ],
             input: folder)
         var text: [UInt8] = []
-        _ = try child.wait(stop: nil, limit: .seconds(10)) {
-            text += $1
-        } end: { _ in
-        }
+        _ = try child.watch(timeout: .seconds(10)) { text += $1 }
         return String(decoding: text, as: UTF8.self)
     }
 
@@ -84,7 +82,7 @@ import Testing
         let result = try await step.run(
             "mknod /tmp/null c 1 3 2>/dev/null || echo refused; echo > /dev/null; echo x > /dev/stdout")
         #expect(result.output == "refused\nx\n")
-        #expect(try Kernel.status("/dev/null", at: Kernel.workingDirectory)?.uid == 0)
+        #expect(try Kernel.status("/dev/null", at: Kernel.workingDirectory)?.owner == 0)
     }
 
     @Test(arguments: ways) func `sees files beyond its ids, and can't have them`(_ way: String) async throws {
@@ -97,7 +95,7 @@ import Testing
             "cat /far; stat -c %u /far; (echo y > /far) 2>/dev/null || echo refused; chown \(far) /tmp 2>/dev/null || echo refused"
         )
         #expect(result.output == "x65534\nrefused\nrefused\n")
-        #expect(try step.world.status("lower/far")?.uid == far)
+        #expect(try step.world.status("lower/far")?.owner == far)
         let error = await #expect(throws: SandboxError.self) { try await step.run("true") { $0.user = "2147483647" } }
         #expect(error?.description.contains("outside the ID range") == true)
     }
@@ -182,10 +180,10 @@ import Testing
         for folder in ["name", "real", "seen"] {
             #expect(try users.path(of: world.path + "/\(folder)/file") == world.path + "/seen/file")
         }
-        #expect(try world.status("seen/file")?.uid == UserMap.usual.root)
+        #expect(try world.status("seen/file")?.owner == UserMap.usual.root)
         #expect(throws: SandboxError.self) { try users.path(of: world.path + "/names") }
         #expect(throws: SystemError.self) { try world.write("seen/other") }
         try users.acting { try world.write("seen/other") }
-        #expect(try world.status("real/other")?.uid == 0)
+        #expect(try world.status("real/other")?.owner == 0)
     }
 }

@@ -1,6 +1,7 @@
 // A private folder for one test: small roots, files written as text, and what a step did to them.
 import CLinux
 import Glibc
+import Linux
 import Synchronization
 import SystemPackage
 import Testing

@@ -1,4 +1,4 @@
-// Shims of the sandbox: binds made from descriptors, and children that start with nothing but three descriptors.
+// Shims of the sandbox: mounts made from descriptors, and descriptors to wait for.
 #define _GNU_SOURCE
 #include "CLinux.h"
 #include <errno.h>
@@ -6,9 +6,6 @@
 #include <linux/capability.h>
 #include <linux/fs.h>
 #include <poll.h>
-#include <pthread.h>
-#include <signal.h>
-#include <spawn.h>
 #include <string.h>
 #include <sys/eventfd.h>
 #include <sys/ioctl.h>
@@ -16,7 +13,6 @@
 #include <sys/stat.h>
 #include <sys/statfs.h>
 #include <sys/syscall.h>
-#include <sys/wait.h>
 #include <sys/xattr.h>
 #include <unistd.h>
 
@@ -73,43 +69,7 @@ int64_t linux_filesystem_magic(const char *path) {
     return statfs(path, &status) ? -errno : (int64_t)(uint32_t)status.f_type;
 }
 
-int linux_spawn(const char *path, char *const arguments[], char *const environment[], int input, int output,
-                int error) {
-    posix_spawn_file_actions_t actions;
-    posix_spawnattr_t attributes;
-    posix_spawn_file_actions_init(&actions);
-    posix_spawnattr_init(&attributes);
-    if (input < 0) posix_spawn_file_actions_addopen(&actions, 0, "/dev/null", O_RDONLY, 0);
-    else posix_spawn_file_actions_adddup2(&actions, input, 0);
-    posix_spawn_file_actions_adddup2(&actions, output, 1);
-    posix_spawn_file_actions_adddup2(&actions, error, 2);
-    posix_spawn_file_actions_addclosefrom_np(&actions, 3);
-    // A ctrl-C on the terminal is for weft alone: it ends its steps itself.
-    posix_spawnattr_setflags(&attributes,
-                             POSIX_SPAWN_SETPGROUP | POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF);
-    posix_spawnattr_setpgroup(&attributes, 0);
-    sigset_t none, all;
-    sigemptyset(&none);
-    sigfillset(&all);
-    posix_spawnattr_setsigmask(&attributes, &none);
-    posix_spawnattr_setsigdefault(&attributes, &all);
-    pid_t child = 0;
-    int code = posix_spawn(&child, path, &actions, &attributes, arguments, environment);
-    posix_spawnattr_destroy(&attributes);
-    posix_spawn_file_actions_destroy(&actions);
-    return code ? -code : (int)child;
-}
-
 int linux_pidfd(int process) { return result(syscall(SYS_pidfd_open, process, 0)); }
-
-int linux_wait(int process) {
-    int status = 0;
-    pid_t code;
-    do code = waitpid(process, &status, 0);
-    while (code < 0 && errno == EINTR);
-    if (code < 0) return -errno;
-    return WIFSIGNALED(status) ? 128 + WTERMSIG(status) : WEXITSTATUS(status);
-}
 
 int linux_eventfd(void) { return result(eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)); }
 
@@ -125,16 +85,6 @@ int linux_wait_readable(const int *descriptors, int count, int milliseconds) {
     for (int i = 0; i < count; i++)
         if (waited[i].revents) ready |= 1 << i;
     return ready;
-}
-
-int linux_thread(void *(*body)(void *), void *context) {
-    pthread_attr_t attributes;
-    pthread_attr_init(&attributes);
-    pthread_attr_setdetachstate(&attributes, PTHREAD_CREATE_DETACHED);
-    pthread_t thread;
-    int code = pthread_create(&thread, &attributes, body, context);
-    pthread_attr_destroy(&attributes);
-    return -code;
 }
 
 int linux_clone_file(int source, int target) { return result(ioctl(target, FICLONE, source)); }

@@ -1,5 +1,6 @@
 // The few file calls that the store is made of: whole small files, rename, link, sync.
 import Glibc
+import Linux
 import SystemPackage
 
 // Safety: C strings and buffers live for one call.
@@ -61,6 +62,13 @@ enum Disk {
         } catch { throw .init(error, "write", path) }
     }
 
+    /// Replaces `path` in one move, by way of `draft` in the work area. Not synced.
+    static func replace(_ path: FilePath, with bytes: [UInt8], draft: FilePath) throws(StoreError) {
+        do { try AtomicFile.write(bytes, to: path, draft: draft, durability: .none) } catch {
+            throw .init(error.reason, "write", path)
+        }
+    }
+
     /// Adds to the end of a file that nobody else writes; it is made where there is none. All of it or nothing.
     static func append(_ bytes: [UInt8], to path: FilePath) throws(StoreError) {
         do {
@@ -91,16 +99,6 @@ enum Disk {
         }
         if code != 0, errno == ENOTEMPTY || errno == EEXIST { return false }
         guard code == 0 else { throw failure("move a directory to", new) }
-        return true
-    }
-
-    /// False when something bears the name already.
-    static func link(_ old: FilePath, as new: FilePath) throws(StoreError) -> Bool {
-        let code = unsafe old.withPlatformString { old in
-            unsafe new.withPlatformString { unsafe Glibc.link(old, $0) }
-        }
-        if code != 0, errno == EEXIST { return false }
-        guard code == 0 else { throw failure("link", new) }
         return true
     }
 

@@ -1,5 +1,5 @@
-import Glibc
 // A lock of the store, whose holder may remove its file.
+import Glibc
 import Linux
 import SystemPackage
 

@@ -108,14 +108,9 @@ package struct LayerFolder: Sendable {
     func change(_ diffID: BlobDigest, _ body: (inout LayerRecord) -> Void) throws {
         guard var known = record(of: diffID) else { return }
         body(&known)
-        let temporary = work.temporaryPath("record")
-        do {
-            try Disk.write(record.sealed(Array(known.text.utf8)), to: temporary)
-            try Disk.rename(temporary, to: folder(of: diffID).appending(Self.recordName))
-        } catch {
-            try? Disk.remove(temporary)
-            throw error
-        }
+        try Disk.replace(
+            folder(of: diffID).appending(Self.recordName), with: record.sealed(Array(known.text.utf8)),
+            draft: work.temporaryPath("record"))
     }
 
     /// Moves the layer away and removes it; nothing there is no error. Nobody may have it mounted.

@@ -1,5 +1,6 @@
 // Merges layers in overlay form into one directory, as an overlay of them would show them.
 import Layers
+import Linux
 import SystemPackage
 
 // Safety: the copy buffer lives for one call.

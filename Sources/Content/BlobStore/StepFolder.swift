@@ -22,15 +22,7 @@ package struct StepFolder: Sendable {
 
     /// Replaces what was there, in one move.
     package func write(_ digest: StageDigest, _ bytes: [UInt8]) throws {
-        let sealed = try record.sealed(bytes)
-        let temporary = work.temporaryPath("step")
-        do {
-            try Disk.write(sealed, to: temporary)
-            try Disk.rename(temporary, to: path(of: digest))
-        } catch {
-            try? Disk.remove(temporary)
-            throw error
-        }
+        try Disk.replace(path(of: digest), with: record.sealed(bytes), draft: work.temporaryPath("step"))
     }
 
     /// Nothing there is no error.

@@ -1,6 +1,7 @@
 // Tags of the node's own repos: made once, never overwritten; in folders by their first letters, as many are looked through
 // for those that begin alike.
 import Layers
+import Linux
 import SystemPackage
 
 package struct TagFolder: Sendable {
@@ -53,13 +54,15 @@ package struct TagFolder: Sendable {
         let (target, temporary) = (try path(of: tag, project), work.temporaryPath("tag"))
         let sealed = try record.sealed(contents)
         try makeFolders(for: target, of: project)
-        defer { try? Disk.remove(temporary) }
-        try Disk.write(sealed, to: temporary)
-        while true {
-            if try Disk.link(temporary, as: target) { return .created }
-            if let found = record.read(target) { return .exists(found) }
-            try setAsideDamaged(target, project)
-        }
+        do {
+            let file = try AtomicFile(target, draft: temporary, durability: .none)
+            try file.append(sealed)
+            while try !file.commitIfAbsent() {
+                if let found = record.read(target) { return .exists(found) }
+                try setAsideDamaged(target, project)
+            }
+            return .created
+        } catch let error as SystemError { throw StoreError(error.reason, "write", target) }
     }
 
     /// Under a lock, since somebody may have put a good one there meanwhile.

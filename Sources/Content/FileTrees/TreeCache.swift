@@ -1,6 +1,7 @@
 // Trees of commits that were read before: a tree that git would hand over object by object is one small file here.
 import Digests
 import Glibc
+import Linux
 package import SystemPackage
 
 /// By the id of the root, which names all that is below it. Losing the folder costs time, nothing else.
@@ -32,14 +33,8 @@ package struct TreeCache: Sendable {
         guard let bytes = tree.stored(atMost: Self.bytesMax) else { return }
         _ = unsafe mkdir(folder.string, 0o700)
         let target = folder.appending(Self.name(tree.root.id))
-        let temporary = folder.appending(".\(Self.name(tree.root.id)).\(getpid())")
-        do {
-            let options: FileDescriptor.OpenOptions = [.create, .truncate, .closeOnExec, .noFollow]
-            let file = try FileDescriptor.open(temporary, .writeOnly, options: options, permissions: .ownerReadWrite)
-            _ = try file.closeAfter { try file.writeAll(bytes) }
-            guard unsafe rename(temporary.string, target.string) == 0 else { throw Errno(rawValue: errno) }
-            try removeOld()
-        } catch { _ = unsafe unlink(temporary.string) }
+        guard (try? AtomicFile.write(bytes, to: target, durability: .none)) != nil else { return }
+        try? removeOld()
     }
 
     private func removeOld() throws {

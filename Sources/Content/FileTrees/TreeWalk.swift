@@ -3,7 +3,7 @@ import Glibc
 import Linux
 import Synchronization
 
-// Safety: names live in arrays of folders that outlive the walk; descriptors are closed by the one owner that they have.
+// Safety: names live in arrays of folders that outlive the walk.
 
 /// Folders are opened from the root by their path, files by their name in an open folder; no link is followed.
 final class TreeWalk: Sendable {
@@ -30,17 +30,15 @@ final class TreeWalk: Sendable {
 
     /// A listed folder, held open until its files are done.
     private final class OpenedFolder: Sendable {
-        let descriptor: Int32
+        let handle: Handle
         let folder: WalkedFolder
         let files: [UInt32]
 
-        init(_ descriptor: Int32, _ folder: WalkedFolder) {
-            self.descriptor = descriptor
+        init(_ handle: Handle, _ folder: WalkedFolder) {
+            self.handle = handle
             self.folder = folder
             files = folder.filesByInode()
         }
-
-        deinit { close(descriptor) }
     }
 
     private let root: DiskFolder
@@ -83,13 +81,11 @@ final class TreeWalk: Sendable {
 
     private func work() {
         var reader = FileReader(index: index, progress: progress)
-        let buffer = UnsafeMutableRawBufferPointer.allocate(
-            byteCount: FolderListing.bufferBytes, alignment: 8)
-        defer { unsafe buffer.deallocate() }
+        let directories = DirectoryReader(bufferBytes: FolderListing.bufferBytes)
         while let work = stack.take() {
             do throws(FileTreeError) {
                 switch work {
-                case .folder(let folder): try unsafe list(folder, buffer, &reader)
+                case .folder(let folder): try list(folder, directories, &reader)
                 case .files(let opened, let range): try hash(range, in: opened, &reader)
                 }
             } catch {
@@ -102,31 +98,22 @@ final class TreeWalk: Sendable {
     }
 
     private func list(
-        _ folder: WalkedFolder, _ buffer: UnsafeMutableRawBufferPointer, _ reader: inout FileReader
+        _ folder: WalkedFolder, _ directories: DirectoryReader, _ reader: inout FileReader
     ) throws(FileTreeError) {
         let text = path(folder.path)
-        let descriptor = try root.descriptor(ofFolder: folder.path)
-        var listing = FolderListing(of: descriptor, path: text)
-        do throws(FileTreeError) {
-            if let only {
-                try listing.add(only, 0, kind: 0)
-            } else {
-                try unsafe listing.read(buffer)
-            }
-            try count(listing)
-            guard listing.folders.isEmpty || folder.depth + 1 < FileTree.depthMax else {
-                throw .tooDeep(path: text, limit: FileTree.depthMax)
-            }
-        } catch {
-            close(descriptor)
-            throw error
+        let handle = try root.handle(ofFolder: folder.path)
+        var listing = FolderListing(of: handle, path: text)
+        if let only { try listing.add(only, 0, kind: nil) } else { try listing.read(directories) }
+        try count(listing)
+        guard listing.folders.isEmpty || folder.depth + 1 < FileTree.depthMax else {
+            throw .tooDeep(path: text, limit: FileTree.depthMax)
         }
         let children = listing.folders.map { name in
             let path = folder.path.isEmpty ? name : folder.path + [GoPath.slash] + name
             return WalkedFolder(path: path, depth: folder.depth + 1)
         }
         folder.fill(names: listing.names, entries: listing.entries, children: children, targets: listing.targets)
-        try hashFiles(of: OpenedFolder(descriptor, folder), &reader)
+        try hashFiles(of: OpenedFolder(handle, folder), &reader)
         folder.sort(order)
     }
 
@@ -190,12 +177,12 @@ final class TreeWalk: Sendable {
         let entry = opened.folder.entry(place)
         let text = unsafe opened.folder.text(of: entry)
         guard isWanted(entry, in: opened.folder) else {
-            let identity = try unsafe FileReader.identity(of: text, in: opened.descriptor)
+            let identity = try unsafe FileReader.identity(of: text, in: opened.handle.raw)
             guard identity.isFile else { throw .changed }
             opened.folder.set(place, identity: identity, digest: nil)
             return nil
         }
-        let attempt = try unsafe reader.begin(text, in: opened.descriptor)
+        let attempt = try unsafe reader.begin(text, in: opened.handle.raw)
         if case .asked(let waiting) = attempt { return waiting }
         try keep(attempt, place, in: opened, &reader)
         return nil
@@ -206,7 +193,7 @@ final class TreeWalk: Sendable {
     ) throws(FileReader.Fault) {
         guard case .hashed(let identity, let digest) = attempt else {
             let text = unsafe opened.folder.text(of: opened.folder.entry(place))
-            let (identity, digest) = try unsafe reader.hash(text, in: opened.descriptor)
+            let (identity, digest) = try unsafe reader.hash(text, in: opened.handle.raw)
             return opened.folder.set(place, identity: identity, digest: digest)
         }
         opened.folder.set(place, identity: identity, digest: digest)

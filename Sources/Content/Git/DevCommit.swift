@@ -1,5 +1,6 @@
 // The development mode's commit: the work tree as it is, without touching the user's index, files or branches.
 package import FileTrees
+import Linux
 
 extension Repository {
     /// Branch of the development mode, as in werf.

@@ -1,6 +1,5 @@
 // The host's git: how it is called, with which environment, and what it answered.
-import CLinux
-import Glibc
+import Linux
 import SystemPackage
 
 /// Runs git without hooks, prompts, optional locks or replace refs, whatever the user's or the repository's
@@ -16,10 +15,10 @@ package struct GitProgram: Sendable {
 
     /// `environment` (`NAME=value`) replaces the process's own.
     package init(environment: [String]? = nil) {
-        let variables = environment ?? ChildProcess.inheritedEnvironment()
-        let path = variables.first { $0.hasPrefix("PATH=") }?.dropFirst(5) ?? ""
-        executable = Self.find("git", in: path)
-        setpriv = Self.find("setpriv", in: path)
+        let variables = environment ?? Command.inheritedEnvironment()
+        let path = Command.searchPath(of: variables) ?? ""
+        executable = Command.find("git", in: path)
+        setpriv = Command.find("setpriv", in: path)
         self.environment = variables.filter { !Self.isRepositoryVariable($0) } + Self.settings
     }
 
@@ -34,12 +33,6 @@ package struct GitProgram: Sendable {
         git.owner = owner
         git.environment = owner.environment(environment) + Self.settings
         return git
-    }
-
-    /// Only in absolute folders: the folder of a project must not bring its own git.
-    private static func find(_ program: String, in path: Substring) -> String? {
-        let folders = path.split(separator: ":").filter { $0.hasPrefix("/") }
-        return folders.map { "\($0)/\(program)" }.first { unsafe access($0, X_OK) == 0 }
     }
 
     /// Variables that point git at another repository or index (a build may be started by a hook), or that are set here.
@@ -57,7 +50,7 @@ package struct GitProgram: Sendable {
     func hasVariable(_ name: String) -> Bool { environment.contains { $0.hasPrefix(name + "=") } }
 
     struct Answer {
-        let status: ChildProcess.Status
+        let status: ExitStatus
         let output: [UInt8]
         let message: String
 
@@ -79,13 +72,13 @@ package struct GitProgram: Sendable {
         }
     }
 
-    func commandLine(_ arguments: [String], in directory: FilePath) -> [String] {
+    private func commandLine(_ arguments: [String], in directory: FilePath) -> [String] {
         let settings = [
             "status.showStash=false", "core.fsmonitor=false", "core.hooksPath=/dev/null", "core.quotePath=false",
             // Only the ctime shows an edit that restores size and mtime.
             "core.trustctime=true", "core.checkStat=default", "core.ignoreStat=false",
         ]
-        return ["git", "-C", directory.string] + settings.flatMap { ["-c", $0] } + arguments
+        return ["-C", directory.string] + settings.flatMap { ["-c", $0] } + arguments
     }
 
     /// Runs git to its end; throws `failed` when it does not succeed.
@@ -114,8 +107,8 @@ package struct GitProgram: Sendable {
             return try begin(arguments, in: directory, input: input, variables: variables).answer()
         } catch let error as GitError {
             throw error
-        } catch let error as Errno {
-            throw .system(operation: "running git", path: directory.string, code: error)
+        } catch let error as SystemError {
+            throw .system(operation: "running git", path: directory.string, code: error.reason)
         } catch {
             throw .failed(command: arguments.joined(separator: " "), status: "could not be run", message: "\(error)")
         }
@@ -125,89 +118,18 @@ package struct GitProgram: Sendable {
     func begin(
         _ arguments: [String], in directory: FilePath, input: [UInt8] = [], variables: [String] = []
     ) throws -> RunningGit {
-        let source = try MemoryFile.holding(input)
-        defer { try? source.close() }
-        let output = try Channel()
-        let errors = try Channel()
-        let child = try start(
-            arguments, in: directory, variables: variables, input: source, output: output.theirs,
-            errors: errors.theirs)
-        output.closeTheirs()
-        errors.closeTheirs()
-        return RunningGit(child, arguments: arguments, output: output, errors: errors)
+        let child = try ChildProcess(
+            command(arguments, in: directory, variables: variables), input: Kernel.memoryFile(holding: input),
+            output: .socket, errors: .socket)
+        return RunningGit(child, arguments: arguments)
     }
 
-    func start(
-        _ arguments: [String], in directory: FilePath, variables: [String] = [], input: FileDescriptor,
-        output: FileDescriptor, errors: FileDescriptor
-    ) throws -> ChildProcess {
+    func command(_ arguments: [String], in directory: FilePath, variables: [String] = []) throws -> Command {
         guard let executable else { throw GitError.programMissing }
         let replaced = Set(variables.map { $0.prefix { $0 != "=" } })
-        var (program, line) = (executable, commandLine(arguments, in: directory))
-        if let owner, let setpriv {
-            (program, line) = (setpriv, ["setpriv"] + owner.arguments + ["--", executable] + line.dropFirst())
-        }
-        return try ChildProcess(
-            program, line,
-            environment: environment.filter { !replaced.contains($0.prefix { $0 != "=" }) } + variables, input: input,
-            output: output, errors: errors)
-    }
-}
-
-/// A connected pair of sockets, closed on exec, each end closed once: unlike a pipe, writing to one whose other end is
-/// gone need not raise SIGPIPE.
-final class Channel {
-    let ours: FileDescriptor
-    let theirs: FileDescriptor
-    private var isTheirsOpen = true
-
-    init() throws {
-        var ends: [Int32] = [-1, -1]
-        let kind = Int32(SOCK_STREAM.rawValue) | Int32(SOCK_CLOEXEC.rawValue)
-        guard unsafe socketpair(AF_UNIX, kind, 0, &ends) == 0 else { throw Errno(rawValue: errno) }
-        ours = FileDescriptor(rawValue: ends[0])
-        theirs = FileDescriptor(rawValue: ends[1])
-    }
-
-    /// After the child has it: the end of its output is then seen here.
-    func closeTheirs() {
-        if isTheirsOpen { try? theirs.close() }
-        isTheirsOpen = false
-    }
-
-    /// Sends everything; throws when the other end is gone.
-    func send(_ bytes: [UInt8]) throws(Errno) {
-        var done = 0
-        while done < bytes.count {
-            let count = unsafe bytes.withUnsafeBytes { buffer in
-                let rest = unsafe UnsafeRawBufferPointer(rebasing: buffer[done...])
-                return unsafe Glibc.send(ours.rawValue, rest.baseAddress, rest.count, Int32(MSG_NOSIGNAL))
-            }
-            if count < 0, errno == EINTR { continue }
-            guard count >= 0 else { throw Errno(rawValue: errno) }
-            done += count
-        }
-    }
-
-    deinit {
-        closeTheirs()
-        try? ours.close()
-    }
-}
-
-enum MemoryFile {
-    /// A file in memory that is read from its start: a child that stops reading can't block or signal its writer.
-    static func holding(_ bytes: [UInt8]) throws -> FileDescriptor {
-        let raw = unsafe linux_memfd("git-input", 0)
-        guard raw >= 0 else { throw Errno(rawValue: -raw) }
-        let file = FileDescriptor(rawValue: raw)
-        do {
-            _ = try file.writeAll(bytes)
-            try file.seek(offset: 0, from: .start)
-        } catch {
-            try? file.close()
-            throw error
-        }
-        return file
+        var line = [executable] + commandLine(arguments, in: directory)
+        if let owner, let setpriv { line = [setpriv] + owner.arguments + ["--"] + line }
+        let kept = environment.filter { !replaced.contains($0.prefix { $0 != "=" }) }
+        return Command(line, environment: kept + variables, .sameGroup)
     }
 }

@@ -1,6 +1,7 @@
 // Writes files of a tree to disk as a Dockerfile's build context: only inside the given folder, always the same modes.
 package import FileTrees
 import Glibc
+import Linux
 package import SystemPackage
 
 // Safety: C strings live only for the call; descriptors are owned by the open folders below and closed once.
@@ -56,7 +57,7 @@ private struct MaterialiserSink: FileSink {
     /// them moves those.
     private var open: [TargetFolder]
     private var current = 0
-    private var file: TargetFile?
+    private var file: Handle?
     private var link: PathBytes = []
 
     init(_ files: [Entry], _ folderTimes: [PathBytes: Int64], _ root: FilePath) throws {
@@ -115,9 +116,11 @@ private struct MaterialiserSink: FileSink {
         let (kind, seconds) = (files[current].kind, files[current].seconds)
         if let file {
             self.file = nil
-            guard file.finish(mode: kind == .executable ? 0o755 : 0o644, seconds) else {
-                throw last.failure("setting mode and time", name)
-            }
+            do throws(SystemError) {
+                try Kernel.changeMode(of: file, kind == .executable ? 0o755 : 0o644)
+                try Kernel.setTimes(
+                    of: file, accessed: FileTime(seconds: seconds), modified: FileTime(seconds: seconds))
+            } catch { throw last.failure("setting mode and time", name, error.reason) }
         } else {
             try last.makeLink(name, to: link, seconds)
         }
@@ -129,28 +132,24 @@ private final class TargetFolder {
     let name: PathBytes
     /// The whole path, for messages.
     private let path: FilePath
-    private let descriptor: Int32
+    private let handle: Handle
 
-    init(_ root: FilePath) throws {
+    init(_ root: FilePath) throws(FileTreeError) {
         (name, path) = ([], root)
-        let isMade = unsafe mkdir(root.string, 0o755) == 0 || errno == EEXIST
-        descriptor = isMade ? unsafe Glibc.open(root.string, O_RDONLY | O_DIRECTORY | O_CLOEXEC) : -1
-        guard descriptor >= 0 else {
-            throw FileTreeError.system(
-                operation: "creating the directory", path: root.string, code: Errno(rawValue: errno))
-        }
-        fchmod(descriptor, 0o755)
+        do {
+            try Kernel.ensureDirectory(root.string, mode: 0o755)
+            handle = try Kernel.open(FileName(root.string), flags: O_RDONLY | O_DIRECTORY)
+        } catch { throw .system(operation: "creating the directory", path: root.string, code: error.reason) }
+        try? Kernel.changeMode(of: handle, 0o755)
     }
 
-    private init(name: PathBytes, path: FilePath, descriptor: Int32) {
+    private init(name: PathBytes, path: FilePath, handle: Handle) {
         self.name = name
         self.path = path
-        self.descriptor = descriptor
+        self.handle = handle
     }
 
-    deinit { close(descriptor) }
-
-    func failure(_ operation: String, _ name: PathBytes, _ code: Errno = Errno(rawValue: errno)) -> FileTreeError {
+    func failure(_ operation: String, _ name: PathBytes, _ code: Errno) -> FileTreeError {
         .system(operation: operation, path: path.string + "/" + GoPath.text(name), code: code)
     }
 
@@ -165,63 +164,36 @@ private final class TargetFolder {
     }
 
     /// Makes or enters a folder; a link in its place is refused.
-    func makeFolder(_ name: PathBytes) throws -> TargetFolder {
-        let inner = unsafe Self.withText(name) { text in
-            let made = unsafe mkdirat(descriptor, text, 0o755)
-            if made != 0, errno != EEXIST { return Int32(-1) }
-            return unsafe openat(descriptor, text, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)
-        }
-        guard inner >= 0 else { throw failure("creating the directory", name) }
-        fchmod(inner, 0o755)
-        return TargetFolder(name: name, path: path.appending(GoPath.text(name)), descriptor: inner)
+    func makeFolder(_ name: PathBytes) throws(FileTreeError) -> TargetFolder {
+        do {
+            let entry = try FileName(bytes: name)
+            try Kernel.makeDirectoryIfAbsent(entry, at: handle, mode: 0o755)
+            let inner = try Kernel.openDirectory(entry, at: handle)
+            try? Kernel.changeMode(of: inner, 0o755)
+            return TargetFolder(name: name, path: path.appending(GoPath.text(name)), handle: inner)
+        } catch { throw failure("creating the directory", name, error.reason) }
     }
 
-    func makeFile(_ name: PathBytes) throws -> TargetFile {
-        let flags = O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC
-        let made = unsafe Self.withText(name) { unsafe openat(descriptor, $0, flags, 0o600) }
-        guard made >= 0 else { throw failure("creating the file", name) }
-        return TargetFile(FileDescriptor(rawValue: made))
-    }
-
-    func makeLink(_ name: PathBytes, to target: PathBytes, _ seconds: Int64) throws {
-        let times = Self.times(seconds)
-        let code = unsafe Self.withText(name) { name in
-            let made = unsafe Self.withText(target) { unsafe symlinkat($0, descriptor, name) }
-            return made == 0 ? unsafe utimensat(descriptor, name, times, AT_SYMLINK_NOFOLLOW) : made
-        }
-        guard code == 0 else { throw failure("creating the symlink", name) }
-    }
-
-    func setTime(_ seconds: Int64) throws {
-        guard unsafe futimens(descriptor, Self.times(seconds)) == 0 else {
-            throw failure("setting the modification time", [])
+    func makeFile(_ name: PathBytes) throws(FileTreeError) -> Handle {
+        do { return try Kernel.makeFile(FileName(bytes: name), at: handle) } catch {
+            throw failure("creating the file", name, error.reason)
         }
     }
 
-    static func times(_ seconds: Int64) -> [timespec] {
-        Array(repeating: timespec(tv_sec: Int(seconds), tv_nsec: 0), count: 2)
+    /// As git's checkout, it ends the target at a NUL.
+    func makeLink(_ name: PathBytes, to target: PathBytes, _ seconds: Int64) throws(FileTreeError) {
+        do {
+            let (entry, time) = (try FileName(bytes: name), FileTime(seconds: seconds))
+            let target = target.firstIndex(of: 0).map { PathBytes(target[..<$0]) } ?? target
+            try Kernel.makeSymbolicLink(entry, at: handle, to: FileName(bytes: target))
+            try Kernel.setTimes(entry, at: handle, accessed: time, modified: time)
+        } catch { throw failure("creating the symlink", name, error.reason) }
     }
 
-    private static func withText<Result>(_ bytes: PathBytes, _ body: (UnsafePointer<CChar>) -> Result) -> Result {
-        let text = (bytes + [0]).map { CChar(bitPattern: $0) }
-        return unsafe text.withUnsafeBufferPointer { buffer in
-            guard let base = buffer.baseAddress else { preconditionFailure("a name without its final zero byte") }
-            return unsafe body(base)
+    func setTime(_ seconds: Int64) throws(FileTreeError) {
+        let time = FileTime(seconds: seconds)
+        do { try Kernel.setTimes(of: handle, accessed: time, modified: time) } catch {
+            throw failure("setting the modification time", [], error.reason)
         }
-    }
-}
-
-/// A file that is being written; closed when it is let go.
-private final class TargetFile {
-    let descriptor: FileDescriptor
-
-    init(_ descriptor: FileDescriptor) { self.descriptor = descriptor }
-
-    deinit { try? descriptor.close() }
-
-    /// False with `errno` set when it fails.
-    func finish(mode: mode_t, _ seconds: Int64) -> Bool {
-        guard fchmod(descriptor.rawValue, mode) == 0 else { return false }
-        return unsafe futimens(descriptor.rawValue, TargetFolder.times(seconds)) == 0
     }
 }

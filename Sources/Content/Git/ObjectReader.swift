@@ -1,6 +1,6 @@
 // Objects of one repository through a `git cat-file --batch-command` that is held open: requests go ahead of the answers.
 package import FileTrees
-import Glibc
+import Linux
 import Synchronization
 package import SystemPackage
 
@@ -73,7 +73,9 @@ private final class BatchProcess: @unchecked Sendable {
     private static let headerMax = 256
 
     private let repository: FilePath
-    private let channel: Channel
+    /// Git's input and output.
+    private let socket: Handle
+    /// Git is killed with it.
     private let child: ChildProcess
     private var buffer = [UInt8](repeating: 0, count: bufferBytes)
     private var unread = 0..<0
@@ -81,21 +83,12 @@ private final class BatchProcess: @unchecked Sendable {
     init(_ git: GitProgram, repository: FilePath) throws {
         self.repository = repository
         do {
-            channel = try Channel()
-            let silence = try FileDescriptor.open(FilePath("/dev/null"), .writeOnly, options: [.closeOnExec])
-            defer { try? silence.close() }
-            child = try git.start(
-                ["cat-file", "--batch-command", "--buffer"], in: repository, input: channel.theirs,
-                output: channel.theirs, errors: silence)
-            channel.closeTheirs()
-        } catch let error as Errno {
-            throw GitError.system(operation: "starting git", path: repository.string, code: error)
+            let (ours, theirs) = try Kernel.socketPair()
+            let command = try git.command(["cat-file", "--batch-command", "--buffer"], in: repository)
+            (socket, child) = (ours, try ChildProcess(command, input: theirs, output: .handle(theirs), errors: .null))
+        } catch let error as SystemError {
+            throw GitError.system(operation: "starting git", path: repository.string, code: error.reason)
         }
-    }
-
-    deinit {
-        child.kill()
-        _ = try? child.wait()
     }
 
     func read(_ ids: [ObjectID], type: String, firstIndex: Int, into sink: inout some FileSink) throws {
@@ -122,7 +115,7 @@ private final class BatchProcess: @unchecked Sendable {
             text.append(UInt8(ascii: "\n"))
         }
         text += "flush\n".utf8
-        do { try channel.send(text) } catch { throw ended() }
+        do { try Kernel.send(text, to: socket) } catch { throw ended() }
     }
 
     private func ended() -> GitError {
@@ -132,7 +125,7 @@ private final class BatchProcess: @unchecked Sendable {
     }
 
     private func fill() throws {
-        let count = try unsafe buffer.withUnsafeMutableBytes { try unsafe channel.ours.read(into: $0) }
+        let count = try unsafe buffer.withUnsafeMutableBytes { try unsafe socket.descriptor.read(into: $0) }
         guard count > 0 else { throw ended() }
         unread = 0..<count
     }

@@ -1,6 +1,7 @@
 // The git repository that a project lives in: found from a folder, with the commit that is built.
 package import FileTrees
 import Glibc
+import Linux
 package import SystemPackage
 
 // Safety: realpath(3) gives a string that is copied and freed at once.

@@ -1,5 +1,6 @@
 // What in the work tree is not in the commit: changed, staged and untracked files, ignored ones left out.
 package import FileTrees
+import Linux
 
 /// One path that differs.
 package struct WorkTreeChange: Sendable, Equatable {

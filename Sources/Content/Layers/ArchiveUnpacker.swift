@@ -1,4 +1,5 @@
 // Unpacks a local archive as a Dockerfile's ADD does: names that mean removal in a layer are ordinary here.
+package import Linux
 package import SystemPackage
 
 package struct ArchiveUnpacker {
@@ -37,7 +38,7 @@ package struct ArchiveUnpacker {
             throw LayerError.refused(entry: PathText.printable(path), reason: "its path escapes the root")
         }
         let unpacker = Unpacker(
-            root: try Directory(duplicating: root.rawValue), base: EntryPath.joined(names),
+            root: try Directory(duplicating: root), base: EntryPath.joined(names),
             form: .plain(owner: owner), limits: limits, checkpoint: checkpoint)
         _ = try unpacker.root.inside(unpacker.base) ?? unpacker.makeDirectories(unpacker.base, for: entry)
         return try unpacker.run(open(descriptor))

@@ -1,52 +1,68 @@
-// One open directory and the calls made relative to it: no call here follows a link in the last component.
-import CLinux
+// A directory of a layer: a handle, and the path by which errors name it. No call follows a link in the last component.
 import Glibc
+package import Linux
 package import SystemPackage
 
-// Safety: the descriptor belongs to one object and is closed by its `deinit`; C strings live for one call.
+// Safety: C strings live for one call.
 
-package final class Directory {
-    package let descriptor: CInt
+package struct Directory {
+    let handle: Handle
     /// Where it was found, for messages only.
     let place: [UInt8]
 
-    private static let openFlags = O_RDONLY | O_DIRECTORY | O_CLOEXEC
+    static let slash = UInt8(ascii: "/")
+    static let dot = UInt8(ascii: ".")
+    private static let openFlags = O_RDONLY | O_DIRECTORY
 
-    init(owning descriptor: CInt, place: [UInt8]) {
-        self.descriptor = descriptor
-        self.place = place
-    }
-
-    deinit { close(descriptor) }
+    private init(_ handle: Handle, place: [UInt8]) { (self.handle, self.place) = (handle, place) }
 
     /// Opens the directory at `path`, whose own links are followed.
-    package convenience init(_ path: FilePath) throws(LayerError) {
-        let place = Array(path.string.utf8)
-        let descriptor = unsafe withName(place) { unsafe open($0, Self.openFlags) }
-        guard descriptor >= 0 else { throw .system(action: "open", path: path.string, code: .last) }
-        self.init(owning: descriptor, place: place)
+    package init(_ path: FilePath) throws(LayerError) {
+        place = Array(path.string.utf8)
+        do { handle = try Kernel.open(FileName(bytes: place), flags: Self.openFlags) } catch {
+            throw .system(action: "open", path: path.string, code: error.reason)
+        }
     }
 
     /// A second owner of the directory that `descriptor` has open.
-    package convenience init(duplicating descriptor: CInt) throws(LayerError) {
-        let copy = unsafe openat(descriptor, ".", Self.openFlags)
-        guard copy >= 0 else { throw .system(action: "open", path: "the root directory", code: .last) }
-        self.init(owning: copy, place: Array("/".utf8))
+    package init(duplicating descriptor: FileDescriptor) throws(LayerError) {
+        place = [Self.slash]
+        do { handle = try Kernel.openDirectory(.itself, at: .duplicate(of: descriptor)) } catch {
+            throw .system(action: "open", path: "the root directory", code: error.reason)
+        }
     }
 
     /// Opens the subdirectory `name`; a link or anything else is an error.
     package func child(_ name: [UInt8]) throws(LayerError) -> Directory {
-        let opened = unsafe withName(name) { unsafe openat(descriptor, $0, Self.openFlags | O_NOFOLLOW) }
-        guard opened >= 0 else { throw failure("open", name) }
-        return Directory(owning: opened, place: place + [Self.slash] + name)
+        do {
+            return Directory(
+                try Kernel.openDirectory(FileName(bytes: name), at: handle), place: place + [Self.slash] + name)
+        } catch { throw failure("open", name, error) }
+    }
+
+    /// The directory at `path` below this one, links resolved as if this were `/`. Nil when there is none.
+    package func inside(_ path: [UInt8], followingLast: Bool = true) throws(LayerError) -> Directory? {
+        let flags = Self.openFlags | (followingLast ? 0 : O_NOFOLLOW)
+        do {
+            let found = try Kernel.open(
+                path.isEmpty ? .itself : FileName(bytes: path), at: handle, flags: flags, .inRoot)
+            return Directory(found, place: place + [Self.slash] + path)
+        } catch {
+            switch error.reason {
+            case .noSuchFileOrDirectory, .notDirectory: return nil
+            case .tooManySymbolicLinkLevels where !followingLast: return nil
+            default: throw failure("open directory", path, error)
+            }
+        }
     }
 
     /// The directory above, if it still is the one with `identity`.
-    func parent(expecting identity: FileIdentity) throws(LayerError) -> Directory {
-        let opened = unsafe openat(descriptor, "..", Self.openFlags)
-        guard opened >= 0 else { throw failure("open the parent directory of", []) }
-        let end = place.lastIndex(of: Self.slash) ?? 0
-        let parent = Directory(owning: opened, place: Array(place[..<end]))
+    func parent(expecting identity: FileStatus.Identity) throws(LayerError) -> Directory {
+        let above: Handle
+        do { above = try Kernel.openDirectory(.parent, at: handle) } catch {
+            throw failure("open the parent directory of", [], error)
+        }
+        let parent = Directory(above, place: Array(place[..<(place.lastIndex(of: Self.slash) ?? 0)]))
         guard try parent.status().identity == identity else {
             throw .unfit(path: PathText.printable(place), reason: "it was moved while it was being read")
         }
@@ -55,20 +71,12 @@ package final class Directory {
 
     /// Status of the directory itself.
     package func status() throws(LayerError) -> FileStatus {
-        var status = stat()
-        guard unsafe fstat(descriptor, &status) == 0, let known = FileStatus(status) else {
-            throw failure("stat", [])
-        }
-        return known
+        do { return try Kernel.status(of: handle) } catch { throw failure("stat", [], error) }
     }
 
     /// Nil when there is no `name`.
     package func status(of name: [UInt8]) throws(LayerError) -> FileStatus? {
-        var status = stat()
-        let code = unsafe withName(name) { unsafe fstatat(descriptor, $0, &status, AT_SYMLINK_NOFOLLOW) }
-        if code != 0, errno == ENOENT { return nil }
-        guard code == 0, let known = FileStatus(status) else { throw failure("stat", name) }
-        return known
+        do { return try Kernel.status(FileName(bytes: name), at: handle) } catch { throw failure("stat", name, error) }
     }
 
     /// Names in it, `.` and `..` left out, in no order.
@@ -76,44 +84,18 @@ package final class Directory {
         try entries(atMost: countMax).map(\.name)
     }
 
-    /// The same, and whether the directory itself says that a regular file bears the name: then nobody need look at the
-    /// file to know. Some file systems do not say.
-    func entries(atMost countMax: Int64) throws(LayerError) -> [(name: [UInt8], isRegular: Bool)] {
-        let copy = unsafe openat(descriptor, ".", Self.openFlags)
-        guard copy >= 0 else { throw failure("list", []) }
-        guard let stream = unsafe fdopendir(copy) else {
-            close(copy)
-            throw failure("list", [])
+    func entries(atMost countMax: Int64) throws(LayerError) -> [DirectoryEntry] {
+        let count = Int(max(0, countMax))
+        let entries: [DirectoryEntry]
+        do { entries = try Kernel.entries(in: handle, stoppingAfter: count) } catch { throw failure("list", [], error) }
+        guard entries.count <= count else {
+            throw .exceeded(limit: "the number of files", allowed: countMax, entry: text(entries[count].name))
         }
-        defer { unsafe closedir(stream) }
-        var entries: [(name: [UInt8], isRegular: Bool)] = []
-        while true {
-            errno = 0
-            guard let entry = unsafe readdir(stream) else { break }
-            let name = unsafe Self.name(of: entry)
-            if name.first == Self.dot, name.count == 1 || name.count == 2 && name[1] == Self.dot { continue }
-            guard entries.count < countMax else {
-                throw .exceeded(limit: "the number of files", allowed: countMax, entry: text(name))
-            }
-            entries.append((name, unsafe Int(entry.pointee.d_type) == Int(DT_REG)))
-        }
-        guard errno == 0 else { throw failure("list", []) }
         return entries
     }
 
-    private static func name(of entry: UnsafeMutablePointer<dirent>) -> [UInt8] {
-        guard let offset = MemoryLayout<dirent>.offset(of: \.d_name) else { return [] }
-        let start = unsafe UnsafeRawPointer(entry).advanced(by: offset).assumingMemoryBound(to: UInt8.self)
-        let count = unsafe strlen(UnsafeRawPointer(start).assumingMemoryBound(to: CChar.self))
-        return unsafe Array(UnsafeBufferPointer(start: start, count: count))
-    }
-
-    static let slash = UInt8(ascii: "/")
-    static let dot = UInt8(ascii: ".")
-
-    /// The error of the system call that has just failed.
-    func failure(_ action: String, _ name: [UInt8]) -> LayerError {
-        .system(action: action, path: text(name), code: .last)
+    func failure(_ action: String, _ name: [UInt8], _ error: SystemError) -> LayerError {
+        .system(action: action, path: text(name), code: error.reason)
     }
 
     func text(_ name: [UInt8]) -> String { Self.text(place, name) }
@@ -121,11 +103,6 @@ package final class Directory {
     static func text(_ folder: [UInt8], _ name: [UInt8]) -> String {
         PathText.printable(name.isEmpty ? folder : folder + [slash] + name)
     }
-}
-
-extension Errno {
-    /// The error of the last system call of this thread.
-    static var last: Errno { Errno(rawValue: errno) }
 }
 
 /// Gives `body` the name as a C string; `name` holds no NUL, since it comes from one.

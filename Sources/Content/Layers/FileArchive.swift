@@ -1,5 +1,6 @@
 // A tar of plain files for other programs to read: the same bytes for the same files.
 // Safety: buffers live for one call.
+import Linux
 
 package final class FileArchive {
     private let writer: TarWriter

@@ -1,4 +1,5 @@
 // Compares the files of two layers; times are set aside.
+import Linux
 package import SystemPackage
 
 // Safety: pointers live for one read.

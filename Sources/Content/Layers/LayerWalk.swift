@@ -1,4 +1,5 @@
 // Walks an overlay's upper directory in the order of a layer and writes its entries.
+import Linux
 
 // Safety: the copy buffer belongs to one object, which frees it once.
 
@@ -13,7 +14,7 @@
     /// Path of the current directory, with its slash; empty at the top.
     private var prefix: [UInt8] = []
     /// First path of every file that has several names.
-    private var firstPaths: [FileIdentity: [UInt8]] = [:]
+    private var firstPaths: [FileStatus.Identity: [UInt8]] = [:]
     private let buffer = UnsafeMutableRawBufferPointer.allocate(byteCount: 256 << 10, alignment: 4096)
 
     private struct Item {
@@ -58,13 +59,14 @@
     private func begin(_ directory: Directory) throws -> [Item] {
         var removed: [(name: [UInt8], status: FileStatus)] = []
         var kept: [(key: [UInt8], item: Item)] = []
-        for (name, isRegular) in try directory.entries(atMost: limits.entries) {
+        for entry in try directory.entries(atMost: limits.entries) {
+            let name = entry.name
             guard !name.starts(with: WhiteoutName.prefix) else {
                 throw LayerError.unfit(
                     path: PathText.printable(prefix + name),
                     reason: "names that begin with .wh. are reserved for whiteouts")
             }
-            if isRegular {
+            if entry.kind == .regular {
                 kept.append((name, Item(name: name, status: nil)))
                 continue
             }

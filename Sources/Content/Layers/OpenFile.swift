@@ -1,31 +1,28 @@
 // One open file or directory: its metadata, extended attributes and bytes.
-import CLinux
 import Glibc
+package import Linux
 import SystemPackage
 
-// Safety: the descriptor belongs to one object and is closed by its `deinit`; pointers live for one call.
+// Safety: pointers live for one call.
 
-package final class OpenFile {
-    package let descriptor: CInt
+package struct OpenFile {
+    private let handle: Handle
     private let folder: [UInt8]
     private let name: [UInt8]
 
     /// Opened as `name` in `folder`.
-    init(owning descriptor: CInt, folder: [UInt8], name: [UInt8]) {
-        self.descriptor = descriptor
-        self.folder = folder
-        self.name = name
+    init(_ handle: Handle, folder: [UInt8], name: [UInt8]) {
+        (self.handle, self.folder, self.name) = (handle, folder, name)
     }
+
+    /// Valid while this value is: use it only within a method.
+    var descriptor: CInt { handle.raw }
 
     /// For messages only: made when there is one.
     var place: String { Directory.text(folder, name) }
 
-    deinit { close(descriptor) }
-
     package func status() throws(LayerError) -> FileStatus {
-        var status = stat()
-        guard unsafe fstat(descriptor, &status) == 0, let known = FileStatus(status) else { throw failure("stat") }
-        return known
+        do { return try Kernel.status(of: handle) } catch { throw failure("stat", error.code) }
     }
 
     /// Bytes read into `buffer`, 0 at the end.
@@ -54,15 +51,22 @@ package final class OpenFile {
     package func setMetadata(
         owner: UInt32, group: UInt32, permissions: UInt32, attributes: [ExtendedAttribute]
     ) throws(LayerError) {
-        guard fchown(descriptor, owner, group) == 0 else { throw failure("change the owner of") }
-        guard fchmod(descriptor, permissions) == 0 else { throw failure("change the mode of") }
+        do { try Kernel.chown(of: handle, FileOwner(uid: owner, gid: group)) } catch {
+            throw failure("change the owner of", error.code)
+        }
+        do throws(SystemError) { try Kernel.changeMode(of: handle, permissions) } catch {
+            throw failure("change the mode of", error.code)
+        }
         for attribute in attributes { try set(attribute) }
     }
 
     package func setModified(_ time: FileTime) throws(LayerError) {
-        var times = time.pair
-        guard unsafe futimens(descriptor, &times) == 0 else { throw failure("change the time of") }
+        do { try Kernel.setTimes(of: handle, accessed: nil, modified: time) } catch {
+            throw failure("change the time of", error.code)
+        }
     }
 
-    func failure(_ action: String) -> LayerError { .system(action: action, path: place, code: .last) }
+    func failure(_ action: String, _ code: CInt = errno) -> LayerError {
+        .system(action: action, path: place, code: Errno(rawValue: code))
+    }
 }

@@ -1,4 +1,5 @@
 // One entry of a tar archive, as this module reads and writes it.
+import Linux
 
 struct TarEntry {
     enum Kind: Equatable {

@@ -1,6 +1,7 @@
 // Reads tar archives through libarchive, hashing every byte that it is given.
 import CArchive
 import Digests
+import Linux
 
 // Safety: the archive belongs to one object, which frees it once; the bridge that libarchive points to lives as long
 // as that object, its buffer as long as the bridge; libarchive's own buffers are used before its next call.

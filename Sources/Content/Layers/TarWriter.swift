@@ -1,6 +1,7 @@
 // Writes tar archives in pax form through libarchive.
 import CArchive
 import Glibc
+import Linux
 
 // Safety: the archive and the entry belong to one object, which frees them once; the bridge that libarchive points to
 // lives as long as that object.

@@ -1,9 +1,10 @@
 // A place in a directory tree that holds one descriptor however deep it is.
+import Linux
 
 /// Goes down by name and up by `..`, checking that the way up is the way it came.
 package final class TreeCursor {
     package private(set) var current: Directory
-    private var above: [FileIdentity] = []
+    private var above: [FileStatus.Identity] = []
 
     package init(at directory: Directory) { current = directory }
 

@@ -1,4 +1,5 @@
 // Makes what one entry describes; of several entries with one name the last counts.
+import Linux
 
 // Safety: pieces of a file are written before libarchive is called again.
 
@@ -23,7 +24,7 @@ extension Unpacker {
             try makeRoom(name, in: directory)
             try directory.makeSymbolicLink(name, to: target)
             try directory.setMetadata(
-                of: name, owner: owner.user, group: owner.group, permissions: nil, modified: entry.modified)
+                of: name, owner: owner.uid, group: owner.gid, permissions: nil, modified: entry.modified)
         case .fifo: try placeNode(entry, .fifo, DeviceNumber(major: 0, minor: 0), owner, name, in: directory)
         case .block(let device): try placeNode(entry, .block, device, owner, name, in: directory)
         case .character(let device):
@@ -101,18 +102,18 @@ extension Unpacker {
     ) throws {
         let owner = try owner(of: entry)
         try directory.setMetadata(
-            of: name, owner: owner.user, group: owner.group,
+            of: name, owner: owner.uid, group: owner.gid,
             permissions: status.kind == .symbolicLink ? nil : entry.permissions, modified: entry.modified)
     }
 
     private func placeNode(
-        _ entry: TarEntry, _ kind: FileKind, _ device: DeviceNumber, _ owner: FileOwner, _ name: [UInt8],
+        _ entry: TarEntry, _ kind: FileStatus.Kind, _ device: DeviceNumber, _ owner: FileOwner, _ name: [UInt8],
         in directory: Directory
     ) throws {
         try makeRoom(name, in: directory)
         try directory.makeNode(name, kind, permissions: entry.permissions, device: device)
         try directory.setMetadata(
-            of: name, owner: owner.user, group: owner.group, permissions: entry.permissions, modified: entry.modified)
+            of: name, owner: owner.uid, group: owner.gid, permissions: entry.permissions, modified: entry.modified)
     }
 
     /// Removes what bears the name.
@@ -125,7 +126,7 @@ extension Unpacker {
 
     private func setMetadata(_ entry: TarEntry, _ owner: FileOwner, on file: OpenFile) throws {
         try file.setMetadata(
-            owner: owner.user, group: owner.group, permissions: entry.permissions, attributes: entry.attributes)
+            owner: owner.uid, group: owner.gid, permissions: entry.permissions, attributes: entry.attributes)
     }
 
     private func owner(of entry: TarEntry) throws -> FileOwner {
@@ -135,6 +136,6 @@ extension Unpacker {
         guard range.contains(entry.owner), range.contains(entry.group) else {
             throw refused(entry, "its owner \(entry.owner):\(entry.group) is not a valid UID:GID")
         }
-        return FileOwner(user: UInt32(entry.owner), group: UInt32(entry.group))
+        return FileOwner(uid: UInt32(entry.owner), gid: UInt32(entry.group))
     }
 }

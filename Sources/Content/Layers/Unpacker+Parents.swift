@@ -1,4 +1,5 @@
 // The directory that an entry goes into: found inside the root, made when it is missing.
+import Linux
 
 extension Unpacker {
     /// Permissions of a directory that the archive does not describe.
@@ -58,9 +59,9 @@ extension Unpacker {
     ) throws(LayerError) -> Directory {
         try directory.makeDirectory(name)
         let made = try directory.child(name)
-        let owner = forcedOwner ?? FileOwner(user: 0, group: 0)
+        let owner = forcedOwner ?? FileOwner(uid: 0, gid: 0)
         try made.file().setMetadata(
-            owner: owner.user, group: owner.group, permissions: Self.impliedPermissions,
+            owner: owner.uid, group: owner.gid, permissions: Self.impliedPermissions,
             attributes: isOpaque ? [.opaque] : [])
         // A fixed time, so that two nodes that unpack one layer have the same tree.
         try setTimeLater(path, isLayer ? FileTime(seconds: 0) : entry.modified)

@@ -1,4 +1,5 @@
 // Turns the names by which an OCI layer removes files into overlayfs's marks (image-spec, layer.md: whiteouts).
+import Linux
 
 extension Unpacker {
     /// True when the entry is a mark, or AUFS's own business, and done with.

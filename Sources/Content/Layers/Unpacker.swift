@@ -1,6 +1,7 @@
 // Places the entries of an archive inside one directory, whatever they say.
 import CLinux
 import Glibc
+import Linux
 import SystemPackage
 
 /// Names are resolved inside `root` by the kernel (openat2 with RESOLVE_IN_ROOT): neither `..`, nor an absolute name,
@@ -118,15 +119,5 @@ final class Unpacker {
             if let before = pending.before, try directory.status().modified == before { continue }
             try directory.file().setModified(pending.time)
         }
-    }
-}
-
-package struct FileOwner: Hashable, Sendable {
-    package let user: UInt32
-    package let group: UInt32
-
-    package init(user: UInt32, group: UInt32) {
-        self.user = user
-        self.group = group
     }
 }

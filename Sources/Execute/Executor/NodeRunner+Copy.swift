@@ -56,7 +56,6 @@ extension NodeRunner {
     private static let unpacking = CopyRequest.Unpacking(
         isArchive: { try unpacker.isArchive($0) },
         unpack: { archive, root, path, owner in
-            let owner = owner.map { Layers.FileOwner(user: $0.uid, group: $0.gid) }
             try unpacker.extract(archive, into: root, at: Array(path.utf8), owner: owner)
         })
 

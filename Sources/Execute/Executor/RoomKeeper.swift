@@ -1,5 +1,5 @@
-package import Linux
 // Keeps room on a node's disk while steps of strangers run: where cleaning the store is not enough, they are ended.
+package import Linux
 import Reports
 import Sandbox
 import Solver

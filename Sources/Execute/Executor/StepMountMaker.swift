@@ -4,6 +4,7 @@ import Digests
 import DockerfileStages
 import Fetching
 import Glibc
+import Linux
 import Reports
 import Sandbox
 import Solver

@@ -1,23 +1,4 @@
 // What can go wrong in the sandbox, as sentences for people.
-import Glibc
-
-// Safety: strerror's text is copied at once.
-
-/// A system call that failed.
-package struct SystemError: Error, CustomStringConvertible, Equatable {
-    /// What was being done, as `open` or `mount`.
-    package let call: String
-    package let path: String
-    /// errno(3), positive.
-    package let code: Int32
-
-    package var description: String { "\(call) \(path.isEmpty ? "(open file)" : path): \(Self.text(code))" }
-
-    static func text(_ code: Int32) -> String {
-        guard let text = unsafe strerror(code) else { return "error \(code)" }
-        return unsafe String(cString: text)
-    }
-}
 
 /// A refusal or failure of the sandbox itself; failures of the step's own program are a `RunOutcome`.
 package enum SandboxError: Error, CustomStringConvertible, Equatable {

@@ -1,5 +1,5 @@
-import Glibc
 // Certificates and keys as files: read bounded, written whole or not at all, keys for their owner only.
+import Glibc
 import Linux
 package import SystemPackage
 
@@ -52,26 +52,18 @@ package enum CertificateFiles {
         if !replaces, exists(path) { throw .exists(path: path.string) }
         let owner = owner(of: old ?? path)
         let mode = isSecret ? keyMode | (owner?.st_mode ?? 0) & group : certificateMode
-        let name = path.lastComponent?.string ?? "file"
-        let draft = path.removingLastComponent().appending(".\(name).\(getpid()).new")
-        _ = unsafe unlink(draft.string)
-        do {
-            let file = try FileDescriptor.open(
-                draft, .writeOnly, options: [.create, .exclusiveCreate, .closeOnExec, .noFollow],
-                permissions: FilePermissions(rawValue: mode))
-            try file.closeAfter {
-                if let owner, fchown(file.rawValue, owner.st_uid, owner.st_gid) != 0 { throw Errno(rawValue: errno) }
-                // The user's mask took bits away.
-                guard fchmod(file.rawValue, mode) == 0 else { throw Errno(rawValue: errno) }
-                _ = try file.writeAll(Array(text.utf8))
-                guard fsync(file.rawValue) == 0 else { throw Errno(rawValue: errno) }
-            }
-        } catch {
-            let problem = AuthorityError(error, "write", draft)
-            _ = unsafe unlink(draft.string)
-            throw problem
-        }
-        try place(draft, at: path, replaces: replaces)
+        let isPlaced: Bool
+        do throws(SystemError) {
+            let file = try AtomicFile(path, mode: mode, durability: .content)
+            let raw = file.descriptor.rawValue
+            if let owner { try Kernel.check(fchown(raw, owner.st_uid, owner.st_gid), "write", path.string) }
+            // The user's mask took bits away.
+            try Kernel.check(fchmod(raw, mode), "write", path.string)
+            try file.append(Array(text.utf8))
+            if replaces { return try file.commit() }
+            isPlaced = try file.commitIfAbsent()
+        } catch { throw .file(action: "write", path: path.string, code: error.code) }
+        guard isPlaced else { throw .exists(path: path.string) }
     }
 
     /// Who has a file, for root to leave it to them; nil without such a file, and for others, who can give nothing away.
@@ -117,16 +109,6 @@ package enum CertificateFiles {
     }
 
     package static func remove(_ path: FilePath) { _ = unsafe unlink(path.string) }
-
-    /// `link` takes no name that is in use, `rename` does.
-    private static func place(_ draft: FilePath, at path: FilePath, replaces: Bool) throws(AuthorityError) {
-        defer { if !replaces { _ = unsafe unlink(draft.string) } }
-        if replaces {
-            try move(draft, to: path)
-        } else if unsafe link(draft.string, path.string) != 0 {
-            throw errno == EEXIST ? .exists(path: path.string) : failure("write", path)
-        }
-    }
 
     private static func text(_ path: FilePath, isKey: Bool) throws(AuthorityError) -> String? {
         let bytes: [UInt8]

@@ -124,20 +124,9 @@ package struct FileLedger: Ledger {
         guard bytes.count <= Self.fileBytesMax else {
             throw LedgerError.refused("the stage \(digest) has too many publications")
         }
-        let temporary = folder.appending(digest.hex + ".new")
-        let file = try FileDescriptor.open(
-            temporary, .writeOnly, options: [.create, .truncate, .closeOnExec, .noFollow],
-            permissions: FilePermissions(rawValue: 0o600))
-        try file.closeAfter {
-            _ = try file.writeAll(bytes)
-            guard fsync(file.rawValue) == 0 else { throw Errno(rawValue: errno) }
-        }
-        guard unsafe rename(temporary.string, path(digest).string) == 0 else {
-            throw failed("write the ledger's record \(path(digest))", Errno(rawValue: errno))
-        }
-        let directory = try FileDescriptor.open(folder, .readOnly, options: [.directory, .closeOnExec])
-        try directory.closeAfter {
-            guard fsync(directory.rawValue) == 0 else { throw Errno(rawValue: errno) }
+        let draft = folder.appending(digest.hex + ".new")
+        do { try AtomicFile.write(bytes, to: path(digest), draft: draft, durability: .contentAndName) } catch {
+            throw failed("write the ledger's record \(path(digest))", error.reason)
         }
     }
 }

@@ -1,5 +1,5 @@
-import Glibc
 // Who got and gave back which lock, a line each, on the disk before anybody hears of it.
+import Glibc
 import Linux
 import Locks
 import SystemPackage
@@ -79,12 +79,15 @@ struct LeaseJournal: Sendable {
     /// Only `records` are kept.
     mutating func rewrite(_ records: [(LockID, LockRecord)]) throws {
         let (old, new) = (folder.appending("leases"), folder.appending("leases.new"))
-        let next = try OpenedFile(new, .readWrite, [.create, .truncate, .append])
-        try write(records.map { Self.line($0, $1) }.joined(), to: next)
-        guard unsafe rename(new.string, old.string) == 0 else { throw LockError("write \(old): \(Errno.current)") }
-        let directory = try OpenedFile(folder, .readOnly, [.directory])
-        _ = fsync(directory.descriptor.rawValue)
-        (file, lineCount, isTorn) = (next, records.count, false)
+        do {
+            let draft = try AtomicFile(old, draft: new, durability: .content)
+            try draft.append(Array(records.map { Self.line($0, $1) }.joined().utf8))
+            // Opened before the commit: after it, nothing may fail and leave `file` on the replaced journal.
+            let next = try OpenedFile(new, .readWrite, [.append])
+            try draft.commit()
+            (file, lineCount, isTorn) = (next, records.count, false)
+        } catch let error as SystemError { throw LockError("\(error)") }
+        try? Kernel.syncDirectory(folder)
     }
 
     private static func line(_ lock: LockID, _ record: LockRecord) -> String {

@@ -1,8 +1,7 @@
 // Asks a `docker-credential-NAME` program, as Docker's client does: the host on its input, JSON on its output.
 import FoundationEssentials
+import Linux
 import Logging
-import Subprocess
-import SystemPackage
 
 struct CredentialHelper {
     let name: String
@@ -20,11 +19,11 @@ struct CredentialHelper {
             throw CredentialError.helper(
                 name: name, reason: "its name may contain only letters, digits, dashes, dots and underscores")
         }
-        let (status, output) = try await withTimeout(asking: host)
-        guard status.isSuccess else {
+        let (status, output) = try await run(asking: host)
+        guard status == .exited(0) else {
             // The words that docker's client library compares with.
             if output.contains("credentials not found in native keychain") { return nil }
-            throw CredentialError.helper(name: name, reason: "it failed with \(status)")
+            throw CredentialError.helper(name: name, reason: "it \(status.text)")
         }
         guard let answer = try? JSONDecoder().decode(HelperAnswer.self, from: Data(output.utf8)) else {
             throw CredentialError.helper(name: name, reason: "its output isn't JSON with Username and Secret")
@@ -34,31 +33,12 @@ struct CredentialHelper {
             ? .identityToken(answer.secret) : .password(user: answer.username, password: answer.secret)
     }
 
-    private func withTimeout(asking host: String) async throws -> (TerminationStatus, String) {
-        let (name, timeout) = (name, timeout)
-        return try await Deadline.within(
-            timeout, otherwise: CredentialError.helper(name: name, reason: "it timed out after \(timeout)")
-        ) {
-            do {
-                let result = try await run(
-                    .name("docker-credential-" + name), arguments: ["get"],
-                    input: .fileDescriptor(try Self.filled(with: host), closeAfterSpawningProcess: true),
-                    output: .string(limit: Self.answerBytesMax), error: .discarded)
-                return (result.terminationStatus, result.standardOutput)
-            } catch let error as SubprocessError {
-                throw CredentialError.helper(name: name, reason: "it can't be run (\(error.code))")
-            }
-        }
-    }
-
-    /// The reading end of a pipe that holds `text`, with nobody at the other end.
-    ///
-    /// Subprocess 1.0.2 has a trap: a child that ends without reading its `.string` input ends the whole process
-    /// ("FileDescriptor was not closed"). A host's name always fits a pipe, so that this write never waits.
-    private static func filled(with text: String) throws -> FileDescriptor {
-        let ends = try FileDescriptor.pipe()
-        try ends.writeEnd.closeAfter { _ = try ends.writeEnd.writeAll(text.utf8) }
-        return ends.readEnd
+    private func run(asking host: String) async throws -> (ExitStatus, String) {
+        do {
+            let (status, bytes) = try await Command(user: "docker-credential-" + name, ["get"])
+                .output(input: Array(host.utf8), bytesMax: Self.answerBytesMax, timeout: timeout)
+            return (status, String(decoding: bytes, as: UTF8.self))
+        } catch let error as CommandError { throw CredentialError.helper(name: name, reason: error.description) }
     }
 
     private static func isNameByte(_ byte: UInt8) -> Bool {

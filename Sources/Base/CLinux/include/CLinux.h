@@ -55,20 +55,17 @@ int linux_detach(const char *target);
 /// The file system's magic number (statfs(2)).
 int64_t linux_filesystem_magic(const char *path);
 
-/// Starts a program in a process group of its own with `input` (or /dev/null when it is negative), the two outputs, and
-/// no other descriptor; every signal in its default state. Gives the process id.
-int linux_spawn(const char *path, char *const arguments[], char *const environment[], int input, int output,
-                int error);
+/// Starts the program at the path `arguments[0]` with `streams` as its descriptors 0 to 2 (/dev/null for a negative one) and
+/// no other, every signal in its default state, and with `own_group` in a process group of its own. Gives the process id
+/// (spawn.c).
+int linux_spawn(const char *const arguments[], const char *const environment[], const int streams[3], int own_group);
 
-/// The same with both outputs in one, for a program that must not outlive us: the kernel kills it when the calling thread
+/// The same in a group of its own, for a program that must not outlive us: the kernel kills it when the calling thread
 /// ends, however that happens (PR_SET_PDEATHSIG). So the thread that starts it has to live as long as it shall run.
-int linux_spawn_bound(const char *path, char *const arguments[], char *const environment[], int output);
+int linux_spawn_bound(const char *const arguments[], const char *const environment[], const int streams[3]);
 
 /// pidfd_open(2); the descriptor is readable when the process has ended, and close-on-exec.
 int linux_pidfd(int process);
-
-/// Reaps a child: its exit code, or 128 + the signal that ended it.
-int linux_wait(int process);
 
 /// eventfd(2), non-blocking and close-on-exec.
 int linux_eventfd(void);
@@ -79,9 +76,6 @@ int linux_pipe(int ends[2]);
 /// poll(2) for reading over at most 8 descriptors (negative ones are skipped): a bit for each that is ready or hung up;
 /// 0 at the time limit or when interrupted. A negative limit waits forever.
 int linux_wait_readable(const int *descriptors, int count, int milliseconds);
-
-/// A detached thread.
-int linux_thread(void *(*body)(void *), void *context);
 
 /// Makes `target` share all blocks of `source` (FICLONE).
 int linux_clone_file(int source, int target);

@@ -1,44 +1,44 @@
-// The way from where a tree stands down to the folder that is being emptied, and up again until nothing is left.
+// The way from where a tree stands down to the directory that is being emptied, and up again until nothing is left.
+import Glibc
 import SystemPackage
 
 /// Down by name and up by `..`: the deepest tree takes no more descriptors than a flat one.
 struct TreeDescent {
     private struct Level {
-        let folder: OpenFolder.Identity
-        /// Folders in it that are still there; the last one is being emptied.
-        var folders: [[CChar]] = []
+        /// Nil at the top, which is held open.
+        let identity: FileStatus.Identity?
+        /// Directories in it that are still there; the last one is being emptied.
+        var directories: [FileName] = []
         /// How often the last one was entered.
         var entryCount = 0
     }
 
-    /// Somebody may put new files into a folder, or move one, while it is emptied; not for ever.
+    /// Another process may put new files into a directory, or move one, while it is emptied; not for ever.
     private static let entriesMax = 32
-    /// Bytes asked of the kernel at once.
-    private static let recordBytes = 32 << 10
 
     /// Holds the tree, and is left as it is.
-    private let top: OpenFolder
+    private let top: Handle
     /// The path of `top` with its final slash, for messages.
     private let place: [UInt8]
-    private var current: OpenFolder
+    private var current: Handle
     private var levels: [Level]
-    private var records = [UInt8](repeating: 0, count: Self.recordBytes)
+    private let reader = DirectoryReader()
 
-    init(to name: [CChar], in top: OpenFolder, place: [UInt8]) {
+    init(to name: FileName, in top: Handle, place: [UInt8]) {
         self.top = top
         self.place = place
         current = top
-        levels = [Level(folder: top.identity, folders: [name])]
+        levels = [Level(identity: nil, directories: [name])]
     }
 
     mutating func removeAll() throws(RemovalError) {
         while let last = levels.indices.last {
-            guard let name = levels[last].folders.last else {
+            guard let name = levels[last].directories.last else {
                 leave()
                 continue
             }
             if try remove(name) {
-                levels[last].folders.removeLast()
+                levels[last].directories.removeLast()
                 levels[last].entryCount = 0
             } else {
                 try enter(name)
@@ -46,46 +46,51 @@ struct TreeDescent {
         }
     }
 
-    private func remove(_ name: [CChar]) throws(RemovalError) -> Bool {
-        do throws(Errno) { return try current.remove(name) } catch { throw failure(name, error) }
+    private func remove(_ name: FileName) throws(RemovalError) -> Bool {
+        do { return try current.removeIfEmpty(name) } catch { throw failure(name, error.reason) }
     }
 
-    private mutating func enter(_ name: [CChar]) throws(RemovalError) {
+    private mutating func enter(_ name: FileName) throws(RemovalError) {
         let last = levels.count - 1
         levels[last].entryCount += 1
         guard levels[last].entryCount <= Self.entriesMax else { throw failure(name, .directoryNotEmpty) }
-        do throws(Errno) {
-            current = try current.child(name)
+        do {
+            let child = try current.openForEmptying(name)
+            current = child.handle
+            levels.append(Level(identity: child.identity))
         } catch {
-            switch error {
-            // It is gone, or no folder any more.
+            switch error.reason {
+            // It is gone, or no directory any more.
             case .noSuchFileOrDirectory, .notDirectory, .tooManySymbolicLinkLevels: return
-            default: throw failure(name, error)
+            default: throw failure(name, error.reason)
             }
         }
-        levels.append(Level(folder: current.identity))
         try removeFiles()
     }
 
-    /// Folders wait until all files beside them are gone.
+    /// Directories wait until all files beside them are gone.
     private mutating func removeFiles() throws(RemovalError) {
         while let entries = try nextEntries() {
             for entry in entries {
-                let isGone = try entry.isFolder ? false : remove(entry.name)
-                if !isGone { levels[levels.count - 1].folders.append(entry.name) }
+                let name = FileName(unchecked: entry.name)
+                let isGone = try entry.kind == .directory ? false : remove(name)
+                if !isGone { levels[levels.count - 1].directories.append(name) }
             }
         }
     }
 
-    private mutating func nextEntries() throws(RemovalError) -> [OpenFolder.Entry]? {
-        do throws(Errno) { return try current.nextEntries(&records) } catch { throw failure(nil, error) }
+    private func nextEntries() throws(RemovalError) -> [DirectoryEntry]? {
+        do { return try reader.next(in: current) } catch {
+            guard error.code == ENOENT else { throw failure(nil, error.reason) }
+            return nil
+        }
     }
 
-    /// Who comes up elsewhere than he went down was moved with his folder. What is there is not the tree's: he begins
-    /// anew at the top.
+    /// If `..` is not the directory that was entered from, this one was moved, and what is around it is not the tree's:
+    /// the descent begins again at the top.
     private mutating func leave() {
         levels.removeLast()
-        if levels.count > 1, let above = try? current.parent(), above.identity == levels[levels.count - 1].folder {
+        if let identity = levels.last?.identity, let above = current.parent(if: identity) {
             current = above
         } else {
             levels = Array(levels.prefix(1))
@@ -93,11 +98,10 @@ struct TreeDescent {
         }
     }
 
-    /// `name` is in the folder that is being emptied; nil: that folder itself.
-    private func failure(_ name: [CChar]?, _ code: Errno) -> RemovalError {
-        var names = levels.dropLast().compactMap(\.folders.last)
+    /// `name` is in the directory that is being emptied; nil: that directory itself.
+    private func failure(_ name: FileName?, _ code: Errno) -> RemovalError {
+        var names = levels.dropLast().compactMap(\.directories.last)
         if let name { names.append(name) }
-        let texts = names.map { name in name.dropLast().map { UInt8(bitPattern: $0) } }
-        return RemovalError(path: place + texts.joined(separator: [UInt8(ascii: "/")]), code: code)
+        return RemovalError(path: place + names.map(\.content).joined(separator: [UInt8(ascii: "/")]), code: code)
     }
 }

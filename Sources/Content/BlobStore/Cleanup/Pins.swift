@@ -139,8 +139,7 @@ package final class Pins: Sendable {
         let temporary = work.temporaryPath(Self.fileName)
         let gate = try FileLock.wait(Self.gatePath(root), .shared) {}
         defer { withExtendedLifetime(gate) {} }
-        try Disk.write(Array(lines.map(\.text).joined().utf8), to: temporary)
-        try Disk.rename(temporary, to: path)
+        try Disk.replace(path, with: Array(lines.map(\.text).joined().utf8), draft: temporary)
         state.lineCount = lines.count
     }
 }

@@ -1,4 +1,5 @@
 // What COPY and ADD ask for, and what came of it.
+package import Linux
 package import SystemPackage
 
 /// Where files come from.

@@ -1,5 +1,6 @@
 // A directory that is written to: found, or made when the first thing goes into it.
 import Glibc
+import Linux
 
 /// One directory of the destination. With `--exclude` and `--parents` it is unknown at first whether it is wanted.
 final class CopyTarget {

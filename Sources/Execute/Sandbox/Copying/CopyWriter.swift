@@ -1,8 +1,6 @@
 // Writing one file, link, device or directory as COPY wants it.
-import CLinux
 import Glibc
-
-// Safety: names and attribute buffers are passed to system calls for the length of the call only.
+import Linux
 
 /// Makes things in the destination with the owner, mode and times that the request asks for.
 struct CopyWriter {
@@ -13,12 +11,7 @@ struct CopyWriter {
     var origin = CopySource.Origin.context
     var summary = CopySummary()
     /// Where a file with several names was put first, by device and inode.
-    var links: [FileIdentity: (directory: FileName, name: FileName)] = [:]
-
-    struct FileIdentity: Hashable {
-        let device: UInt64
-        let inode: UInt64
-    }
+    var links: [FileStatus.Identity: (directory: FileName, name: FileName)] = [:]
 
     /// Directories that a destination needs and no source gives: the permissions of an octal `--chmod` hold for them too,
     /// as in BuildKit.
@@ -38,7 +31,7 @@ struct CopyWriter {
         if let owner { return owner }
         return switch origin {
         case .context: .root
-        case .image: FileOwner(uid: status.uid, gid: status.gid)
+        case .image: FileOwner(uid: status.owner, gid: status.group)
         }
     }
 
@@ -80,7 +73,7 @@ struct CopyWriter {
     /// Owner before mode, mode before attributes: each would undo what comes after it.
     private func finish(_ made: Handle, path: FileName, from status: FileStatus, attributesOf source: Handle?) throws {
         try Kernel.chown("", at: made, owner(for: status))
-        let bits = mode?.apply(to: status.mode, isDirectory: status.kind == .directory) ?? status.mode
+        let bits = mode?.apply(to: status.permissions, isDirectory: status.kind == .directory) ?? status.permissions
         try Kernel.changeMode(of: made, bits, path.text)
         if let source, case .image = origin { FileAttributes.copy(from: source, to: made) }
     }
@@ -92,14 +85,14 @@ struct CopyWriter {
     ) throws {
         try clear(name, in: parent, at: path)
         switch status.kind {
-        case .file:
+        case .regular:
             try copyFile(source, in: sourceDirectory, status: status, to: name, in: parent, at: path)
-        case .link:
+        case .symbolicLink:
             let target = try Kernel.readLink(source, at: sourceDirectory)
-            try Kernel.check(unsafe symlinkat(target.bytes, parent.raw, name.bytes), "create the link", path.text)
+            try Kernel.makeSymbolicLink(name, at: parent, to: target)
             try Kernel.chown(name, at: parent, owner(for: status))
             try setTimes(name, at: parent, from: status)
-        case .directory, .fifo, .socket, .characterDevice, .blockDevice:
+        case .directory, .fifo, .socket, .character, .block:
             try makeSpecial(name, in: parent, at: path, like: status)
         }
         summary.files += 1
@@ -117,18 +110,17 @@ struct CopyWriter {
         _ source: FileName, in sourceDirectory: Handle, status: FileStatus, to name: FileName, in parent: Handle,
         at path: FileName
     ) throws {
-        let identity = FileIdentity(device: status.device, inode: status.inode)
-        let several = if case .image = origin { status.links > 1 } else { false }
+        let identity = status.identity
+        let several = if case .image = origin { status.linkCount > 1 } else { false }
         if several, let first = links[identity] {
             let directory = try root.open(first.directory, flags: O_RDONLY | O_DIRECTORY)
             return try Kernel.link(first.name, at: directory, to: name, newAt: parent)
         }
         let from = try Kernel.open(source, at: sourceDirectory, flags: O_RDONLY | O_NOFOLLOW | O_NONBLOCK)
-        guard try Kernel.status(of: from).kind == .file else {
+        guard try Kernel.status(of: from).kind == .regular else {
             throw SandboxError.request("the source \(source.text) was changed while it was copied")
         }
-        let made = try Kernel.open(
-            name, at: parent, flags: O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW, mode: 0o600)
+        let made = try Kernel.makeFile(name, at: parent)
         try Kernel.copyContent(from: from, to: made, size: status.size) { count in
             summary.bytes += count
             try checkpoint()
@@ -140,19 +132,10 @@ struct CopyWriter {
 
     /// Devices and fifos as they are; a socket becomes an empty file, as in BuildKit.
     private func makeSpecial(_ name: FileName, in parent: Handle, at path: FileName, like status: FileStatus) throws {
-        let type: UInt32 =
-            switch status.kind {
-            case .fifo: S_IFIFO
-            case .characterDevice: S_IFCHR
-            case .blockDevice: S_IFBLK
-            default: S_IFREG
-            }
-        try Kernel.checkShim(
-            unsafe linux_mknodat(
-                parent.raw, name.bytes, type | 0o600, linux_major(status.special), linux_minor(status.special)),
-            "create the device", path.text)
+        let kind = [.fifo, .character, .block].contains(status.kind) ? status.kind : .regular
+        try Kernel.makeNode(name, at: parent, kind, mode: 0o600, device: status.device)
         try Kernel.chown(name, at: parent, owner(for: status))
-        let bits = mode?.apply(to: status.mode, isDirectory: false) ?? status.mode
+        let bits = mode?.apply(to: status.permissions, isDirectory: false) ?? status.permissions
         try Kernel.changeMode(name, at: parent, bits)
         try setTimes(name, at: parent, from: status)
     }

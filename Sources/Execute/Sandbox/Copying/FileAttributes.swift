@@ -1,5 +1,6 @@
 // Extended attributes of copied files: file capabilities above all.
 import CLinux
+import Linux
 
 // Safety: buffers are sized by the kernel's own answer, bounded, and used within one call.
 

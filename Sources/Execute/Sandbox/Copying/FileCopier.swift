@@ -1,5 +1,6 @@
 // COPY and ADD without a container: files go straight from a context or another root into a mounted root.
 import Glibc
+import Linux
 import SystemPackage
 
 /// Copies by BuildKit's rules (Dockerfile reference, COPY and ADD). Every path of the request is resolved inside its
@@ -69,7 +70,7 @@ package struct FileCopier {
             throw SandboxError.missing("\"\(path.text)\" not found: it vanished while it was copied")
         }
         let name = path.components.last { $0 != ".." } ?? leaf
-        if status.kind == .file, try unpack(leaf, in: source.deepest, modified: status.modified) { return }
+        if status.kind == .regular, try unpack(leaf, in: source.deepest, modified: status.modified) { return }
         let place = try place(for: name, modified: status.modified)
         let folder = try FolderTime(of: place.parent)
         try writer.copy(leaf, in: source.deepest, status: status, to: place.name, in: place.parent, at: place.path)

@@ -1,4 +1,5 @@
 // Expanding the wildcards of a COPY source.
+import Linux
 
 enum SourceGlob {
     /// Paths that one wildcard may match.

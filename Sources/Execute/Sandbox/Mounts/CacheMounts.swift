@@ -2,7 +2,7 @@
 import CLinux
 import Digests
 import Glibc
-import Linux
+package import Linux
 package import SystemPackage
 
 // Safety: names are passed to system calls for the length of the call only.
@@ -159,7 +159,7 @@ package struct CacheMounts: Sendable {
             let source = CopySource(root: seed, origin: .image, patterns: ["/"])
             try FileCopier.copy(CopyRequest(sources: [source], destination: "/"), into: RootDirectory(handle: made))
             let status = try Kernel.status(of: seed.handle)
-            (owner, mode) = (FileOwner(uid: status.uid, gid: status.gid), status.mode)
+            (owner, mode) = (FileOwner(uid: status.owner, gid: status.group), status.permissions)
         }
         try Kernel.chown("", at: made, owner)
         try Kernel.changeMode(of: made, mode, request.id)

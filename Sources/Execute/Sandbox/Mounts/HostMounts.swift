@@ -1,6 +1,7 @@
 // The program's own mount namespace, entered before it has a second thread.
 import CLinux
 import Glibc
+import Linux
 import Synchronization
 
 // Safety: constant paths are passed to mount calls for the length of the call only.

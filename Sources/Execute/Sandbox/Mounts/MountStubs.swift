@@ -1,5 +1,6 @@
 // Places for mounts in a root: made before a run, taken away after it, as BuildKit does.
 import Glibc
+import Linux
 
 /// Empty files and directories that only serve as mount points. They are remembered by the descriptor of their parent,
 /// so that whatever a step put in their place, nothing outside the root can be touched (CVE-2024-23652).
@@ -71,7 +72,7 @@ struct MountStubs {
     }
 
     private static func remove(_ stub: Stub) throws(SystemError) {
-        guard let now = try Kernel.status(stub.name, at: stub.parent), now.inode == stub.status.inode,
+        guard let now = try Kernel.status(stub.name, at: stub.parent), now.identity.inode == stub.status.identity.inode,
             now.kind == stub.status.kind, now.kind == .directory || now.size == 0
         else { return }
         let parent = try Kernel.status(of: stub.parent)

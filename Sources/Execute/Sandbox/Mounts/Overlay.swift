@@ -1,6 +1,7 @@
 // Overlay mounts: the snapshots of the parents below, a directory for what the step changes on top.
 import CLinux
 import Glibc
+import Linux
 
 // Safety: arrays of C strings are built, passed and freed within one call.
 
@@ -54,10 +55,10 @@ package struct Overlay: Sendable {
         }
         // One lower layer and nothing to write is no overlay for the kernel.
         let lower = lower.count == 1 && writable == nil ? lower + [try emptyLayer(beside: target)] : lower
-        let code = try unsafe CStrings.with(lower) { pointers in
-            unsafe linux_mount_layers(
-                pointers, CInt(lower.count), writable?.upper, writable?.work, target)
-        }
+        let layers = try CStrings(lower)
+        defer { withExtendedLifetime(layers) {} }
+        let code = unsafe linux_mount_layers(
+            layers.pointers, CInt(lower.count), writable?.upper, writable?.work, target)
         // Kernels before 6.7 do not know `lowerdir+`.
         if code == -EINVAL || code == -ENOSYS { return try mountClassic(lower, at: target) }
         try Kernel.checkShim(code, "mount an overlay at", target)

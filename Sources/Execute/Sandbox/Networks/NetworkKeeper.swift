@@ -1,6 +1,7 @@
 // The thread behind a pool of networks: it makes them ahead, watches their NAT processes, and ends them.
 import CLinux
 import Glibc
+import Linux
 
 // Safety: descriptor arrays are passed to poll for the length of the call only.
 
@@ -16,7 +17,7 @@ struct NetworkKeeper {
     private let pool: NetworkPool
     private let maker: NetworkMaker
     private let stop: StopSignal
-    private let firstProcess: BackgroundProcess
+    private let firstProcess: ChildProcess
     private let firstInput: Handle
     private let addresses: Handle
     private var rules: NetworkRules
@@ -35,8 +36,8 @@ struct NetworkKeeper {
             node: try NodeAddresses.now(), refused: pool.configuration.refused,
             trustsSteps: pool.configuration.trustsSteps)
         try Kernel.checkShim(linux_new_process_namespace(), "create", "a PID namespace")
-        let input = try ChildProcess.pipe()
-        firstProcess = try BackgroundProcess([pool.programs.cat], input: input.read)
+        let input = try Kernel.pipe()
+        firstProcess = try ChildProcess(system: [pool.programs.cat], input: input.read, errors: .lossyPipe)
         firstInput = input.write
     }
 

@@ -1,6 +1,7 @@
 // How one network comes about: a namespace, rules, a NAT process, and the wait until it carries.
 import CLinux
 import Glibc
+import Linux
 
 // Safety: descriptor arrays are passed to poll for the length of the call only.
 
@@ -15,7 +16,7 @@ struct NetworkMaker {
     let stop: StopSignal
 
     struct Made {
-        let nat: BackgroundProcess
+        let nat: ChildProcess
         let namespace: Handle
     }
 
@@ -32,8 +33,8 @@ struct NetworkMaker {
             holder.end()
             withExtendedLifetime(input) {}
         }
-        let namespace = try Kernel.open(try FileName("/proc/\(holder.process)/ns/net"), flags: O_RDONLY)
-        guard try Kernel.status(of: namespace).inode != Kernel.status(of: host).inode else {
+        let namespace = try Kernel.open(try FileName("/proc/\(holder.id)/ns/net"), flags: O_RDONLY)
+        guard try Kernel.status(of: namespace).identity.inode != Kernel.status(of: host).identity.inode else {
             throw SandboxError.host("cannot create the network namespace for a step")
         }
         let v6 = try inside(namespace) {
@@ -80,10 +81,10 @@ struct NetworkMaker {
     }
 
     /// The holder echoes a byte when its namespaces are there.
-    private func startHolder() throws -> (input: Handle, holder: BackgroundProcess) {
-        let input = try ChildProcess.pipe()
+    private func startHolder() throws -> (input: Handle, holder: ChildProcess) {
+        let input = try Kernel.pipe()
         try Kernel.writeAll([0], to: input.write)
-        let holder = try BackgroundProcess(programs.holder, input: input.read)
+        let holder = try ChildProcess(system: programs.holder, input: input.read, errors: .lossyPipe)
         do {
             try wait(for: holder.output, of: holder, "unshare")
         } catch {
@@ -93,9 +94,9 @@ struct NetworkMaker {
         return (input.write, holder)
     }
 
-    private func startNAT(of holder: BackgroundProcess, v6: Bool) throws -> BackgroundProcess {
-        let ready = try ChildProcess.pipe()
-        let nat = try BackgroundProcess(programs.nat(of: holder.process, v6: v6), input: ready.write)
+    private func startNAT(of holder: ChildProcess, v6: Bool) throws -> ChildProcess {
+        let ready = try Kernel.pipe()
+        let nat = try ChildProcess(system: programs.nat(of: holder.id, v6: v6), input: ready.write, errors: .lossyPipe)
         do {
             try wait(for: ready.read, of: nat, "slirp4netns")
         } catch {
@@ -106,11 +107,11 @@ struct NetworkMaker {
     }
 
     /// Waits until `watch` is readable; throws when `process` ends before.
-    private func wait(for watch: Handle, of process: BackgroundProcess, _ name: String) throws {
+    private func wait(for watch: Handle?, of process: ChildProcess, _ name: String) throws {
         let clock = ContinuousClock()
         let deadline = clock.now.advanced(by: Self.readyLimit)
         while clock.now < deadline {
-            let watched = [stop.handle.raw, process.exit.raw, watch.raw]
+            let watched = [stop.handle.raw, process.exit.raw, watch?.raw ?? -1]
             let ready = try Kernel.checkShim(unsafe linux_wait_readable(watched, 3, 100), "wait for", name)
             if ready & 1 != 0 { throw CancellationError() }
             if ready & 2 != 0 { break }

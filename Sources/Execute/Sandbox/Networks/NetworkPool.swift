@@ -1,6 +1,7 @@
 // Networks of steps' own, kept ready so that no step waits for one.
 import CLinux
 import Glibc
+import Linux
 import Synchronization
 
 /// Hands out networks that are ready, and makes the next ones while steps run. Each serves one step, unless steps are

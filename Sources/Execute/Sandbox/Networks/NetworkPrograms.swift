@@ -1,5 +1,6 @@
 // The programs that make a network: slirp4netns for the NAT, nft for the rules, and two of util-linux.
 import Glibc
+import Linux
 
 /// Absolute paths of the programs.
 struct NetworkPrograms: Sendable {
@@ -82,6 +83,6 @@ struct NetworkPrograms: Sendable {
 
     private static var isTunnelOpen: Bool {
         guard let status = try? Kernel.status("/dev/net/tun", at: Kernel.workingDirectory) else { return false }
-        return status.mode & 0o006 == 0o006
+        return status.permissions & 0o006 == 0o006
     }
 }

@@ -1,5 +1,6 @@
 // The addresses under which programs of this node can be reached: none of them is for strangers.
 import Glibc
+import Linux
 
 // Safety: the kernel's list is read while it is held, and freed once; buffers are sized for what is written.
 

@@ -1,6 +1,7 @@
 // One network for one step: a namespace behind a NAT process, ready before the step is.
 import CLinux
 import Glibc
+import Linux
 import Synchronization
 
 // Safety: a descriptor array is passed to poll for the length of the call only.

@@ -1,4 +1,5 @@
 // Users and groups as the image's own /etc/passwd and /etc/group give them.
+import Linux
 
 /// Who a step runs as.
 struct StepUser: Equatable, Sendable {

@@ -1,4 +1,6 @@
 // The time of a folder that something is put into: the moment at which a step ran is no part of its result.
+import Glibc
+import Linux
 
 struct FolderTime {
     private let folder: Handle
@@ -14,4 +16,11 @@ struct FolderTime {
     func settle(with modified: FileTime) throws(SystemError) {
         try Kernel.setTimes("", at: folder, accessed: before.accessed, modified: max(before.modified, modified))
     }
+}
+
+extension FileTime {
+    /// Of what nothing gives a time: equal steps give equal layers, whenever they run.
+    static let fixed = FileTime(seconds: 0)
+
+    static var now: FileTime { FileTime(seconds: Int64(time(nil))) }
 }

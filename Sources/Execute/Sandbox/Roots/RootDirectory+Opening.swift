@@ -1,5 +1,6 @@
 // What a caller outside this module may ask of a root: an open file, or the path by which this host knows it.
 import Glibc
+package import Linux
 
 extension RootDirectory {
     package struct OpenedFile: Sendable {
@@ -26,7 +27,7 @@ extension RootDirectory {
     /// The path of this host behind `path`; for mounts, which can't be given a descriptor.
     package func hostPath(of path: String) throws -> String {
         let opened = try openFile(path)
-        let link = try FileName("/proc/self/fd/\(opened.handle.raw)")
+        let link = try Kernel.procLink(of: opened.handle)
         return try withExtendedLifetime(opened) { try Kernel.readLink(link, at: Kernel.workingDirectory).text }
     }
 }

@@ -1,9 +1,7 @@
 // A directory that paths can't leave: every lookup resolves links inside it, as the container itself would see them.
-import CLinux
 import Glibc
+import Linux
 package import SystemPackage
-
-// Safety: paths are passed to openat2 for the length of the call only.
 
 /// The root of an image or a context. Absolute links and `..` lead back into it, magic links (`/proc/*/fd`) are refused.
 package struct RootDirectory: Sendable {
@@ -23,21 +21,14 @@ package struct RootDirectory: Sendable {
 
     /// Takes a duplicate: the caller keeps its own descriptor.
     package init(_ descriptor: FileDescriptor) throws {
-        handle = try Kernel.duplicate(descriptor)
+        handle = try Handle.duplicate(of: descriptor)
     }
 
     init(handle: Handle) { self.handle = handle }
 
     /// Opens what `path` names inside this root, links followed inside it.
     func open(_ path: FileName, flags: CInt) throws(SystemError) -> Handle {
-        // openat2 answers EAGAIN when a rename or mount went on beside it.
-        for _ in 0..<16 {
-            let raw = unsafe linux_openat2(
-                handle.raw, path.isEmpty ? FileName(".").bytes : path.bytes, UInt64(flags | O_CLOEXEC), 0,
-                UInt64(RESOLVE_IN_ROOT | RESOLVE_NO_MAGICLINKS))
-            if raw != -EAGAIN { return Handle(owning: try Kernel.checkShim(raw, "open", path.text)) }
-        }
-        throw SystemError(call: "open", path: path.text, code: EAGAIN)
+        try Kernel.open(path.isEmpty ? .itself : path, at: handle, flags: flags, .inRoot)
     }
 
     /// Nil when `path` names nothing.
@@ -104,7 +95,7 @@ extension RootDirectory {
             guard location.names.count < Self.partsMax else {
                 throw SandboxError.request("the path \(path.text) has more than \(Self.partsMax) components")
             }
-            if status.kind == .link, followLast || !pending.isEmpty {
+            if status.kind == .symbolicLink, followLast || !pending.isEmpty {
                 links += 1
                 guard links <= Self.linksMax else { throw SystemError(call: "follow", path: path.text, code: ELOOP) }
                 let target = try Kernel.readLink(part, at: location.deepest)
@@ -146,7 +137,7 @@ extension RootDirectory.Location {
         let above = try FolderTime(of: deepest)
         try Kernel.makeDirectory(name, at: deepest, mode: mode)
         try enter(name)
-        let inherited = try Kernel.status(of: deepest).mode & 0o2000
+        let inherited = try Kernel.status(of: deepest).permissions & 0o2000
         if let owner { try Kernel.chown("", at: deepest, owner) }
         try Kernel.changeMode(of: deepest, mode | inherited, name.text)
         try Kernel.setTimes("", at: deepest, accessed: modified, modified: modified)

@@ -1,5 +1,6 @@
 // What a folder takes of the disk while others still write to it.
 import Glibc
+import Linux
 
 // Safety: names are passed to system calls for the length of the call only.
 

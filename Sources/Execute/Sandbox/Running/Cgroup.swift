@@ -1,5 +1,6 @@
 // The control group of one run: its limits, its end, and whether its memory ran out.
 import Glibc
+import Linux
 
 // Safety: paths are passed to access(2) for the length of the call only.
 

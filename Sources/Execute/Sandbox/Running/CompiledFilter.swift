@@ -2,7 +2,9 @@
 // takes longer than all the rest of a start.
 import Digests
 import Glibc
+import Linux
 import Synchronization
+import SystemPackage
 
 /// Filters that crun has compiled, by whether a step may make devices.
 final class CompiledFilters: Sendable {
@@ -35,10 +37,7 @@ extension Runtime {
         }
         filters.keep(filter, devices: filtersDevices)
         guard let file else { return }
-        let draft = try FileName("\(file).\(getpid())")
-        try Kernel.removeTree(draft)
-        try Kernel.writeFile(draft, filter, mode: 0o400)
-        try Kernel.rename(draft, to: try FileName(file))
+        try AtomicFile.write(filter, to: FilePath(file), mode: 0o400, durability: .none)
     }
 
     /// What a filter depends on: the profile, who compiles it, and the kernel.
@@ -56,7 +55,8 @@ extension Runtime {
     private static func cached(_ path: String) -> [UInt8]? {
         guard let name = try? FileName(path),
             let file = try? Kernel.open(name, flags: O_RDONLY | O_NOFOLLOW | O_NONBLOCK),
-            let status = try? Kernel.status(of: file), status.kind == .file, status.uid == 0, status.mode & 0o022 == 0,
+            let status = try? Kernel.status(of: file), status.kind == .regular, status.owner == 0,
+            status.permissions & 0o022 == 0,
             let filter = try? Kernel.readAll(file, limit: filterBytesMax), isFilter(filter)
         else { return nil }
         return filter

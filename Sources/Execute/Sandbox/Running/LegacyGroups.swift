@@ -1,6 +1,7 @@
 // Limits on hosts with cgroup v1 trees beside v2, which the runtime does not see: weft puts its processes there itself.
 import CLinux
 import Glibc
+import Linux
 import Synchronization
 
 // Safety: arrays of C strings live for the length of one call.
@@ -43,11 +44,9 @@ struct LegacyGroups {
     private static func tree(_ controller: String, with names: [String]) throws -> Handle {
         try trees.withLock { trees in
             if let tree = trees[controller] { return tree }
-            let raw = try unsafe CStrings.with(names) { names in
-                var count: CInt = 0
-                while unsafe names[Int(count)] != nil { count += 1 }
-                return unsafe linux_cgroup_tree(names, count)
-            }
+            let texts = try CStrings(names)
+            defer { withExtendedLifetime(texts) {} }
+            let raw = unsafe linux_cgroup_tree(texts.pointers, CInt(names.count))
             let tree = Handle(owning: try Kernel.checkShim(raw, "open the cgroup tree of", controller))
             trees[controller] = tree
             return tree

@@ -1,4 +1,5 @@
 // Where the mounts of a step really go: an image may have a link at any target.
+import Linux
 
 /// Mounts with the links of their targets resolved, in an order in which none hides one below it. Of two with one place
 /// the last wins.
@@ -62,7 +63,7 @@ struct MountPlaces {
         for part in place.path.dropFirst(cover.path.count).split(separator: "/") {
             let name = try FileName(part)
             guard let status = try Kernel.status(name, at: directory) else { return }
-            guard status.kind != .link else {
+            guard status.kind != .symbolicLink else {
                 throw SandboxError.request(
                     "cannot mount at \(place.mount.target): \"\(part)\" is a symlink inside the mount at "
                         + cover.mount.target)

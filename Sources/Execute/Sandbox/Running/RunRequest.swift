@@ -1,4 +1,5 @@
 // What a step runs, and what came of it.
+package import Linux
 package import SystemPackage
 
 /// One process in a container over a rootfs that is already mounted.

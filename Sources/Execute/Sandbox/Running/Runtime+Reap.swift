@@ -1,5 +1,6 @@
 // Ending what a killed weft left running.
 import Glibc
+import Linux
 
 extension Runtime {
     /// Containers of one state root that are looked at.

@@ -1,5 +1,6 @@
 // Running one step: everything is prepared, the runtime is watched, and nothing is left behind.
 import Glibc
+import Linux
 
 // Safety: a path is passed to access(2) for the length of the call only.
 
@@ -103,40 +104,43 @@ extension Runtime {
         output: (StepOutput, [UInt8]) -> Void
     ) throws -> RunOutcome {
         let command = command(stateRoot: request.stateRoot, log: files.log)
-        var child = try control.groups.inside {
+        let child = try control.groups.inside {
             // Runtimes give standard input to the step's root: /dev/null would be its, for the whole host.
             try ChildProcess(
-                command + ["run", "--bundle", bundle, request.id],
-                input: try request.input.map(Kernel.duplicate)
-                    ?? (request.users == nil ? nil : ChildProcess.pipe().read))
+                system: command + ["run", "--bundle", bundle, request.id],
+                input: try request.input.map(Handle.duplicate) ?? (request.users == nil ? nil : Kernel.pipe().read))
         }
-        let process = child.process
-        let ended = try child.wait(stop: stop, limit: request.limits.time, output: output) { elapsed in
-            end(request, process: process, elapsed: elapsed)
+        let watched = Result {
+            try child.watch(stop: stop, timeout: request.limits.time) { source, bytes in
+                output(source == .output ? .output : .error, Array(bytes))
+            } stopping: { child, elapsed in
+                end(request, runtime: child, elapsed: elapsed)
+            }
         }
-        forget(request, force: ended.stopped != nil)
+        forget(request, force: (try? watched.get().stopped == nil) != true)
+        let ended = try watched.get()
         switch ended.stopped {
         case .cancelled: throw CancellationError()
-        case .timeLimit: throw SandboxError.timeLimit(seconds: request.limits.time.map { $0 / .seconds(1) } ?? 0)
+        case .timedOut: throw SandboxError.timeLimit(seconds: request.limits.time.map { $0 / .seconds(1) } ?? 0)
         case nil: break
         }
         let outOfMemory = control.ranOutOfMemory
-        if ended.code != 0, !outOfMemory, let failure = try failure(files.log, program: request.arguments[0]) {
+        if ended.status.code != 0, !outOfMemory, let failure = try failure(files.log, program: request.arguments[0]) {
             throw failure
         }
         return RunOutcome(
-            exitCode: ended.code, outOfMemory: outOfMemory, outOfSharedMemory: control.ranOutOfSharedMemory,
+            exitCode: ended.status.code, outOfMemory: outOfMemory, outOfSharedMemory: control.ranOutOfSharedMemory,
             outOfProcesses: control.ranOutOfProcesses)
     }
 
     /// One attempt to end the container. The group's kill switch works at once; the runtime's own, a tenth of a second
     /// later, where there is none; the runtime itself is killed last, as it would leave the container behind.
-    private func end(_ request: RunRequest, process: CInt, elapsed: Duration) {
+    private func end(_ request: RunRequest, runtime: ChildProcess, elapsed: Duration) {
         let killed = Cgroup(id: request.group).kill()
         if !killed || elapsed > .milliseconds(100) {
             _ = try? ChildProcess.run(command(stateRoot: request.stateRoot) + ["kill", request.id, "KILL"])
         }
-        if elapsed > .seconds(5) { kill(process, SIGKILL) }
+        if elapsed > .seconds(5) { runtime.signal(SIGKILL) }
     }
 
     /// `run` deletes the container when it ends well; otherwise it is done here.

@@ -1,6 +1,7 @@
 // Removing what a runtime keeps of a container, at whatever moment the runtime was killed.
 import CLinux
 import Glibc
+import Linux
 
 // Safety: paths are passed to system calls for the length of the call only.
 
@@ -25,7 +26,7 @@ extension Runtime {
         for _ in 0..<stateMountsMax {
             do { return try Kernel.removeTree(name) } catch {
                 guard error.code == EBUSY || error.code == EXDEV else { throw error }
-                let code = unsafe linux_detach(error.path)
+                let code = unsafe linux_detach(error.name.bytes)
                 // A runtime that is still running may have unmounted it meanwhile.
                 if code != -EINVAL, code != -ENOENT { try Kernel.checkShim(code, "unmount", error.path) }
             }

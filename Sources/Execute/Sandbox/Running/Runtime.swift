@@ -1,6 +1,7 @@
 // The OCI runtime of this host: found, checked, and what its cgroups can do.
 import CLinux
 import Glibc
+import Linux
 
 // Safety: paths and one structure are passed to system calls for the length of the call only.
 
@@ -21,20 +22,17 @@ package struct Runtime: Sendable {
     /// Gets sentences about what a run had to leave out, as limits that the host can't enforce.
     package var warn: @Sendable (String) -> Void = { _ in }
 
-    private static let systemFolders = ["/usr/local/sbin", "/usr/local/bin", "/usr/sbin", "/usr/bin", "/sbin", "/bin"]
-
     /// Finds the fastest runtime that works here: crun, else runc. `preferred`, from WEFT_OCI_RUNTIME, is a name or an
     /// absolute path and is then the only candidate; `searchPath` is PATH. Blocks for some milliseconds.
     package static func probe(preferred: String? = nil, searchPath: String? = nil) throws -> Runtime {
-        let folders = (searchPath ?? "").split(separator: ":").map(String.init) + systemFolders
         if let preferred, !preferred.isEmpty {
-            let path = preferred.hasPrefix("/") ? preferred : find(preferred, in: folders)
+            let path = preferred.hasPrefix("/") ? preferred : find(preferred, searchPath: searchPath)
             guard let path else { throw notFound("WEFT_OCI_RUNTIME is \"\(preferred)\", which is not on PATH") }
             return try checked(path)
         }
         var failures: [String] = []
         for kind in Kind.allCases {
-            guard let path = find(kind.rawValue, in: folders) else { continue }
+            guard let path = find(kind.rawValue, searchPath: searchPath) else { continue }
             if kind == .crun, HostMounts.needsPlainCgroup {
                 failures.append("\(path) refuses hybrid cgroups outside weft's own mount namespace")
                 continue
@@ -50,11 +48,7 @@ package struct Runtime: Sendable {
 
     /// A program in `searchPath` (PATH) or where systems keep theirs.
     static func find(_ name: String, searchPath: String?) -> String? {
-        find(name, in: (searchPath ?? "").split(separator: ":").map(String.init) + systemFolders)
-    }
-
-    private static func find(_ name: String, in folders: [String]) -> String? {
-        folders.filter { $0.hasPrefix("/") }.map { $0 + "/" + name }.first { unsafe access($0, X_OK) == 0 }
+        Command.find(name, in: (searchPath ?? "") + ":" + ChildProcess.systemPath)
     }
 
     private static func checked(_ path: String) throws -> Runtime {

@@ -1,6 +1,7 @@
 // The files and mounts of one run outside its root: bundle, resolv.conf, hosts, secrets, bind sources.
 import CLinux
 import Glibc
+import Linux
 
 // Safety: paths are passed to mount calls for the length of the call only.
 

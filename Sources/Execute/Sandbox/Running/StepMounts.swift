@@ -1,5 +1,6 @@
 // A request's mounts, pinned outside the root and given their places inside it.
 import Glibc
+import Linux
 
 enum StepMounts {
     private static let readOnlyFile = ["bind", "ro", "nosuid", "nodev"]

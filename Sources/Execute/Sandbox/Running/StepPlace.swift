@@ -1,5 +1,6 @@
 // Where a step starts and what it starts, checked in the image before a container is made.
 import Glibc
+import Linux
 
 enum StepDirectory {
     /// Folders that are mounts in the container: what the image has there is not what the step will see
@@ -42,7 +43,7 @@ enum StepProgram {
             guard let location, let leaf = location.leaf, location.exists else { continue }
             if hidden.contains(where: { location.text.hasPrefix($0 + "/") || location.text == $0 }) { return }
             let held = try Kernel.open(leaf, at: location.deepest, flags: Kernel.pathOnly | O_NOFOLLOW)
-            if try Kernel.status(of: held).mode & 0o111 != 0, let file = try Kernel.openFile(held) {
+            if try Kernel.status(of: held).permissions & 0o111 != 0, let file = try Kernel.openFile(held) {
                 return try checkInterpreter(of: candidate, file, root: root, hidden: hidden)
             }
             refused = candidate

@@ -1,5 +1,6 @@
 // What the steps of one process may take of the host's memory together: a control group above those of the steps.
 import Glibc
+import Linux
 
 package struct StepsGroup: Sendable {
     /// Of its folder below weft's, in each tree: the state root's, which no other process has.

@@ -1,5 +1,6 @@
 // Whether this host can give steps users of their own: tried, not guessed from versions.
 import Glibc
+import Linux
 
 extension StepUsers {
     /// Makes a file through an overlay as steps do, and looks at its owner on disk. `folder` is left as it was. Throws
@@ -29,7 +30,7 @@ extension StepUsers {
         defer { try? Overlay.unmount(path + "/merged") }
         try acting { try Kernel.writeFile(try FileName(path + "/merged/file"), [], mode: 0o600) }
         let made = try Kernel.status(try FileName(path + "/files/upper/file"), at: Kernel.workingDirectory)
-        guard made?.uid == 0, made?.gid == 0 else {
+        guard made?.owner == 0, made?.group == 0 else {
             throw SandboxError.host("files that a step's root user creates in \(path) are not owned by root on disk")
         }
     }

@@ -1,6 +1,7 @@
 // Users of steps that are nobody on this host, though on disk their files have plain owners.
 import CLinux
 import Glibc
+import Linux
 import Synchronization
 
 // Safety: paths are passed to mount calls for the length of the call only.

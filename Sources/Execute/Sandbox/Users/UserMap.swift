@@ -1,4 +1,5 @@
 // Which ids of this host stand for the users and groups of steps.
+import Linux
 
 /// The 65,536 ids that images usually have are a part of this host's lower half; greater ones are that much up in its
 /// upper half, so that an image may have almost any owner.

@@ -2,6 +2,7 @@
 import BlobStore
 import Glibc
 import Layers
+import Linux
 import SystemPackage
 
 // Safety: C strings and buffers live for one call.
@@ -42,22 +43,11 @@ struct RegistryFiles: Sendable {
 
     /// `path` lies under `root`; folders on the way are made.
     func write(_ text: String, to path: FilePath) throws {
-        let temporary = work.temporaryPath("registry")
         do {
             try makeFolders(path.removingLastComponent())
-            let file = try FileDescriptor.open(
-                temporary, .writeOnly, options: [.create, .exclusiveCreate, .closeOnExec, .noFollow],
-                permissions: [.ownerRead, .ownerWrite])
-            try file.closeAfter {
-                _ = try file.writeAll(text.utf8)
-                guard fsync(file.rawValue) == 0 else { throw Errno(rawValue: errno) }
-            }
-            try rename(temporary, path)
-            try sync(path.removingLastComponent())
-        } catch {
-            unsafe temporary.withPlatformString { _ = unsafe unlink($0) }
-            throw Self.failure(error, "write", path)
-        }
+            try AtomicFile.write(
+                Array(text.utf8), to: path, draft: work.temporaryPath("registry"), durability: .contentAndName)
+        } catch { throw Self.failure(error, "write", path) }
     }
 
     /// An empty file: that it is there says all, and its time when it was last said.
@@ -89,12 +79,7 @@ struct RegistryFiles: Sendable {
 
     /// Makes names in the folder outlive a crash of the machine.
     func sync(_ path: FilePath) throws {
-        do {
-            let folder = try FileDescriptor.open(path, .readOnly, options: [.closeOnExec])
-            try folder.closeAfter {
-                guard fsync(folder.rawValue) == 0 else { throw Errno(rawValue: errno) }
-            }
-        } catch { throw Self.failure(error, "sync", path) }
+        do { try Kernel.syncDirectory(path) } catch { throw Self.failure(error, "sync", path) }
     }
 
     private func makeFolders(_ path: FilePath) throws {
@@ -112,15 +97,8 @@ struct RegistryFiles: Sendable {
         guard code == 0 || errno == EEXIST else { throw Errno(rawValue: errno) }
     }
 
-    private func rename(_ old: FilePath, _ new: FilePath) throws {
-        let code = unsafe old.withPlatformString { old in
-            unsafe new.withPlatformString { unsafe Glibc.rename(old, $0) }
-        }
-        guard code == 0 else { throw Errno(rawValue: errno) }
-    }
-
     private static func failure(_ error: any Error, _ action: String, _ path: FilePath) -> any Error {
-        guard let code = error as? Errno else { return error }
+        guard let code = error as? Errno ?? (error as? SystemError)?.reason else { return error }
         return StoreError.system(action: action, path: path.string, code: code)
     }
 }

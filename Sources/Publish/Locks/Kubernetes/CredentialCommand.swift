@@ -1,7 +1,6 @@
 // A program that gives the token for a cluster, as kubectl runs it (`exec` of a kubeconfig's user).
 import FoundationEssentials
-import Subprocess
-import SystemPackage
+import Linux
 
 struct CredentialCommand: Hashable, Sendable {
     /// With a slash: a path.
@@ -15,38 +14,15 @@ struct CredentialCommand: Hashable, Sendable {
     private static let answerTime = Duration.seconds(60)
 
     func token() async throws -> String {
-        try await withThrowingTaskGroup(of: String?.self) { group in
-            group.addTask { try await asked() }
-            group.addTask {
-                try await ContinuousClock().sleep(for: Self.answerTime)
-                return nil
-            }
-            defer { group.cancelAll() }
-            guard let token = try await group.next() ?? nil else {
-                throw failure("it timed out after \(Self.answerTime)")
-            }
-            return token
-        }
-    }
-
-    private func asked() async throws -> String {
-        var variables: [Subprocess.Environment.Key: String?] = [
-            "KUBERNETES_EXEC_INFO":
-                #"{"apiVersion":"\#(version)","kind":"ExecCredential","spec":{"interactive":false}}"#
-        ]
-        for (name, value) in environment { variables[Subprocess.Environment.Key(stringLiteral: name)] = value }
-        let output: String
+        let request = #"{"apiVersion":"\#(version)","kind":"ExecCredential","spec":{"interactive":false}}"#
+        let variables = environment.merging(["KUBERNETES_EXEC_INFO": request]) { configured, _ in configured }
+        let answer: (status: ExitStatus, bytes: [UInt8])
         do {
-            let result = try await run(
-                command.contains("/") ? .path(FilePath(command)) : .name(command), arguments: Arguments(arguments),
-                environment: .inherit.updating(variables), output: .string(limit: Self.answerBytesMax),
-                error: .discarded)
-            guard result.terminationStatus.isSuccess else {
-                throw failure("it failed with \(result.terminationStatus)")
-            }
-            output = result.standardOutput
-        } catch let error as SubprocessError { throw failure("it can't be run (\(error.code))") }
-        guard let token = try? JSONDecoder().decode(WrittenCredential.self, from: Data(output.utf8)).status?.token
+            answer = try await Command(user: command, arguments, variables: variables)
+                .output(bytesMax: Self.answerBytesMax, timeout: Self.answerTime)
+        } catch let error as CommandError { throw failure(error.description) }
+        guard answer.status == .exited(0) else { throw failure("it \(answer.status.text)") }
+        guard let token = try? JSONDecoder().decode(WrittenCredential.self, from: Data(answer.bytes)).status?.token
         else {
             throw failure("it returned no token")
         }

@@ -6,10 +6,10 @@ import Glibc
 
 extension Kernel {
     /// Bytes moved by one read and write.
-    static let chunkBytes = 256 << 10
+    package static let chunkBytes = 256 << 10
 
     /// Everything from the current offset; more than `limit` bytes is an error.
-    static func readAll(_ file: Handle, limit: Int) throws(SystemError) -> [UInt8] {
+    package static func readAll(_ file: Handle, limit: Int) throws(SystemError) -> [UInt8] {
         var content: [UInt8] = []
         while true {
             let chunk = try readChunk(file)
@@ -20,7 +20,7 @@ extension Kernel {
     }
 
     /// The next bytes; none at the end.
-    static func readChunk(_ file: Handle, count: Int = chunkBytes) throws(SystemError) -> [UInt8] {
+    package static func readChunk(_ file: Handle, count: Int = chunkBytes) throws(SystemError) -> [UInt8] {
         var code = 0
         let chunk = unsafe [UInt8](unsafeUninitializedCapacity: count) { buffer, initialized in
             repeat { code = unsafe Glibc.read(file.raw, buffer.baseAddress, count) } while code < 0 && errno == EINTR
@@ -31,21 +31,25 @@ extension Kernel {
         return chunk
     }
 
-    static func writeAll(_ bytes: [UInt8], to file: Handle) throws(SystemError) {
+    package static func writeAll(_ bytes: [UInt8], to file: Handle) throws(SystemError) {
+        try checkShim(unsafe bytes.withUnsafeBytes { unsafe write($0, to: file.raw) }, "write", "")
+    }
+
+    /// Writes all bytes: 0, or -errno.
+    static func write(_ bytes: UnsafeRawBufferPointer, to file: CInt) -> CInt {
         var done = 0
         while done < bytes.count {
-            let code = unsafe bytes.withUnsafeBytes { all in
-                unsafe Glibc.write(file.raw, all.baseAddress.map { unsafe $0 + done }, all.count - done)
-            }
-            if code < 0, errno == EINTR { continue }
-            if code < 0 { throw SystemError(call: "write", path: "", code: errno) }
-            done += code
+            let count = unsafe Glibc.write(file, bytes.baseAddress.map { unsafe $0 + done }, bytes.count - done)
+            if count >= 0 { done += count } else if errno != EINTR { return -errno }
         }
+        return 0
     }
 
     /// Copies a file's whole content: shared blocks where the file system can, else inside the kernel, else by hand.
     /// `progress` gets the bytes of each piece and may throw to stop.
-    static func copyContent(from source: Handle, to target: Handle, size: Int64, progress: (Int64) throws -> Void)
+    package static func copyContent(
+        from source: Handle, to target: Handle, size: Int64, progress: (Int64) throws -> Void
+    )
         throws
     {
         if size > 0, linux_clone_file(source.raw, target.raw) == 0 { return try progress(size) }
@@ -75,8 +79,10 @@ extension Kernel {
     }
 
     /// Writes a new file with exactly this mode, whatever the umask.
-    static func writeFile(_ name: FileName, at: Handle = workingDirectory, _ content: [UInt8], mode: UInt32) throws {
-        let file = try open(name, at: at, flags: O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW, mode: mode)
+    package static func writeFile(_ name: FileName, at: Handle = workingDirectory, _ content: [UInt8], mode: UInt32)
+        throws
+    {
+        let file = try makeFile(name, at: at, mode: mode)
         try writeAll(content, to: file)
         try changeMode(of: file, mode, name.text)
     }
