@@ -9,7 +9,7 @@ from mesh_ledger import INIT_SECONDS, VOTES_SECONDS, votes
 from mesh_world import CLIENT, Mesh, built_by
 from services import wait_until
 from tiers import long, quick
-from world import Skipped, busybox, image, need, werf
+from world import SHELL, Skipped, busybox, image, need, werf
 
 FIXTURES = os.path.join(os.path.dirname(os.path.abspath(__file__)), '../Released/0ea29c2')
 HOUR = 3600
@@ -188,8 +188,11 @@ class Upgrade:
         self.wait_for_voters()
         registry = self.mesh.registry()
         self.repo = f'{registry.host}/shop'
-        self.dockerfile = f'FROM {push_shell(registry, busybox())}\n'
-        self.project = world.project({'werf.yaml': werf(image('staged', staged=True), image('plain'))})
+        self.base = push_shell(registry, busybox())
+        # The two binaries have different keys for the steps of an unstaged image on a base, and the same on scratch.
+        self.dockerfiles = {'Dockerfile.staged': f'FROM {self.base}\n', 'Dockerfile': SHELL}
+        self.project = world.project(
+            {'busybox': busybox(), 'werf.yaml': werf(image('staged', 'Dockerfile.staged', staged=True), image('plain'))})
 
     def succeed(self, *words):
         run = self.mesh.weft(*words, timeout=INIT_SECONDS + 10)
@@ -206,21 +209,47 @@ class Upgrade:
             self.mesh.start()
         self.wait_for_voters()
 
+    def drain_all_but(self, nodes):
+        for name in self.mesh.nodes:
+            self.succeed('mesh', 'drain', name, *['--undo'] * (name in nodes))
+
+    def place_by_version(self, older, newer):
+        """With a cacheVersion, a RUN is work for any node, and a linked COPY needs version 2 of the protocol."""
+        project = self.world.project({'Dockerfile': f'FROM {self.base}\nRUN date > /date\nCOPY --link werf.yaml /\n'}, folder='new')
+
+        def prepare(version, nodes, here):
+            project.write({'werf.yaml': werf(image('app', cacheVersion=version))})
+            project.commit()
+            self.drain_all_but(nodes)
+            return ['--insecure-registry', *self.mesh.flags(work={'here': here})]
+
+        def builders(run):
+            return {name: count for name, count in built_by(run).items() if count}
+
+        self.world.fails(project, 'build', *prepare('1', older, 'never'), says=['app/COPY2', 'version 2 of the mesh protocol'])
+        assert builders(run := self.world.build(project, *prepare('2', older, 'auto'))) == {older: 1, '': 1}, run
+        run = self.world.build(project, *prepare('3', older + newer, 'auto'))
+        assert f'app/COPY2 on {newer}' in run.all and '' not in builders(run), run
+        # An older client knows no such need, and the newer node verifies its keys.
+        flags = prepare('4', newer, 'never')
+        with released.running(self.world, self.first):
+            assert builders(run := self.world.build(project, *flags, store=self.world.path('store-older'))) == {newer: 2}, run
+
     def build(self, program, client, node):
         """One more step, on `node`, for a client with an empty store. The earlier ones are cache hits, wherever they are."""
         self.rounds += 1
-        self.dockerfile += f'COPY word-{self.rounds} /\nRUN cat /proc/sys/kernel/random/uuid > /random-{self.rounds}\n'
-        self.project.write({'Dockerfile': self.dockerfile, f'word-{self.rounds}': 'word\n'})
+        for name in self.dockerfiles:
+            self.dockerfiles[name] += f'COPY word-{self.rounds} /\nRUN cat /proc/sys/kernel/random/uuid > /random-{self.rounds}\n'
+        self.project.write({**self.dockerfiles, f'word-{self.rounds}': 'word\n'})
         self.project.commit()
-        for name in self.mesh.nodes:
-            self.succeed('mesh', 'drain', name, *['--undo'] * (name == node))
+        self.drain_all_but(node)
         flags = [f'--repo={self.repo}', '--insecure-registry']
         with released.running(self.world, program):
             run = self.mesh.build(self.project, *flags, mesh=self.mesh.flags(client=client, via=[node], work={'here': 'never'}),
                                   store=self.world.path(f'store-{self.rounds}'))
             states = {row['stage']: row['state'] for row in released.publications(self.mesh)[self.repo]}
-        # Two steps of each image.
-        assert {name: count for name, count in built_by(run).items() if count} == {node: 4}, run
+        # Two steps of each image, and at first the two that install the shell.
+        assert {name: count for name, count in built_by(run).items() if count} == {node: 6 if self.rounds == 1 else 4}, run
         tags = {name: row['DockerTag'] for name, row in run.report['Images'].items()}
         assert all(states.get(tag) == 'tagged' for tag in tags.values()), (tags, states)
         with released.running(self.world, self.first if program == self.second else self.second):
@@ -237,6 +266,7 @@ def test_a_mesh_mixes_an_older_binary_with_this_one(world):
     upgrade = Upgrade(world, older, present)
     upgrade.build(present, CLIENT, 'a')
     upgrade.change('b')
+    upgrade.place_by_version(older='a', newer='b')
     # Results and layers go from an older node to a present one, and back.
     upgrade.build(older, 'other', 'b')
     upgrade.build(present, 'other', 'c')

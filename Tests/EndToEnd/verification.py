@@ -13,8 +13,9 @@ UNSTEADY = '''RUN cat /proc/sys/kernel/random/uuid > /one; ln -s "$(cat /one)" /
 def project(world):
     return world.project({
         'busybox': busybox(), 'word': 'word\n', 'Dockerfile': SHELL + STEADY, 'Dockerfile.unsteady': SHELL + UNSTEADY,
+        # With a cacheVersion the staged image shares no step with the others.
         'werf.yaml': werf(
-            image('steady'), image('staged', staged=True), image('unsteady', dockerfile='Dockerfile.unsteady'))})
+            image('steady'), image('staged', staged=True, cacheVersion='1'), image('unsteady', dockerfile='Dockerfile.unsteady'))})
 
 
 def assert_first_difference(run):

@@ -133,7 +133,7 @@ package struct BuildRun: Sendable {
         case .missing(let title, _): "missing \(title)"
         case .warning(let text): "warning: \(text)"
         case .verified(let title, _, let differences): "verified \(title), \(differences.count) differences"
-        case .planned, .stageSupply, .stageOutput, .transferred, .detail: "-"
+        case .planned, .stageOutput, .transferred, .detail: "-"
         }
     }
 }

@@ -55,8 +55,9 @@ package final class SimulatedNode: StageRunner {
     }
 
     @concurrent package func run(
-        _ order: StageOrder, report: @escaping @Sendable (BuildEvent) -> Void
+        _ order: StageOrder, report: @escaping @Sendable (BuildEvent) -> Void, began: @Sendable () -> Void
     ) async throws -> StageResult {
+        began()
         state.withLock { $0.running += 1 }
         defer { state.withLock { $0.running -= 1 } }
         let number = begin(order)

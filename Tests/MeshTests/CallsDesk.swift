@@ -94,7 +94,7 @@ final class DeskServices: NodeServices {
     private func outcome(of order: ShippedOrder, _ events: EventQueue) async -> StageOutcome {
         guard let lasting, let call = IncomingCall.current else { return await make(order) { events.add($0) } }
         return await lasting.perform(order, for: call, events) { voice in
-            voice.add(.stageStarted(order.order.title))
+            voice.begin()
             return await self.make(order) { voice.add($0) }
         }
     }

@@ -45,10 +45,11 @@ import Testing
         func order(from client: MeshSystem) async {
             let watcher = BuildWatcher.open("ear", on: client) { event in
                 switch event {
-                case .stageStarted: write("runs")
                 case .stageOutput(_, let line, _), .warning(let line): heard.write(line)
                 default: break
                 }
+            } began: { _ in
+                write("runs")
             }
             do {
                 let outcome = try await NodeDesk.at(node.name, from: client).perform(Drawn.order()).outcomes[0]

@@ -19,7 +19,7 @@ import Transport
         let script = ScriptedNode(lacks: { Lacking(objects: [], layers: $0.layers.map(\.diffID)) })
         try await mesh.run(script) { worker in
             await #expect(throws: LostLayer.self) {
-                try await worker.perform([ScriptedMesh.order(0, on: [layer])], report: { _ in }, made: { _, _ in })
+                try await worker.perform([ScriptedMesh.order(0, on: [layer])], report: { _ in }, progress: { _ in })
             }
         }
         #expect(mesh.elsewhere.asked == [layer.diffID])
@@ -33,8 +33,8 @@ import Transport
         let script = ScriptedNode(makes: { _ in answers.withLock { $0.popFirst() } ?? [.stopped] })
         let numbers = Mutex<[Int]>([])
         try await mesh.run(script) { worker in
-            try await worker.perform([ScriptedMesh.order(0), ScriptedMesh.order(1)], report: { _ in }) { number, _ in
-                numbers.withLock { $0.append(number) }
+            try await worker.perform([ScriptedMesh.order(0), ScriptedMesh.order(1)], report: { _ in }) { progress in
+                if case .made(let number, _) = progress { numbers.withLock { $0.append(number) } }
             }
         }
         #expect(numbers.withLock { $0 } == [0, 1])
@@ -61,7 +61,7 @@ import Transport
             }, makes: { _ in [answers.withLock { $0.popFirst() } ?? .stopped] })
         try await mesh.run(script) { worker in
             let order = try ScriptedMesh.order(0, root: .base(ScriptedMesh.emptyBase()))
-            try await worker.perform([order], report: { _ in }, made: { _, _ in })
+            try await worker.perform([order], report: { _ in }, progress: { _ in })
         }
         #expect(questions.withLock { $0 } == 2)
     }
@@ -83,7 +83,7 @@ import Transport
         })
         mesh.client.links.hear { link in lost.withLock { $0.append(link.name) } }
         try await mesh.run(script) { worker in
-            try await worker.perform([ScriptedMesh.order(0)], report: { _ in }, made: { _, _ in })
+            try await worker.perform([ScriptedMesh.order(0)], report: { _ in }, progress: { _ in })
             #expect(lost.withLock { $0 } == [])
         }
         #expect(orders.withLock { $0 } == 2)

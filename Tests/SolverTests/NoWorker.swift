@@ -9,6 +9,6 @@ struct NoWorker: WorkerLink {
     func remembered(_ steps: [StageDigest]) async throws -> [StageDigest: RememberedStep] { [:] }
     func perform(
         _ shard: [StageOrder], report: @escaping @Sendable (BuildEvent) -> Void,
-        made: @escaping @Sendable (Int, StageResult) -> Void
+        progress: @escaping @Sendable (StageProgress) -> Void
     ) async throws { throw CancellationError() }
 }

@@ -21,10 +21,10 @@ struct TwoNodes {
     private(set) var outcome: BuildOutcome?
     private var layerCount = 0
 
-    private static func arrival(_ number: UInt32, run: Int) -> NodeArrival {
+    private static func arrival(_ number: UInt32, run: Int, versions: ClosedRange<UInt32> = 1...2) -> NodeArrival {
         NodeArrival(
             id: Scheduler.NodeID(number), name: number == 0 ? "" : "n\(number)",
-            capacity: .init(run: run, transfer: number == 0 ? 2 : 0), worker: NoWorker())
+            capacity: .init(run: run, transfer: number == 0 ? 2 : 0, versions: versions), worker: NoWorker())
     }
 
     /// - Parameters:
@@ -32,6 +32,7 @@ struct TwoNodes {
     ///   - memories: what the nodes remember of an image's steps.
     init(
         _ project: DrawnProject, steps: [String], learned: Int64 = 500_000_000, retries: Int = 0,
+        versions: ClosedRange<UInt32> = 1...2,
         memories: @escaping ([StageDigest]) -> [NodeMemory] = { _ in [] }
     ) throws {
         (self.project, self.memories) = (project, memories)
@@ -39,7 +40,7 @@ struct TwoNodes {
         for step in steps { book.record("run \(step)", duration: learned) }
         machine = BuildMachine(
             project.request(durations: book.encode(), retries: retries),
-            nodes: [Self.arrival(0, run: 0), Self.arrival(1, run: 1), Self.arrival(2, run: 1)],
+            nodes: [Self.arrival(0, run: 0)] + [1, 2].map { Self.arrival($0, run: 1, versions: versions) },
             now: Scheduler.Moment(nanoseconds: 0))
         take(machine.start(), 0)
     }

@@ -26,13 +26,13 @@ import Testing
 
         func perform(
             _ shard: [StageOrder], report: @escaping @Sendable (BuildEvent) -> Void,
-            made: @escaping @Sendable (Int, StageResult) -> Void
+            progress: @escaping @Sendable (StageProgress) -> Void
         ) async throws {
             if state.withLock({ $0.isGone }) { throw NodeTrouble("it is gone") }
             for (number, order) in shard.enumerated() {
                 state.withLock { $0.made += 1 }
                 let layer = LayerName(diffID: BlobDigest(of: Array("\(order.title)".utf8)), byteCount: 1)
-                made(number, StageResult(layer: layer, pulledFrom: nil, duration: .zero))
+                progress(.made(number, StageResult(layer: layer, pulledFrom: nil, duration: .zero)))
             }
         }
     }

@@ -57,10 +57,11 @@ package struct NodeRunner: StageRunner {
     }
 
     @concurrent package func run(
-        _ order: StageOrder, report: @escaping @Sendable (BuildEvent) -> Void
+        _ order: StageOrder, report: @escaping @Sendable (BuildEvent) -> Void, began: @Sendable () -> Void
     ) async throws -> StageResult {
         let keys = await keys(of: order)
         if let result = await cached(keys, peers: nil) { return result }
+        began()
         return try await execute(order, keys, peers: nil, report: report)
     }
 

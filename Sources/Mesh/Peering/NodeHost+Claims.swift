@@ -4,15 +4,14 @@ package import Mesh
 import Reports
 import Solver
 import Stages
-import Synchronization
 
 extension NodeHost {
     /// A stage that waits for another's has begun, to its coordinator: no other node would have it sooner.
-    func noteWaiting(_ order: StageOrder, for node: String?, _ report: @Sendable (BuildEvent) -> Void) {
+    func noteWaiting(_ order: StageOrder, for node: String?, _ voice: StageVoice) {
         logger.info("stage waiting for another build", metadata: ["stage": "\(order.title)", "peer": "\(node ?? "")"])
-        report(.stageStarted(order.title))
+        voice.begin()
         guard let node else { return }
-        report(.detail("\(order.title) is being built on \(node) for another build"))
+        voice.add(.detail("\(order.title) is being built on \(node) for another build"))
     }
 
     // MARK: A home
@@ -30,15 +29,5 @@ extension NodeHost {
 
     package func release(_ releases: ClaimReleases, from peer: PeerIdentity) {
         surroundings.claims?.release(releases, from: peer.name)
-    }
-}
-
-/// Lets the start of each stage pass once.
-final class FirstStart: Sendable {
-    private let started = Mutex<Set<StageTitle>>([])
-
-    func mayPass(_ event: BuildEvent) -> Bool {
-        guard case .stageStarted(let title) = event else { return true }
-        return started.withLock { $0.insert(title).inserted }
     }
 }

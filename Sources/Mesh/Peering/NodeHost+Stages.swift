@@ -55,9 +55,7 @@ extension NodeHost {
     /// What is not going on already.
     private func perform(_ order: ShippedOrder, _ policy: StepPolicy, _ voice: StageVoice) async -> StageOutcome {
         // A stage that says more than its watcher hears waits for it; it reports on a thread of its own.
-        let starts = FirstStart()
         let report: @Sendable (BuildEvent) -> Void = { event in
-            guard starts.mayPass(event) else { return }
             if case .stageOutput = event { while voice.isFull, !Task.isCancelled { BlockingThreads.pause() } }
             voice.add(event)
         }
@@ -70,7 +68,7 @@ extension NodeHost {
         let keys = await runner.keys(of: order.order)
         @Sendable func peers(_ producer: String? = nil) -> NodeStepPeers? {
             surroundings.claims.map {
-                NodeStepPeers(host: self, claims: $0, shipped: order, producer: producer, report: report)
+                NodeStepPeers(host: self, claims: $0, shipped: order, producer: producer, voice: voice)
             }
         }
         func cached(at producer: String? = nil) async -> StageOutcome? {
@@ -80,14 +78,14 @@ extension NodeHost {
         }
         func cachedOrMade() async -> StageOutcome {
             if let outcome = await cached() { return outcome }
-            return await make(order, report) {
+            return await make(order, voice) {
                 try await runner.execute(order.order, keys, peers: peers(), report: report)
             }
         }
         guard let claims = surroundings.claims, let want = order.want else { return await cachedOrMade() }
         do {
             return try await claims.once(want) {
-                self.noteWaiting(order.order, for: $0, report)
+                self.noteWaiting(order.order, for: $0, voice)
             } take: {
                 await cached(at: $0)
             } build: {
@@ -101,7 +99,7 @@ extension NodeHost {
     }
 
     private func make(
-        _ order: ShippedOrder, _ report: @escaping @Sendable (BuildEvent) -> Void,
+        _ order: ShippedOrder, _ voice: StageVoice,
         _ execute: @Sendable () async throws -> StageResult
     ) async -> StageOutcome {
         let title = "\(order.order.title)"
@@ -109,7 +107,7 @@ extension NodeHost {
             let memory = order.order.work.runsProgram ? surroundings.share(order.buildClass) : 0
             let result = try await admission.run(order.build, memory: memory) {
                 logger.info("stage started", metadata: ["stage": "\(title)", "build": "\(order.build)"])
-                report(.stageStarted(order.order.title))
+                voice.begin()
                 return try await execute()
             }
             guard let result else { return .refused(reason: "\(facts.name) is draining") }

@@ -19,7 +19,7 @@ struct NodeStepPeers: PeerStepCaches {
     let shipped: ShippedOrder
     /// The node that the step's home names: gossip may not have told of its result yet.
     let producer: String?
-    let report: @Sendable (BuildEvent) -> Void
+    let voice: StageVoice
 
     func results(of key: StageDigest) async -> [(node: String, result: StatedStep)] {
         let scope = host.surroundings.scope(shipped.buildClass)
@@ -41,14 +41,13 @@ struct NodeStepPeers: PeerStepCaches {
     }
 
     func bring(_ layer: LayerName?, from node: String) async -> Bool {
-        let title = shipped.order.title
         if let layer, !host.store.layers.contains(layer.diffID) {
             // From now on no other node would have it sooner: the layer alone is on its way.
-            report(.stageStarted(title))
+            voice.begin()
             let wanted = ShippedLayer(diffID: layer.diffID, blob: nil, byteCount: layer.byteCount, holders: [node])
             guard await host.bring(wanted) else { return false }
         }
-        report(.detail("\(title) was built on \(node) for another build"))
+        voice.add(.detail("\(shipped.order.title) was built on \(node) for another build"))
         return true
     }
 }

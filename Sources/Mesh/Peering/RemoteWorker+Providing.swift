@@ -44,8 +44,8 @@ extension RemoteWorker {
 
     /// Sends what neither the node nor its peers have.
     func provide(
-        _ shipment: OrderShipment, _ layers: [ShippedLayer], _ desk: NodeDesk, _ title: StageTitle,
-        _ report: @escaping @Sendable (BuildEvent) -> Void
+        _ shipment: OrderShipment, _ layers: [ShippedLayer], _ desk: NodeDesk,
+        _ report: @escaping @Sendable (BuildEvent) -> Void, willSend: () -> Void
     ) async throws {
         func lacking(_ objects: [BlobDigest]) async throws -> [BlobDigest] {
             let takers = build.claims.takers(of: objects)
@@ -53,7 +53,7 @@ extension RemoteWorker {
         }
         for part in shipment.files.parts(of: Self.queryMax) {
             try await supply(try await lacking(part), lacking) { wanted in
-                report(.stageStarted(title))
+                willSend()
                 try await send(wanted, of: shipment)
                 build.claims.note(wanted, wereSentTo: try await build.links.node(at: address).name)
             }
@@ -63,7 +63,7 @@ extension RemoteWorker {
             let open = layers.filter { wanted.contains($0.diffID) }
             return try await desk.lacking(NeedsQuery(objects: [], layers: open)).layers
         } send: { wanted in
-            report(.stageStarted(title))
+            willSend()
             // Who has one may be out of the node's reach, and not of this host's.
             let names = layers.filter { wanted.contains($0.diffID) }
                 .map { LayerName(diffID: $0.diffID, byteCount: $0.byteCount) }

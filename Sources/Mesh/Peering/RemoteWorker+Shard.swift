@@ -9,15 +9,12 @@ import Transport
 
 extension RemoteWorker {
     package func perform(
-        _ shard: [StageOrder], report tell: @escaping @Sendable (BuildEvent) -> Void,
-        made: @escaping @Sendable (Int, StageResult) -> Void
+        _ shard: [StageOrder], report: @escaping @Sendable (BuildEvent) -> Void,
+        progress tell: @escaping @Sendable (StageProgress) -> Void
     ) async throws {
-        // What is sent for an order is not sent again to another node: it counts as begun from then on.
-        let starts = FirstStart()
-        let report: @Sendable (BuildEvent) -> Void = { if starts.mayPass($0) { tell($0) } }
         do {
             let (node, desk) = try await build.links.node(at: address)
-            let progress = ShardProgress(shard, made: made) { [build] result, order in
+            let progress = ShardProgress(shard, progress: tell) { [build] result, order in
                 if let problem = build.problem(of: result, order, from: node) { throw NodeTrouble(problem) }
             }
             // Stages whose bases the node has from here.
@@ -26,7 +23,7 @@ extension RemoteWorker {
             while let open = progress.open {
                 do {
                     try requireVersion(of: open, at: node)
-                    let order = try await prepared(open, desk, tell, report)
+                    let order = try await prepared(open, desk, progress, tell, report)
                     let outcome = try await hand(order, progress, desk, report)
                     // Those before it are made by now.
                     if case .unsupplied = outcome, let next = progress.open?.first,
@@ -73,15 +70,16 @@ extension RemoteWorker {
     /// The next stages that go in one order: the first with all that its node lacked, and those that need nothing else. A
     /// stage that takes files of the project begins an order of its own: what runs before it does not wait for them.
     private func prepared(
-        _ open: [StageOrder], _ desk: NodeDesk, _ tell: @escaping @Sendable (BuildEvent) -> Void,
+        _ open: [StageOrder], _ desk: NodeDesk, _ progress: ShardProgress, _ tell: (StageProgress) -> Void,
         _ report: @escaping @Sendable (BuildEvent) -> Void
     ) async throws -> ShippedOrder {
         // Whoever was given an order can speak to its watcher: no two have one.
         let watcher = build.newName()
         let (first, shipment) = try await shipped(open[0], watcher)
-        tell(.stageSupply(open[0].title, isUnderWay: true))
-        try await provide(shipment, first.layers, desk, open[0].title, report)
-        tell(.stageSupply(open[0].title, isUnderWay: false))
+        tell(.inputTransfer(isUnderWay: true))
+        // What is sent for an order is not sent again to another node: it counts as begun from then on.
+        try await provide(shipment, first.layers, desk, report) { progress.begin(open[0].title) }
+        tell(.inputTransfer(isUnderWay: false))
         let provided = Set(first.layers.map(\.diffID))
         var following: [ShippedOrder] = []
         for order in open.dropFirst() {
@@ -110,7 +108,9 @@ extension RemoteWorker {
         _ report: @escaping @Sendable (BuildEvent) -> Void
     ) async throws -> StageOutcome {
         let part = progress.part([order] + order.following)
-        let watcher = BuildWatcher.open(order.watcher, on: build.links.system, hear: report) { result in
+        let watcher = BuildWatcher.open(order.watcher, on: build.links.system, hear: report) {
+            progress.begin($0)
+        } made: { result in
             // One that is not believed comes again with the answer, and fails there.
             try? part.take(result)
         }

@@ -176,10 +176,10 @@ private struct NotingWorker: WorkerLink {
 
     func perform(
         _ shard: [StageOrder], report: @escaping @Sendable (BuildEvent) -> Void,
-        made: @escaping @Sendable (Int, StageResult) -> Void
+        progress: @escaping @Sendable (StageProgress) -> Void
     ) async throws {
         for order in shard { note(order.holders) }
-        try await worker.perform(shard, report: report, made: made)
+        try await worker.perform(shard, report: report, progress: progress)
     }
 }
 

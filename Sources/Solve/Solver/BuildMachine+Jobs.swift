@@ -108,9 +108,11 @@ extension BuildMachine {
         let next = follower.map(begun) ?? []
         let stage = images[index.image].stages[index.number]
         images[index.image].states[index.number].result = result
-        images[index.image].states[index.number].node = nodeNames[job.node] ?? ""
+        images[index.image].states[index.number].node = result.isCached ? "" : nodeNames[job.node] ?? ""
         let report = Effect.report(
-            .stageRan(stage.title, duration: result.duration, layerByteCount: result.layer?.byteCount))
+            result.isCached
+                ? .stepRemembered(stage.title)
+                : .stageRan(stage.title, duration: result.duration, layerByteCount: result.layer?.byteCount))
         if stage.publicity == .step, let key = images[index.image].key(of: index.number) {
             // On a layer that was lost with its node something may stand already.
             if let known = layers[key], known != result.layer, known.map({ places.isUsed($0.diffID) }) ?? false {
@@ -120,7 +122,7 @@ extension BuildMachine {
             layers[key] = .some(result.layer)
         }
         images[index.image].underWay -= 1
-        measured[runKey(index)] = result.duration.wholeNanoseconds
+        if !result.isCached { measured[runKey(index)] = result.duration.wholeNanoseconds }
         if hasOtherNodes { measured[DurationKey.bytes(runKey(index))] = result.layer?.byteCount ?? 0 }
         return [report] + next + finished(job, .done) + closeIfFailed(index.image)
     }

@@ -8,6 +8,7 @@ extension BuildMachine {
     mutating func join(_ node: NodeArrival) -> [Effect] {
         let isNew = nodeNames.updateValue(node.name, forKey: node.id) == nil && node.capacity.run > 0
         homes.note(node)
+        if node.capacity.run > 0 { newestVersion = max(newestVersion, node.capacity.versions.upperBound) }
         let effects = schedule(.nodeJoined(node.id, node.capacity))
         return isNew && !node.name.isEmpty ? [.report(.detail("node \(node.name) accepts work"))] + effects : effects
     }
@@ -110,6 +111,8 @@ extension BuildMachine {
 
     /// Nanoseconds that stages wait for a node before the build gives up.
     static let workWaitMax: Int64 = 60_000_000_000
+    /// The same for a node that is new enough, where the build has seen none: one may only be slow to answer.
+    static let versionWaitMax: Int64 = 5_000_000_000
     /// Times that a layer is missed before it counts as lost.
     static let missesMax = 2
 
@@ -123,7 +126,16 @@ extension BuildMachine {
         }
         let since = idleSince ?? now
         idleSince = since
-        guard now.nanoseconds - since.nanoseconds > Self.workWaitMax else { return effects }
+        let waited = now.nanoseconds - since.nanoseconds
+        if let (vertex, version) = scheduler.unsupportedStage(of: Self.build),
+            waited > (version > newestVersion ? Self.versionWaitMax : Self.workWaitMax)
+        {
+            return effects
+                + fail(
+                    "\(title(of: vertex)) needs version \(version) of the mesh protocol, which no node that accepts work "
+                        + "supports: upgrade a node (see `weft mesh status`), or allow local builds with `work.here`")
+        }
+        guard waited > Self.workWaitMax else { return effects }
         return effects + fail("no node accepts the build's stages: see `weft mesh status`")
     }
 
@@ -159,7 +171,8 @@ extension BuildMachine {
     /// The order's layers are at the node that made a stage of them; so is what it made.
     mutating func noteLayers(of job: Job, _ index: StageIndex, _ result: StageResult) {
         guard hasOtherNodes else { return }
-        noteGround(of: index, at: job.node)
+        // A cache hit needs nothing of what it stands on.
+        if !result.isCached { noteGround(of: index, at: job.node) }
         guard let layer = result.layer else { return }
         places.add(layer.diffID, at: job.node)
         // The rest of its shard was ordered before this layer was known.

@@ -61,10 +61,11 @@ extension BuildMachine {
         }
     }
 
-    /// Nodes may have cached different layers of one step: the first that fits counts, and all that have it.
+    /// Nodes may have cached different layers of one step. Of those that fit, the one that was refreshed last counts, or
+    /// else the first; and all nodes that have it.
     private mutating func noteCached(_ key: StageKey, _ memories: [NodeMemory], _ chains: LayerChains) {
-        for memory in memories {
-            guard let step = memory.steps[key.digest], chains.fits(step) else { continue }
+        let found = memories.compactMap { memory in memory.steps[key.digest].map { (memory, $0) } }
+        for (memory, step) in found.sorted(by: { $0.1.refreshedAt > $1.1.refreshedAt }) where chains.fits(step) {
             if layers[key] == nil { layers[key] = .some(step.layer) }
             guard hasOtherNodes, let layer = step.layer, layers[key] == .some(layer) else { continue }
             places.add(layer.diffID, at: memory.node)

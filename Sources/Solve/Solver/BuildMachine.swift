@@ -56,6 +56,8 @@ package struct BuildMachine: Sendable {
     var upNext: [Job: Job] = [:]
     /// Why the latest try of a vertex came to nothing.
     var troubles: [Scheduler.StageIndex: String] = [:]
+    /// Of the mesh protocol, among the nodes that have taken work.
+    var newestVersion: UInt32 = 0
     /// Since when stages are ready and no node takes them; nil while one does.
     var idleSince: Scheduler.Moment?
     /// Times that a layer could not be had although nodes should have it.

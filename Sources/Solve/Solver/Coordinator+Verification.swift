@@ -123,8 +123,8 @@ extension MadeStage {
         let title = order.title
         do {
             let copy = Mutex<StageResult?>(nil)
-            try await node.worker.perform([order.filled(by: layers).unnamed], report: { _ in }) { _, result in
-                copy.withLock { $0 = result }
+            try await node.worker.perform([order.filled(by: layers).unnamed], report: { _ in }) { progress in
+                if case .made(_, let result) = progress { copy.withLock { $0 = result } }
             }
             let copies = StageCopies(
                 title: title, first: .init(node: self.node, nodeName: nodeName, layer: result.layer),

@@ -244,15 +244,17 @@ package actor Coordinator {
         if isVerified { for (job, order) in zip(jobs, orders) { self.orders[job] = order } }
         let (report, sender) = (world.report, sender)
         start(jobs, in: &group) { end in
-            try await node.worker.perform(orders) { event in
-                switch event {
-                case .stageSupply(_, let isUnderWay): sender.yield(.supply(jobs[0], isUnderWay: isUnderWay))
-                case .stageStarted: sender.yield(.began(jobs[0]))
-                default: break
+            try await node.worker.perform(orders, report: report) { progress in
+                switch progress {
+                case .inputTransfer(let isUnderWay): sender.yield(.supply(jobs[0], isUnderWay: isUnderWay))
+                case .began(let title):
+                    sender.yield(.began(jobs[0]))
+                    report(.stageStarted(title))
+                case .made(let number, let result):
+                    // A shard that begins with a cache hit has begun, too.
+                    if number == 0, result.isCached { sender.yield(.began(jobs[0])) }
+                    end(.ran(jobs[number], result))
                 }
-                report(event)
-            } made: { number, result in
-                end(.ran(jobs[number], result))
             }
         }
     }

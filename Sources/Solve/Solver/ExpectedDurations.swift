@@ -53,7 +53,7 @@ extension BuildMachine {
         let isChained = hasOtherNodes && stage.publicity == .step && expected <= Self.chainedMax
         return Scheduler.StageWork(
             slot: .run, expected: expected, bytes: ground(below: index).bytes, home: home(of: index),
-            chainable: isChained, movable: !stage.work.hasSecrets)
+            chainable: isChained, movable: !stage.work.hasSecrets, version: stage.protocolVersion)
     }
 
     /// Nanoseconds that a stage may take for its node to go on with it without being asked.

@@ -14,16 +14,15 @@ package actor Worker: WorkerLink {
 
     package nonisolated func perform(
         _ shard: [StageOrder], report: @escaping @Sendable (BuildEvent) -> Void,
-        made: @escaping @Sendable (Int, StageResult) -> Void
+        progress: @escaping @Sendable (StageProgress) -> Void
     ) async throws {
         var layers: [StageIndex: LayerName?] = [:]
         for (number, order) in shard.enumerated() {
             let order = order.filled(by: layers)
             if let missing = UnmadeLayer(order) { throw missing }
-            report(.stageStarted(order.title))
-            let result = try await runner.run(order, report: report)
+            let result = try await runner.run(order, report: report) { progress(.began(order.title)) }
             layers[order.stage] = .some(result.layer)
-            made(number, result)
+            progress(.made(number, result))
         }
     }
 }

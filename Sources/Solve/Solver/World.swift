@@ -83,8 +83,21 @@ package protocol StageRunner: Sendable {
     /// Layers of steps that this node remembers; a step without an entry is not known.
     func remembered(_ steps: [StageDigest]) async -> [StageDigest: RememberedStep]
     /// Blocks its thread while it works on files: never called on an actor.
-    @concurrent func run(_ order: StageOrder, report: @escaping @Sendable (BuildEvent) -> Void) async throws
-        -> StageResult
+    ///
+    /// - Parameter began: called before the work begins; never for a result that is found in a cache at once.
+    @concurrent func run(
+        _ order: StageOrder, report: @escaping @Sendable (BuildEvent) -> Void, began: @Sendable () -> Void
+    ) async throws -> StageResult
+}
+
+/// How far a worker is with a shard. The scheduler goes by it, and the log's events follow from it.
+package enum StageProgress: Sendable {
+    /// Its inputs are on their way to the node, or have arrived; then it waits for a slot.
+    case inputTransfer(isUnderWay: Bool)
+    /// No other node would have the stage sooner. At most once for each stage; a cache hit may come without it.
+    case began(StageTitle)
+    /// Once for each stage that has its result, with its number in the shard, in their order.
+    case made(Int, StageResult)
 }
 
 /// The way to a worker, in this process or on another node.
@@ -92,9 +105,9 @@ package protocol WorkerLink: Sendable {
     func remembered(_ steps: [StageDigest]) async throws -> [StageDigest: RememberedStep]
     /// Makes the stages of one shard, each on what those before it made; the first that fails ends it.
     ///
-    /// - Parameter made: called once for each stage that is made, with its number in `shard`, in their order.
+    /// - Parameter report: takes what is only shown to people; nothing is decided by it.
     func perform(
         _ shard: [StageOrder], report: @escaping @Sendable (BuildEvent) -> Void,
-        made: @escaping @Sendable (Int, StageResult) -> Void
+        progress: @escaping @Sendable (StageProgress) -> Void
     ) async throws
 }

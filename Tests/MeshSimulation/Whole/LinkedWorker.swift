@@ -29,17 +29,17 @@ struct LinkedWorker: WorkerLink {
 
     func perform(
         _ shard: [StageOrder], report: @escaping @Sendable (BuildEvent) -> Void,
-        made: @escaping @Sendable (Int, StageResult) -> Void
+        progress tell: @escaping @Sendable (StageProgress) -> Void
     ) async throws {
-        let progress = ShardProgress(shard, made: made) { _, _ in }
+        let progress = ShardProgress(shard, progress: tell) { _, _ in }
         do {
             let (node, desk) = try await client.links.node(at: address)
             while let open = progress.open {
                 project.check(open[0])
-                report(.stageSupply(open[0].title, isUnderWay: true))
+                tell(.inputTransfer(isUnderWay: true))
                 let layers = shipped(open[0])
                 try await provide(layers, node, desk)
-                report(.stageSupply(open[0].title, isUnderWay: false))
+                tell(.inputTransfer(isUnderWay: false))
                 // What else the next ones stand on has to be provided before they go.
                 let known = Set(layers)
                 let following = open.dropFirst().prefix { known.isSuperset(of: shipped($0)) }
@@ -87,7 +87,11 @@ struct LinkedWorker: WorkerLink {
                 watcher: name, buildClass: SimulatedClient.buildClass)
         }
         let part = progress.part(shipped)
-        let watcher = BuildWatcher.open(name, on: client.links.system, hear: report) { try? part.take($0) }
+        let watcher = BuildWatcher.open(name, on: client.links.system, hear: report) {
+            progress.begin($0)
+        } made: {
+            try? part.take($0)
+        }
         defer { withExtendedLifetime(watcher) {} }
         let outcomes = try await desk.perform(shipped[0].followed(by: Array(shipped.dropFirst()))).outcomes
         switch try part.take(outcomes) {

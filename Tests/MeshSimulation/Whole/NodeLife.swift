@@ -224,7 +224,7 @@ extension NodeLife {
         do {
             return try await claims.once(want) { holder in
                 world.say("\(title) waits at \(node.name) for \(holder ?? "its home")")
-                voice.add(.stageStarted(title))
+                voice.begin()
             } take: { holder in
                 try await result(of: holder, order, voice).map { .made($0) }
             } build: {
@@ -243,7 +243,7 @@ extension NodeLife {
             ? node.disk.remembered([digest])[digest]
             : await claims.remembered(digest, of: shipped.buildClass, at: holder)?.step
         guard let step, order.accepts(step) else { return nil }
-        voice.add(.stageStarted(order.title))
+        voice.begin()
         if let layer = step.layer, try await !maker.layers.bring(layer.diffID, hints: [holder]) { return nil }
         node.disk.remember(step, as: digest)
         node.mesh.world.say("\(node.name) takes \(order.title) of \(holder)")
@@ -253,7 +253,7 @@ extension NodeLife {
     private func make(_ order: ShippedOrder, _ voice: StageVoice) async -> StageOutcome {
         do {
             let result = try await admission.run(order.build) {
-                voice.add(.stageStarted(order.order.title))
+                voice.begin()
                 let start = node.mesh.starts.begin(order, at: self)
                 var isMade = false
                 defer { node.mesh.starts.end(start, isMade: isMade) }

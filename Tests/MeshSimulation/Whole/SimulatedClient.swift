@@ -149,8 +149,9 @@ private struct OwnRunner: StageRunner {
     func remembered(_ steps: [StageDigest]) async -> [StageDigest: RememberedStep] { client.disk.remembered(steps) }
 
     @concurrent func run(
-        _ order: StageOrder, report: @escaping @Sendable (BuildEvent) -> Void
+        _ order: StageOrder, report: @escaping @Sendable (BuildEvent) -> Void, began: @Sendable () -> Void
     ) async throws -> StageResult {
+        began()
         project.check(order)
         let maker = StageMaker(host: client.name, world: client.world, disk: client.disk, layers: layers)
         return try await maker.make(

@@ -2,18 +2,21 @@
 package import Distributed
 package import Reports
 package import Solver
+package import Stages
 
 package distributed actor BuildWatcher {
     package typealias ActorSystem = MeshSystem
 
     private let hear: @Sendable (BuildEvent) -> Void
+    private let began: @Sendable (StageTitle) -> Void
     private let made: @Sendable (StageResult) -> Void
 
     package init(
         actorSystem: MeshSystem, hear: @escaping @Sendable (BuildEvent) -> Void,
-        made: @escaping @Sendable (StageResult) -> Void
+        began: @escaping @Sendable (StageTitle) -> Void, made: @escaping @Sendable (StageResult) -> Void
     ) {
         self.hear = hear
+        self.began = began
         self.made = made
         self.actorSystem = actorSystem
     }
@@ -24,14 +27,20 @@ package distributed actor BuildWatcher {
     /// - Parameter made: hears of each stage of a shard that goes on with another.
     package static func open(
         _ name: String, on system: MeshSystem, hear: @escaping @Sendable (BuildEvent) -> Void,
+        began: @escaping @Sendable (StageTitle) -> Void = { _ in },
         made: @escaping @Sendable (StageResult) -> Void = { _ in }
     ) -> BuildWatcher {
-        MeshSystem.$actorName.withValue(name) { BuildWatcher(actorSystem: system, hear: hear, made: made) }
+        MeshSystem.$actorName.withValue(name) {
+            BuildWatcher(actorSystem: system, hear: hear, began: began, made: made)
+        }
     }
 
     /// The worker sends the next events when this has returned.
     package distributed func heard(_ events: StageEvents) {
-        for event in events.events { hear(event) }
+        // On the wire the beginning of a stage has its place among the lines, so that it comes before the first.
+        for event in events.events {
+            if case .stageStarted(let title) = event { began(title) } else { hear(event) }
+        }
         for result in events.made { made(result) }
     }
 }

@@ -1,6 +1,6 @@
 // How far a shard is that another node works on: what is made, and what the next stages stand on.
 package import Solver
-import Stages
+package import Stages
 import Synchronization
 
 /// Results come one by one while the node goes on, and once more with its answer: each counts once.
@@ -8,22 +8,23 @@ package final class ShardProgress: Sendable {
     private struct State {
         var layers: [StageIndex: LayerName?] = [:]
         var count = 0
+        var begun: Set<StageTitle> = []
     }
 
     private let shard: [StageOrder]
-    private let made: @Sendable (Int, StageResult) -> Void
+    private let progress: @Sendable (StageProgress) -> Void
     private let check: @Sendable (StageResult, StageOrder) throws -> Void
     private let state = Mutex(State())
 
     /// - Parameters:
-    ///   - made: hears of each stage once, in their order.
+    ///   - progress: hears once of the beginning and of the result of each stage.
     ///   - check: throws for a result that is not one of the order.
     package init(
-        _ shard: [StageOrder], made: @escaping @Sendable (Int, StageResult) -> Void,
+        _ shard: [StageOrder], progress: @escaping @Sendable (StageProgress) -> Void,
         check: @escaping @Sendable (StageResult, StageOrder) throws -> Void
     ) {
         self.shard = shard
-        self.made = made
+        self.progress = progress
         self.check = check
     }
 
@@ -31,6 +32,10 @@ package final class ShardProgress: Sendable {
     package var open: [StageOrder]? {
         let (layers, count) = state.withLock { ($0.layers, $0.count) }
         return count < shard.count ? shard[count...].map { $0.filled(by: layers) } : nil
+    }
+
+    package func begin(_ title: StageTitle) {
+        if state.withLock({ $0.begun.insert(title).inserted }) { progress(.began(title)) }
     }
 
     /// What the node is given next: the first stages of `open`, as they were sent.
@@ -45,7 +50,7 @@ package final class ShardProgress: Sendable {
             try check(result, order)
             state.count += 1
             state.layers[order.stage] = .some(result.layer)
-            made(number, result)
+            progress(.made(number, result))
         }
     }
 

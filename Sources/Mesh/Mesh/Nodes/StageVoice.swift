@@ -37,9 +37,17 @@ package final class StageVoice: Sendable {
 
     init(_ listener: Listener) { state.withLock { $0.add(listener, from: 0) } }
 
+    /// No other node would have the stage sooner. Only the first call counts.
+    package func begin() {
+        state.withLock { state in
+            guard !state.hasBegun else { return }
+            state.hasBegun = true
+            for listener in state.hearings.map(\.listener) { listener.events.add(.stageStarted(listener.title)) }
+        }
+    }
+
     package func add(_ event: BuildEvent) {
         let listeners = state.withLock { state in
-            if case .stageStarted = event { state.hasBegun = true }
             if event.isOutput { state.lines.add(event) }
             return state.hearings.map(\.listener)
         }
@@ -106,7 +114,6 @@ private struct LastLines {
 extension BuildEvent {
     fileprivate func said(of title: StageTitle) -> BuildEvent {
         switch self {
-        case .stageStarted: .stageStarted(title)
         case .stageOutput(_, let line, let isError): .stageOutput(title, line: line, isError: isError)
         default: self
         }
