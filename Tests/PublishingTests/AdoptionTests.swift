@@ -14,7 +14,7 @@ import Testing
     /// Everybody would choose it instead, since it is older.
     @Test func `takes no place of what was published since it was offered`() throws {
         let (published, adopted, chosen) = try CalmStory.tell { registry in
-            let (own, order) = (TagListing(registry.listed()), CalmStory.order("a"))
+            let (own, order) = (Set(registry.listed()), CalmStory.order("a"))
             let older = StageID(digest: order.digest, timestamp: registry.world.milliseconds - 1)
             let published = try await SimulatedBuilder(calm: "a", registry).publish(order).0.id
             let adopted = try await SimulatedBuilder(calm: "b", registry).adopt(older, beside: own)
@@ -30,7 +30,7 @@ import Testing
             let published = try await SimulatedBuilder(calm: "a", registry).publish(CalmStory.order("a")).0.id
             // Listings may lag behind.
             try await registry.world.clock.sleep(for: .seconds(10))
-            let own = TagListing(registry.listed())
+            let own = Set(registry.listed())
             let younger = StageID(digest: published.digest, timestamp: published.timestamp + 1)
             return (younger, try await SimulatedBuilder(calm: "b", registry).adopt(younger, beside: own))
         }
@@ -39,7 +39,7 @@ import Testing
 
     @Test(arguments: [1, 2]) func `gives way only to its own variant`(published: Int) throws {
         let adopted = try CalmStory.tell { registry in
-            let (own, order) = (TagListing(registry.listed()), Variant(number: 1).order("a"))
+            let (own, order) = (Set(registry.listed()), Variant(number: 1).order("a"))
             let older = StageID(digest: order.digest, timestamp: registry.world.milliseconds - 1)
             _ = try await SimulatedBuilder(calm: "a", registry).publish(Variant(number: published).order("a"))
             return try await SimulatedBuilder(calm: "b", registry).adopt(older, beside: own, for: order)
@@ -49,7 +49,7 @@ import Testing
 
     @Test func `is not taken for another variant that has its tag here`() throws {
         let adopted = try CalmStory.tell { registry in
-            let own = TagListing(registry.listed())
+            let own = Set(registry.listed())
             let taken = try await SimulatedBuilder(calm: "a", registry).publish(Variant(number: 2).order("a")).0.id
             return try await SimulatedBuilder(calm: "b", registry)
                 .adopt(taken, beside: own, for: Variant(number: 1).order("a"))
@@ -61,7 +61,7 @@ import Testing
     @Test(arguments: [true, false]) func `comes again when it was cleaned away`(isSwept: Bool) throws {
         let (id, adopted, state) = try CalmStory.tell { registry in
             let builder = SimulatedBuilder(calm: "a", registry)
-            let own = TagListing(registry.listed())
+            let own = Set(registry.listed())
             let id = StageID(digest: CalmStory.order("a").digest, timestamp: registry.world.milliseconds)
             let first = try await builder.adopt(id, beside: own)
             registry.remove(id)
@@ -78,7 +78,7 @@ import Testing
 
 extension SimulatedBuilder {
     /// Of another repo, which offered it when this one had `own`.
-    fileprivate func adopt(_ id: StageID, beside own: TagListing, for order: PublishOrder = CalmStory.order("a"))
+    fileprivate func adopt(_ id: StageID, beside own: Set<String>, for order: PublishOrder = CalmStory.order("a"))
         async throws -> StageID?
     {
         let manifest = EncodedDocument(bytes: Array("adopted \(id)".utf8), mediaType: .dockerManifest)

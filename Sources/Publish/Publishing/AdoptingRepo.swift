@@ -12,18 +12,13 @@ package protocol AdoptingRepo: RejectingRepo {
     func inspect(_ id: StageID, of other: SecondaryRepo) async throws -> PublishedStage?
 
     /// Copies the stage from `other` under the same tag. Nil when it is rejected here, or when `selection` prefers a stage
-    /// that was published since the repo had `own`.
+    /// that was published since the repo had the tags `own`.
     func adopt(
-        _ id: StageID, from other: SecondaryRepo, selection: Selection, beside own: TagListing
+        _ id: StageID, from other: SecondaryRepo, selection: Selection, beside own: Set<String>
     ) async throws -> PublishedStage?
 }
 
-/// By itself it has no secondary repos: `RepoWithSecondaries` adds them.
 extension AdoptingRepo {
-    package func secondaryTags() async throws -> [[String]] { [] }
-
-    package func adopt(_ id: StageID, from repo: Int, selection: Selection) async throws -> PublishedStage? { nil }
-
     package func rejectBroken() async throws -> Bool {
         let stages = broken.take()
         for (stage, reason) in stages { try await reject(stage, reason: reason) }

@@ -109,7 +109,7 @@ package struct LocalRepo: AdoptingRepo {
 
     /// Its layers come to this disk: a local image is whole.
     package func adopt(
-        _ id: StageID, from other: SecondaryRepo, selection: Selection, beside own: TagListing
+        _ id: StageID, from other: SecondaryRepo, selection: Selection, beside own: Set<String>
     ) async throws -> PublishedStage? {
         let image = try await other.image(of: id)
         _ = try await supply.layers(of: StageContent(root: .base(image)), report: report)

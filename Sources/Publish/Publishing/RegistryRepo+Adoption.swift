@@ -25,7 +25,7 @@ extension RegistryRepo: AdoptingRepo {
     }
 
     package func adopt(
-        _ id: StageID, from other: SecondaryRepo, selection: Selection, beside own: TagListing
+        _ id: StageID, from other: SecondaryRepo, selection: Selection, beside own: Set<String>
     ) async throws -> PublishedStage? {
         noteUnknownBuilders()
         let copied =

@@ -25,7 +25,7 @@ package final class RegistryRepo: RejectingRepo {
     /// It was said that others may publish at the same time.
     private let isWarned = Atomic(false)
     /// The images of which it was said that a stage has several variants; nil stands for copied stages.
-    private let imagesWithVariants = Mutex<Set<String?>>([])
+    let imagesWithVariants = Mutex<Set<String?>>([])
     let locks: any PublishLock
     let ledger: any Ledger
     let nonce: @Sendable () -> String
@@ -114,23 +114,6 @@ package final class RegistryRepo: RejectingRepo {
             .warning(
                 "other hosts may publish to \(name) at the same time, and this build uses local locks: pass a shared "
                     + "lock server with --synchronization, or :local if only this host publishes"))
-    }
-
-    /// werf reads no input records and takes the oldest tag of a digest. Of the last listing: a publication lists the repo
-    /// whenever the ledger or an earlier listing knows another stage of its digest.
-    func warnOfVariants(of id: StageID, parent: StageID?, title: StageTitle?) async {
-        let listed = await seen.listing?.candidates(of: id.digest, notBefore: parent?.timestamp ?? 0) ?? []
-        // A copied stage keeps its timestamp, and may become the first itself. One that is broken is no variant.
-        var search = StageSearch(Selection(), among: listed.filter { title == nil ? $0 != id : $0 < id })
-        guard let other = try? await search.next(reading: { [self] in try await inspect($0, in: 0) })?.id,
-            imagesWithVariants.withLock({ $0.insert(title?.image).inserted })
-        else { return }
-        let stage = title.map { "the stage \($0)" } ?? "a stage copied from a secondary repo"
-        report(
-            .warning(
-                "\(stage) is a second variant of its digest in \(name): \(id) beside \(other). werf takes the first "
-                    + "variant whatever it was built from, so deploy by the build report (weft build "
-                    + "--save-build-report, werf converge --use-build-report)"))
     }
 
     var images: RegistryImages { RegistryImages(client: client, repository: repository, store: store) }

@@ -15,17 +15,16 @@ import Tasks
 package final class RepoWithSecondaries: RejectingRepo {
     private let own: any AdoptingRepo
     private let others: [SecondaryRepo]
-    private let now: @Sendable () -> Int64
     private let report: @Sendable (BuildEvent) -> Void
-    private let offered = Mutex(OfferedStages())
+    /// What the own repo had when the build chose its stages.
+    private let listed = Mutex<Set<String>>([])
 
     package init(
-        _ own: any AdoptingRepo, _ others: [SecondaryRepo], now: @escaping @Sendable () -> Int64,
+        _ own: any AdoptingRepo, _ others: [SecondaryRepo],
         report: @escaping @Sendable (BuildEvent) -> Void
     ) {
         self.own = own
         self.others = others
-        self.now = now
         self.report = report
     }
 
@@ -33,13 +32,9 @@ package final class RepoWithSecondaries: RejectingRepo {
     private static let listedAtOnce = 8
 
     package func tags() async throws -> [String] {
-        async let listings = secondaryTags()
         let tags = try await own.tags()
-        let time = now()
-        let offered = OfferedStages(
-            beside: TagListing(tags, now: time), try await listings.map { TagListing($0, now: time) })
-        self.offered.withLock { $0 = offered }
-        return tags + offered.tags
+        listed.withLock { $0 = Set(tags) }
+        return tags
     }
 
     package func secondaryTags() async throws -> [[String]] {
@@ -53,11 +48,7 @@ package final class RepoWithSecondaries: RejectingRepo {
         }
     }
 
-    package func describe(_ id: StageID) async throws -> PublishedStage? {
-        guard let place = offered.withLock({ $0.place(of: id) }) else { return try await own.describe(id) }
-        guard try await inspect(id, in: place + 1) != nil else { return nil }
-        return try await adopt(id, from: place + 1, selection: Selection())
-    }
+    package func describe(_ id: StageID) async throws -> PublishedStage? { try await own.describe(id) }
 
     package func inspect(_ id: StageID, in repo: Int) async throws -> PublishedStage? {
         guard repo > 0 else { return try await own.inspect(id, in: 0) }
@@ -66,7 +57,7 @@ package final class RepoWithSecondaries: RejectingRepo {
     }
 
     package func adopt(_ id: StageID, from repo: Int, selection: Selection) async throws -> PublishedStage? {
-        let (other, listed) = (others[repo - 1], offered.withLock { $0.own })
+        let (other, listed) = (others[repo - 1], listed.withLock { $0 })
         let stage = try await unlessUnusable(id, of: other) {
             try await own.adopt(id, from: other, selection: selection, beside: listed)
         }
@@ -91,12 +82,6 @@ package final class RepoWithSecondaries: RejectingRepo {
         case is RegistryError, is ImageError, is UnusableStage, is StoreError, is LayerError: true
         default: false
         }
-    }
-
-    /// The image of a stage that only a secondary repo has; nil for others. For those who look and copy nothing.
-    package func offeredImage(_ id: StageID) async throws -> BaseImage? {
-        guard let place = offered.withLock({ $0.place(of: id) }) else { return nil }
-        return try await others[place].image(of: id)
     }
 
     package func publish(_ order: PublishOrder) async throws -> PublishOutcome { try await own.publish(order) }

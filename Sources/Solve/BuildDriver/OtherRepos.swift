@@ -78,6 +78,6 @@ struct OtherRepos {
         let local: [SecondaryRepo] = parts.isLocal ? [] : [.local(LocalImages(store: parts.store, project: project))]
         let others = local + secondaries.map { SecondaryRepo($0, client: parts.client, store: parts.store) }
         guard !others.isEmpty else { return repo }
-        return RepoWithSecondaries(repo, others, now: NodeParts.now, report: parts.report)
+        return RepoWithSecondaries(repo, others, report: parts.report)
     }
 }

@@ -48,9 +48,6 @@ package struct TagListing: Sendable {
             .map { StageID(digest: digest, timestamp: $0) }
     }
 
-    /// Digests of which a stage was published, or was until it was rejected.
-    var digests: some Sequence<StageDigest> { published.keys }
-
     package func isRejected(_ id: StageID) -> Bool { rejected[id.digest]?.contains(id.timestamp) ?? false }
 
     /// The greatest timestamp ever given for `digest`, rejected ones included; nil when there is none.

@@ -1,7 +1,9 @@
-// Stages of secondary repos: the merged listing leads to the choice that werf makes by asking one repo after the other.
+// Stages of secondary repos: their candidates lead to the choice that werf makes by asking one repo after the other.
 import Digests
-import Solver
+import Stages
 import Testing
+
+@testable import Solver
 
 @Suite struct `Stages of secondary repos` {
     private static let a = String(repeating: "a", count: 56)
@@ -9,15 +11,15 @@ import Testing
 
     private static func tag(_ digest: String, _ number: Int) -> String { "\(digest)-\(1_700_000_000_000 + number)" }
 
-    @Test func `are offered where the repo has none that could be chosen`() throws {
+    @Test func `count in the first repo that has them, unless the own one rejected them`() throws {
         let own = TagListing([Self.tag(Self.a, 5), Self.tag(Self.b, 7), Self.tag(Self.b, 7) + "-rejected"])
         let first = TagListing([Self.tag(Self.a, 4), Self.tag(Self.a, 6), Self.tag(Self.b, 7), "latest"])
         let second = TagListing([Self.tag(Self.a, 6), Self.tag(Self.b, 3), Self.tag(Self.b, 9)])
-        let offered = OfferedStages(beside: own, [first, second])
-        #expect(offered.tags.sorted() == [Self.tag(Self.a, 6), Self.tag(Self.b, 3), Self.tag(Self.b, 9)])
-        #expect(offered.place(of: try #require(StageID(tag: Self.tag(Self.a, 6)))) == 0)
-        #expect(offered.place(of: try #require(StageID(tag: Self.tag(Self.b, 9)))) == 1)
-        #expect(offered.place(of: try #require(StageID(tag: Self.tag(Self.a, 5)))) == nil)
+        let repos = RepoKnowledge(listings: [own, first, second])
+        let found = try [Self.a, Self.b].map { digest in
+            repos.candidates(of: try #require(StageDigest(digest))).map { [$0.repo, Int($0.id.timestamp % 10)] }
+        }
+        #expect(found == [[[0, 5], [1, 4], [1, 6]], [[2, 3], [2, 9]]])
     }
 
     /// Repos with random stages of one digest, rejected ones among them; each possible parent.
@@ -31,16 +33,18 @@ import Testing
                     return choices.below(4) == 0 ? [tag, tag + "-rejected"] : [tag]
                 }
             }
-            let offered = OfferedStages(
-                beside: TagListing(repos[0]), repos.dropFirst().map { TagListing($0) })
-            let merged = TagListing(repos[0] + offered.tags)
+            let candidates = RepoKnowledge(listings: repos.map { TagListing($0) }).candidates(of: digest).map {
+                Candidate(id: $0.id, repo: $0.repo, state: .read(labels: [:]))
+            }
             for parent in 1_700_000_000_000..<1_700_000_000_009 {
                 let expected = repos.lazy.compactMap { tags in
                     // What was rejected here is not taken from elsewhere either.
                     let rejected = repos[0].filter { $0.hasSuffix("-rejected") }
                     return TagListing(tags + rejected).candidates(of: digest, notBefore: Int64(parent)).first
                 }.first
-                #expect(merged.candidates(of: digest, notBefore: Int64(parent)).first == expected, "\(repos) \(parent)")
+                let rule = Selection(parent: StageID(digest: StageDigest(of: []), timestamp: Int64(parent)))
+                let choice = rule.choose(among: candidates) { _ in nil }
+                #expect(choice == expected.map { .stage($0) } ?? .none, "\(repos) \(parent)")
             }
         }
     }
