@@ -118,7 +118,9 @@ let modules: [Target] = [
     module("CommandSupport", in: .base, uses: [.system]),
     module(
         "MeshAccess", in: .mesh,
-        uses: ["Authority", "CommandSupport", "Ledgers", "Mesh", "Peering", "Settings", "TLS", .logging, .system]),
+        uses: [
+            "Authority", "CommandSupport", "Ledgers", "Linux", "Mesh", "Peering", "Settings", "TLS", .logging, .system,
+        ]),
     module(
         "BuildDriver", in: .solve,
         uses: [

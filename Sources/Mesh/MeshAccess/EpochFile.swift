@@ -1,6 +1,7 @@
 // The epoch of the ledger that a host knows, as a file.
 import FoundationEssentials
 import Ledgers
+import Linux
 package import SystemPackage
 
 /// The epoch that this host knows: a ledger of another one is refused (Publishing.md).
@@ -25,6 +26,6 @@ package struct EpochFile {
         try FileManager.default.createDirectory(
             atPath: path.removingLastComponent().string, withIntermediateDirectories: true,
             attributes: [.posixPermissions: 0o700])
-        try Data((epoch + "\n").utf8).write(to: URL(fileURLWithPath: path.string), options: .atomic)
+        try AtomicFile.write(Array((epoch + "\n").utf8), to: path, mode: 0o644, durability: .content)
     }
 }

@@ -3,6 +3,7 @@ import BlobStore
 import CommandSupport
 import Digests
 import FoundationEssentials
+import Linux
 package import Solver
 import Stages
 package import SystemPackage
@@ -123,7 +124,8 @@ package struct BuildMemory {
     package func write(_ digests: [String: String]) throws {
         let lines = digests.filter { !$0.key.contains("\n") }.sorted { $0.key < $1.key }
             .map { "\($0.value) \($0.key)\n" }
-        try Data(lines.joined().utf8).write(to: digestsURL, options: .atomic)
+        try AtomicFile.write(
+            Array(lines.joined().utf8), to: FilePath(digestsURL.path), mode: 0o644, durability: .content)
     }
 
     /// Replaces what was known in one move; nothing is written when it says nothing new.
@@ -135,6 +137,6 @@ package struct BuildMemory {
         guard data.count <= Self.fileBytesMax else {
             throw UsageError("inputs of \(memory.image) are too large: \(data.count) bytes, limit \(Self.fileBytesMax)")
         }
-        try data.write(to: URL(fileURLWithPath: path(memory.image).string), options: .atomic)
+        try AtomicFile.write(Array(data), to: path(memory.image), mode: 0o644, durability: .content)
     }
 }

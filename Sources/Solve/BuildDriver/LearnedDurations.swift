@@ -1,5 +1,6 @@
 // How long a project's stages took, kept beside the blobs from build to build: the scheduler asks what is slow.
 import FoundationEssentials
+import Linux
 import Reports
 import Scheduling
 import Solver
@@ -41,7 +42,7 @@ struct LearnedDurations {
         do {
             try FileManager.default.createDirectory(
                 atPath: folder.string, withIntermediateDirectories: true, attributes: [.posixPermissions: 0o700])
-            try Data(book.encode()).write(to: URL(fileURLWithPath: file.string), options: .atomic)
+            try AtomicFile.write(book.encode(), to: file, mode: 0o644, durability: .content)
         } catch { report(.detail("cannot save the stage durations: \(error)")) }
     }
 }

@@ -2,6 +2,7 @@
 import Digests
 import FoundationEssentials
 import Ledgers
+import Linux
 import Registry
 import SystemPackage
 
@@ -46,8 +47,8 @@ struct SweepTimes {
     }
 
     func note(_ last: StageID?, of repo: RepoID) throws {
-        let file = URL(fileURLWithPath: folder.appending(repo.text).string)
-        try Data((last?.description ?? "").utf8).write(to: file, options: .atomic)
+        let bytes = Array((last?.description ?? "").utf8)
+        try AtomicFile.write(bytes, to: folder.appending(repo.text), mode: 0o644, durability: .content)
     }
 
     /// Looks at the records of `repo` page by page, from where the last look ended.

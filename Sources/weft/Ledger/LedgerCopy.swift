@@ -1,11 +1,9 @@
 // A ledger as a file: the questions that bring it back, and the SHA-256 of all before it.
 import CommandSupport
 import Digests
-import Glibc
+import Linux
 import Mesh
 import SystemPackage
-
-// Safety: C strings live for one call.
 
 /// ```
 /// weft-ledger-1                the form
@@ -29,29 +27,20 @@ enum LedgerCopy {
 
 /// Written beside its place, synced, and moved there: a reader finds the old copy or the new one.
 struct LedgerCopyWriter: ~Copyable {
-    private let path: FilePath
-    private let draft: FilePath
-    private let file: FileDescriptor
+    private let file: AtomicFile
     private var hasher = Hasher(.sha256)
     private(set) var byteCount: Int64 = 0
 
-    private init(_ path: FilePath, _ draft: FilePath, _ file: FileDescriptor) {
-        (self.path, self.draft, self.file) = (path, draft, file)
-    }
+    private init(_ file: AtomicFile) { self.file = file }
 
     static func begin(_ path: FilePath) throws -> LedgerCopyWriter {
-        let name = path.lastComponent?.string ?? "copy"
-        let draft = path.removingLastComponent().appending(".\(name).\(getpid()).new")
-        let file = try FileDescriptor.open(
-            draft, .writeOnly, options: [.create, .truncate, .closeOnExec, .noFollow],
-            permissions: [.ownerReadWrite])
-        var writer = LedgerCopyWriter(path, draft, file)
+        var writer = LedgerCopyWriter(try AtomicFile(path, durability: .content))
         try writer.append(LedgerCopy.heading)
         return writer
     }
 
     private mutating func append(_ bytes: [UInt8]) throws {
-        _ = try file.writeAll(bytes)
+        try file.append(bytes)
         hasher.update(bytes)
         byteCount += Int64(bytes.count)
     }
@@ -68,15 +57,8 @@ struct LedgerCopyWriter: ~Copyable {
 
     mutating func finish() throws {
         try append(Self.length(0))
-        _ = try file.writeAll(BlobDigest(finishing: &hasher).rawBytes)
-        guard fsync(file.rawValue) == 0 else { throw Errno(rawValue: errno) }
-        guard unsafe rename(draft.string, path.string) == 0 else { throw Errno(rawValue: errno) }
-    }
-
-    deinit {
-        try? file.close()
-        // Gone when it was moved to its place.
-        _ = unsafe unlink(draft.string)
+        try file.append(BlobDigest(finishing: &hasher).rawBytes)
+        try file.commit()
     }
 }
 
