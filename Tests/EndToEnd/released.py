@@ -215,7 +215,8 @@ class Upgrade:
 
     def place_by_version(self, older, newer):
         """With a cacheVersion, a RUN is work for any node, and a linked COPY needs version 2 of the protocol."""
-        project = self.world.project({'Dockerfile': f'FROM {self.base}\nRUN date > /date\nCOPY --link werf.yaml /\n'}, folder='new')
+        dockerfile = f'FROM {self.base}\nRUN date > /date\nCOPY --link werf.yaml /\n'
+        project = self.world.project({'Dockerfile': dockerfile}, folder='new')
 
         def prepare(version, nodes, here):
             project.write({'werf.yaml': werf(image('app', cacheVersion=version))})
