@@ -173,7 +173,8 @@ package struct BuildSession {
         let clock = ContinuousClock()
         let start = clock.now
         let world = Coordinator.World(
-            frontend: try parts.source(opened, reading.table), repo: backend.repo, nodes: backend.nodes,
+            frontend: try parts.source(opened, reading.table, isDryRun: mode.isPlan), repo: backend.repo,
+            nodes: backend.nodes,
             report: parts.report, now: { Scheduler.Moment(nanoseconds: start.duration(to: clock.now).nanoseconds) },
             deliver: { [supply = backend.supply] in try await deliver($0, supply) })
         return Coordinator(request, world: world, isVerified: backend.isVerified)

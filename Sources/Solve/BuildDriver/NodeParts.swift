@@ -233,9 +233,12 @@ package struct NodeParts {
     }
 
     /// Everything that reads the project for a build of `images`.
-    package func source(_ opened: OpenedProject, _ table: ImageTable) throws -> ProjectSource {
-        let bases = BaseImages(
-            registry: client, own: try ownStages(opened.project), platform: Self.platform)
+    package func source(_ opened: OpenedProject, _ table: ImageTable, isDryRun: Bool = false) throws -> ProjectSource {
+        var own: any OwnStages = try ownStages(opened.project)
+        if isDryRun {
+            own = PlannedStages(own, named: repoName(opened.project), others.secondaries(of: opened.project.name, self))
+        }
+        let bases = BaseImages(registry: client, own: own, platform: Self.platform)
         let publisher = PublisherInfo(
             project: opened.project.name, builder: "weft-" + Program.version, commit: opened.commit,
             repo: repoName(opened.project))

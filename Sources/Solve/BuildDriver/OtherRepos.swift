@@ -73,10 +73,15 @@ struct OtherRepos {
         return configuration
     }
 
-    /// `repo`, with the stages of the secondary repos. As in werf, `:local` is the first of them.
-    func beside(_ repo: any AdoptingRepo, of project: String, _ parts: NodeParts) -> any RejectingRepo {
+    /// As in werf, `:local` is the first of them.
+    func secondaries(of project: String, _ parts: NodeParts) -> [SecondaryRepo] {
         let local: [SecondaryRepo] = parts.isLocal ? [] : [.local(LocalImages(store: parts.store, project: project))]
-        let others = local + secondaries.map { SecondaryRepo($0, client: parts.client, store: parts.store) }
+        return local + secondaries.map { SecondaryRepo($0, client: parts.client, store: parts.store) }
+    }
+
+    /// `repo`, with the stages of the secondary repos.
+    func beside(_ repo: any AdoptingRepo, of project: String, _ parts: NodeParts) -> any RejectingRepo {
+        let others = secondaries(of: project, parts)
         guard !others.isEmpty else { return repo }
         return RepoWithSecondaries(repo, others, report: parts.report)
     }
