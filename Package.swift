@@ -14,17 +14,18 @@ let modules: [Target] = [
     .target(name: "CCurl", path: "Sources/Base/CCurl"),
 
     // Values: what a build is. No clock, disk, network, actor or lock.
+    module("GoCompat", in: .base),
     module("Digests", in: .content, uses: ["CKeccak", "COpenSSL"]),
     module("Images", in: .content, uses: ["Digests"]),
-    module("Dockerfiles", in: .frontend),
-    module("Templates", in: .frontend),
+    module("Dockerfiles", in: .frontend, uses: ["GoCompat"]),
+    module("Templates", in: .frontend, uses: ["GoCompat"]),
     module("YAML", in: .base, uses: ["CYAML"]),
     module("Wire", in: .base),
-    module("Projects", in: .frontend, uses: ["Images", "Templates", "YAML"]),
-    module("Stages", in: .solve, uses: ["Digests", "Images"]),
+    module("Projects", in: .frontend, uses: ["GoCompat", "Images", "Templates", "YAML"]),
+    module("Stages", in: .solve, uses: ["Digests", "GoCompat", "Images"]),
     module("DockerfileStages", in: .frontend, uses: ["Digests", "Dockerfiles", "Images", "Projects", "Stages"]),
     module("Reports", in: .solve, uses: ["Digests", "Stages"]),
-    module("Settings", in: .mesh, uses: ["YAML"]),
+    module("Settings", in: .mesh, uses: ["GoCompat", "YAML"]),
     module("HTTPMessages", in: .network, uses: [.httpTypes]),
 
     // Machines: decisions, as `step(event) -> [effect]`.
@@ -46,11 +47,11 @@ let modules: [Target] = [
 
     // World: disks, processes and sockets.
     module("Linux", in: .base, uses: ["CLinux", .system]),
-    module("FileTrees", in: .content, uses: ["CLinux", "Digests", "Linux", .system]),
-    module("Git", in: .content, uses: ["FileTrees", "Linux", .system]),
-    module("Layers", in: .content, uses: ["CArchive", "CISAL", "CLinux", "Digests", "Linux", .system]),
+    module("FileTrees", in: .content, uses: ["CLinux", "Digests", "GoCompat", "Linux", .system]),
+    module("Git", in: .content, uses: ["FileTrees", "GoCompat", "Linux", .system]),
+    module("Layers", in: .content, uses: ["CArchive", "CISAL", "CLinux", "Digests", "GoCompat", "Linux", .system]),
     module("BlobStore", in: .content, uses: ["CLinux", "Cleaning", "Digests", "Layers", "Linux", .system]),
-    module("Sandbox", in: .execute, uses: ["CLinux", "Digests", "Linux", .system]),
+    module("Sandbox", in: .execute, uses: ["CLinux", "Digests", "GoCompat", "Linux", .system]),
     module("TLS", in: .network, uses: ["COpenSSL"]),
     module("HTTPClient", in: .network, uses: ["CCurl", "HTTPMessages", "Linux", "TLS", .httpTypes]),
     module(
@@ -73,13 +74,15 @@ let modules: [Target] = [
     module(
         "DockerfileFrontend", in: .frontend,
         uses: [
-            "Digests", "DockerfileStages", "Dockerfiles", "Fetching", "FileTrees", "Git", "Images", "Projects",
+            "Digests", "DockerfileStages", "Dockerfiles", "Fetching", "FileTrees", "Git", "GoCompat", "Images",
+            "Projects",
             "Reports", "Solver", "Stages", "Tasks", .system,
         ]),
     module(
         "Executor", in: .execute,
         uses: [
-            "BlobStore", "Digests", "DockerfileStages", "Dockerfiles", "Fetching", "Images", "Layers", "Linux", "Mesh",
+            "BlobStore", "Digests", "DockerfileStages", "Dockerfiles", "Fetching", "GoCompat", "Images", "Layers",
+            "Linux", "Mesh",
             "Registry", "Reports", "Sandbox", "Solver", "Stages", "Tasks", .system,
         ]),
     module(
@@ -105,7 +108,8 @@ let modules: [Target] = [
         "Peering", in: .mesh,
         uses: [
             "Authority", "Availability", "BlobStore", "Digests", "DockerfileFrontend", "Executor", "Fetching",
-            "FileTrees", "Git", "HTTPMessages", "Images", "Ledgers", "Linux", "Membership", "Mesh", "Registry",
+            "FileTrees", "Git", "GoCompat", "HTTPMessages", "Images", "Ledgers", "Linux", "Membership", "Mesh",
+            "Registry",
             "RegistryServer", "Reports", "Scheduling", "Settings", "Solver", "Stages", "TLS", "Tasks", "Transport",
             .httpTypes, .logging, .system,
         ]),
@@ -125,7 +129,8 @@ let modules: [Target] = [
         "BuildDriver", in: .solve,
         uses: [
             "BlobStore", "CommandSupport", "Digests", "DockerfileFrontend", "DockerfileStages", "Executor", "Fetching",
-            "FileTrees", "Git", "Images", "Ledgers", "Linux", "Locks", "Mesh", "MeshAccess", "Peering", "Projects",
+            "FileTrees", "Git", "GoCompat", "Images", "Ledgers", "Linux", "Locks", "Mesh", "MeshAccess", "Peering",
+            "Projects",
             "Publishing", "Registry", "Reports", "Sandbox", "Scheduling", "Settings", "Solver", "Stages", "TLS",
             "Tasks", .logging, .system,
         ]),
@@ -145,13 +150,14 @@ let modules: [Target] = [
 
     // Tests, a folder per module. All of `tests(of:)` may import TestSupport.
     .target(name: "TestSupport", path: "Tests/TestSupport", swiftSettings: .house),
+    tests(of: "GoCompat"),
     tests(of: "Digests", with: ["CKeccak", "COpenSSL"]),
     tests(of: "Images", with: ["Digests"]),
-    tests(of: "Dockerfiles", inputs: true),
+    tests(of: "Dockerfiles", with: ["GoCompat"], inputs: true),
     tests(of: "Templates", inputs: true),
     tests(of: "YAML"),
     tests(of: "Wire"),
-    tests(of: "Projects", with: ["Images"], inputs: true),
+    tests(of: "Projects", with: ["GoCompat", "Images"], inputs: true),
     tests(of: "Reports", with: ["Digests", "Stages"], inputs: true),
     tests(of: "DockerfileStages", with: ["Digests", "Dockerfiles", "Images", "Projects", "Stages"]),
     tests(of: "Stages", with: ["Digests"]),
@@ -184,11 +190,11 @@ let modules: [Target] = [
             "Scheduling", "Stages",
         ]),
     tests(of: "Linux", with: ["CLinux", .system]),
-    tests(of: "FileTrees", with: ["Digests", .system]),
-    tests(of: "Git", with: ["FileTrees", .system]),
+    tests(of: "FileTrees", with: ["Digests", "GoCompat", .system]),
+    tests(of: "Git", with: ["FileTrees", "GoCompat", .system]),
     tests(of: "Layers", with: ["CISAL", "CLinux", "Digests", "Linux", .system], inputs: true),
     tests(of: "BlobStore", with: ["CLinux", "Cleaning", "Digests", "Layers", "Linux", .system]),
-    tests(of: "Sandbox", with: ["CLinux", "Digests", "Layers", "Linux", .system]),
+    tests(of: "Sandbox", with: ["CLinux", "Digests", "GoCompat", "Layers", "Linux", .system]),
     tests(of: "HTTPClient", with: ["LinkTesting", "TLS", .httpTypes], inputs: true),
     tests(
         of: "Registry",
@@ -258,7 +264,8 @@ let modules: [Target] = [
     .target(
         name: "FuzzTargets",
         dependencies: [
-            "Availability", "BlobStore", "Digests", "DockerfileStages", "Dockerfiles", "HTTP2", "HTTPMessages",
+            "Availability", "BlobStore", "Digests", "DockerfileStages", "Dockerfiles", "GoCompat", "HTTP2",
+            "HTTPMessages",
             "Images", "Layers", "LinkTesting", "Linux", "Membership", "Mesh", "MeshSimulation", "Projects",
             "RegistryServer", "Reports", "Settings", "Solver", "Stages", "TLS", "Templates", .httpTypes, .system,
         ],

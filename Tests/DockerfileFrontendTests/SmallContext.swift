@@ -1,5 +1,4 @@
 // A few files and links as a context on disk, and what instructions make of it.
-import Dockerfiles
 import Glibc
 import Linux
 import Testing
@@ -67,12 +66,7 @@ enum Use: CaseIterable {
         defer { try? Kernel.removeTree(FileName(target)) }
         let source = CopySource(root: root, origin: .context, patterns: patterns)
         var request = CopyRequest(sources: [source], destination: "/to/")
-        if self == .copyWithParents {
-            request.parents = { pattern in
-                let patterns = try IgnorePatterns(flags: [pattern])
-                return { patterns.matches($0) }
-            }
-        }
+        request.keepsParents = self == .copyWithParents
         do { try FileCopier.copy(request, into: RootDirectory(path: target)) } catch { return ["fails"] }
         return try Self.listing(of: target)
     }

@@ -1,4 +1,5 @@
 // Inputs made to hurt: each has to end soon, with an error or a right answer.
+import GoCompat
 import TestSupport
 import Testing
 
@@ -70,26 +71,8 @@ import Testing
         #expect(failure("FROM a\n" + chain) == "D:2:9: chaining ONBUILD via `ONBUILD ONBUILD` isn't allowed")
     }
 
-    @Test(arguments: [
-        String(repeating: "a*", count: 60) + "b", String(repeating: "**/", count: 60) + "b",
-        String(repeating: "*", count: 121) + "b", String(repeating: "[a-z]*", count: 60) + "B",
-    ])
-    func `a path pattern never backtracks`(pattern: String) throws {
-        let path = String(repeating: "aaaaaaaaaa/", count: 40) + "aaaa"
-        #expect(try !IgnorePatterns([pattern]).matches(path))
-        #expect(try !GoGlob(pattern).matches(String(repeating: "a", count: 4_000)))
-    }
-
-    @Test func `a long path pattern is refused`() {
-        let pattern = String(repeating: "*a", count: DockerfileLimits.globBytesMax)
-        #expect(throws: GlobError.self) { try GoGlob(pattern) }
-        #expect(throws: GlobError.self) { try IgnorePatterns([pattern]) }
+    @Test func `an ignore file with too many patterns is refused`() {
         let many = String(repeating: "a\n", count: DockerfileLimits.ignorePatternsMax + 1)
         #expect(throws: DockerfileError.self) { try IgnorePatterns.parse(Array(many.utf8), name: "I") }
-    }
-
-    @Test func `alternatives don't multiply`() throws {
-        let pattern = String(repeating: "{a,aa}", count: 500) + "b/x"
-        #expect(try !IgnorePatterns([pattern]).shouldGoThrough(directory: String(repeating: "a", count: 800)))
     }
 }

@@ -1,4 +1,4 @@
-// Damaged Dockerfiles and random patterns: no crash, errors with a place, and matchers that agree with a plain one.
+// Damaged Dockerfiles: no crash, and errors with a place.
 import Testing
 
 @testable import Dockerfiles
@@ -89,47 +89,5 @@ private func expandBothWays(_ located: LocatedInstruction, _ escape: EscapeToken
         let inputs = try savedInputs()
         #expect(inputs.count >= 8)
         for input in inputs { check(input.bytes, name: input.name) }
-    }
-}
-
-@Suite struct `Random patterns` {
-    private func text(_ alphabet: String, _ length: Int, _ random: inout SeededGenerator) -> String {
-        String((0..<length).compactMap { _ in alphabet.randomElement(using: &random) })
-    }
-
-    /// Backtracking, and right: only for short inputs.
-    private func plainMatch(_ pattern: Substring, _ path: Substring) -> Bool {
-        guard let first = pattern.first else { return path.isEmpty }
-        if first == "*" {
-            if plainMatch(pattern.dropFirst(), path) { return true }
-            return path.first.map { $0 != "/" && plainMatch(pattern, path.dropFirst()) } ?? false
-        }
-        guard let character = path.first, first == "?" ? character != "/" : character == first else { return false }
-        return plainMatch(pattern.dropFirst(), path.dropFirst())
-    }
-
-    @Test func `match like a plain matcher`() throws {
-        var random = SeededGenerator(state: 1)
-        let padding = String(repeating: "p", count: 70)
-        for _ in 0..<3_000 {
-            let pattern = text("aab*?/", Int.random(in: 0...8, using: &random), &random)
-            let path = text("aab/", Int.random(in: 0...10, using: &random), &random)
-            let expected = plainMatch(pattern[...], path[...])
-            #expect(try GoGlob(pattern).matches(path) == expected, "\(pattern) \(path)")
-            // More nodes than a word has bits: the other way to run the automaton.
-            #expect(try GoGlob(padding + pattern).matches(padding + path) == expected, "\(pattern) \(path)")
-        }
-    }
-
-    @Test func `ignore what lies in an ignored directory`() throws {
-        var random = SeededGenerator(state: 2)
-        for _ in 0..<3_000 {
-            let pattern = text("ab*?/[]\\!", Int.random(in: 1...8, using: &random), &random)
-            guard let patterns = try? IgnorePatterns([pattern]), !patterns.hasExceptions else { continue }
-            let path = "a" + text("ab/", Int.random(in: 1...8, using: &random), &random)
-            if patterns.matches(path) { #expect(patterns.matches(path + "/x"), "\(pattern) \(path)") }
-            _ = patterns.shouldGoThrough(directory: path)
-            _ = patterns.matchesOnlyEqualDepth(path)
-        }
     }
 }

@@ -1,6 +1,7 @@
 // Added files with an index: the same checksums as without one, whatever was remembered.
 import Foundation
 import Glibc
+import GoCompat
 import SystemPackage
 import Testing
 

@@ -1,6 +1,7 @@
 // Files and folders that change while they are hashed: a hash of what once was there, or a clear error.
 import Foundation
 import Glibc
+import GoCompat
 import Synchronization
 import SystemPackage
 import Testing

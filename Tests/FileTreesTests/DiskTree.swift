@@ -1,5 +1,6 @@
 // The tree of a folder on disk with the ids that git would give it: what tests of trees start from.
 import Digests
+import GoCompat
 import SystemPackage
 
 @testable import FileTrees

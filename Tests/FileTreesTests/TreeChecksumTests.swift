@@ -1,5 +1,6 @@
 // The ls-tree checksum: what is taken whole, what is taken by file, in which order. Values from Python's hashlib.
 import FileTrees
+import GoCompat
 import SystemPackage
 import Testing
 
@@ -43,8 +44,8 @@ import Testing
 
     @Test func `an ignore file with an exception makes the walk enter the ignored folder`() throws {
         let ignore = IgnoreFile(
-            isIgnored: { $0 == "b" || $0.hasPrefix("b/") && $0 != "b/c/deep.txt" },
-            shouldGoThrough: { ["", "b", "b/c"].contains($0) })
+            isIgnored: { (GoPath.text($0) + "/").hasPrefix("b/") && GoPath.text($0) != "b/c/deep.txt" },
+            shouldGoThrough: { ["", "b", "b/c"].contains(GoPath.text($0)) })
         #expect(
             try TreeChecksum.lsTree(tree, matcher: ignore)
                 == "ea56b7576f11fe50b15f12d8fd0a27ae3f08369f2ad095c320578b2038efd997")

@@ -1,5 +1,6 @@
 // Hashing trees on disk: the same as sha256sum and as contexts, on any number of threads, whatever the tree holds.
 import Foundation
+import GoCompat
 import SystemPackage
 import TestSupport
 import Testing

@@ -1,6 +1,6 @@
 // Ignore files and globs: the first line is a path, the rest are patterns, whose cleaned form must decide alike.
 import Dockerfiles
-import Projects
+import GoCompat
 
 func checkIgnorePatterns(_ bytes: [UInt8]) throws(BrokenProperty) {
     let first = bytes.prefix { $0 != UInt8(ascii: "\n") }
@@ -56,7 +56,7 @@ private func checkGlobs(_ text: String, _ path: String) throws(BrokenProperty) {
         try require(GoGlob.isPattern(text) || isMatch == isEqual, "\(text) is no pattern, and matches \(path) so")
         try require((try? GoGlob(text)) == glob, "read twice, it is another pattern: \(text)")
     }
-    guard let pattern = PathPattern(text) else { return }
+    guard let pattern = try? DoublestarPattern(text) else { return }
     let isPlain = !text.unicodeScalars.contains { "*?[]{}\\".unicodeScalars.contains($0) }
     try require(!isPlain || pattern.matches(text), "\(text) is no pattern, and does not match itself")
     _ = pattern.matches(path)

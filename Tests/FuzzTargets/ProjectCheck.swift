@@ -1,4 +1,5 @@
 // werf.yaml and werf-giterminism.yaml: read to the same project each time; and YAML that templates write and read.
+import GoCompat
 import Images
 import Projects
 
@@ -67,7 +68,7 @@ private struct FilesInMemory: ProjectFiles {
     func isDirectory(_ path: String) -> Bool { contents.keys.contains { $0.hasPrefix(path + "/") } }
 
     func glob(_ pattern: String) -> [String] {
-        guard let glob = PathPattern(pattern) else { return [] }
+        guard let glob = try? DoublestarPattern(pattern) else { return [] }
         return contents.keys.filter(glob.matches).sorted()
     }
 

@@ -2,6 +2,7 @@
 import FileTrees
 import Foundation
 import Glibc
+import GoCompat
 import Synchronization
 import SystemPackage
 import TestSupport

@@ -1,6 +1,7 @@
 // Trees and files of commits: many, odd, hostile, and those of submodules. Checksums from Python's hashlib.
 import FileTrees
 import Foundation
+import GoCompat
 import SystemPackage
 import TestSupport
 import Testing

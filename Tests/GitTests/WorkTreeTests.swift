@@ -1,6 +1,7 @@
 // What is uncommitted, and the development mode's commit.
 import FileTrees
 import Foundation
+import GoCompat
 import SystemPackage
 import TestSupport
 import Testing

@@ -9,6 +9,7 @@ import Testing
     ]
 
     static let values: Set = [
+        "GoCompat",
         "Digests", "Images", "Dockerfiles", "Templates", "Projects", "Stages", "DockerfileStages", "Reports",
         "Settings", "Wire", "YAML",
     ]

@@ -1,5 +1,5 @@
 // werf-giterminism.yaml: what it allows, and its mistakes.
-import Projects
+@testable import Projects
 import Testing
 
 @Suite struct `The giterminism file` {
@@ -114,28 +114,12 @@ import Testing
     }
 }
 
-@Suite struct `Path patterns` {
+@Suite struct `Globs of the configuration` {
     @Test(arguments: [
-        ("*", "a", true), ("*", "a/b", false), ("**", "a/b/c", true), ("**/c", "c", true), ("**/c", "a/b/c", true),
-        ("a/**/c", "a/c", true), ("a/**/c", "a/x/y/c", true), ("a/**/c", "b/c", false), ("a/**", "a", true),
-        ("a?c", "abc", true), ("a?c", "a/c", false), ("[^a]b", "cb", true), ("[!a]b", "ab", false), ("\\*", "*", true),
-        ("\\*", "a", false), ("{a,b/c}d", "b/cd", true), ("{a,{b,c}}", "c", true), ("x{,y}", "x", true),
-        ("a*b*c", "aXbYbZc", true),
-        ("a**b", "axxb", true), ("a**b", "a/b", false), ("[a-c]", "b", true), ("[a-c]", "d", false),
-        ("/a/*", "/a/b", true),
+        ("a", "a/b/c", true), ("a/*", "a", true), ("a*/**", "a", true), ("./a//b", "a/b", true), ("/a/*", "/a/b", true),
+        ("a}", "a}", true), ("{a,b/c}", "b/c/d", true), ("a", "ab", false), ("*.yaml", "a/b.yaml", false),
     ])
-    func `match by doublestar's rules`(_ pattern: String, _ path: String, _ expected: Bool) throws {
-        #expect(try #require(PathPattern(pattern)).matches(path) == expected)
-    }
-
-    @Test(arguments: ["[a", "{a", "a\\", "[", "[]", "[a-]", "{a,{b}"])
-    func `that are malformed are refused`(_ pattern: String) {
-        #expect(PathPattern(pattern) == nil)
-    }
-
-    @Test func `neither backtrack nor expand without end`() throws {
-        let stars = try #require(PathPattern(String(repeating: "**/a*a*a*/", count: 30) + "b"))
-        #expect(!stars.matches(String(repeating: "aaaaaaaaaaaaaaaaaaaa/", count: 200) + "c"))
-        #expect(PathPattern(String(repeating: "{a,b}", count: 40)) == nil)
+    func `stand for all below what they name`(glob: String, path: String, isMatch: Bool) throws {
+        #expect(try #require(PathGlob(glob)).matches(path) == isMatch)
     }
 }

@@ -1,4 +1,5 @@
 // A project that lives in a dictionary; and short ways to read it.
+import GoCompat
 import Images
 import Projects
 
@@ -25,7 +26,7 @@ struct MemoryFiles: ProjectFiles {
     func isDirectory(_ path: String) -> Bool { contents.keys.contains { $0.hasPrefix(path + "/") } }
 
     func glob(_ pattern: String) -> [String] {
-        guard let glob = PathPattern(pattern) else { return [] }
+        guard let glob = try? DoublestarPattern(pattern) else { return [] }
         return contents.keys.filter(glob.matches).sorted()
     }
 

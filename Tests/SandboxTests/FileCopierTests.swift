@@ -2,6 +2,7 @@
 // BuildKit's.
 import CLinux
 import Glibc
+import GoCompat
 import Linux
 import SystemPackage
 import TestSupport
@@ -42,20 +43,6 @@ struct CopyWorld {
     func expectCanary(_ location: SourceLocation = #_sourceLocation) throws {
         #expect(try world.tree("outside") == ["canary"], sourceLocation: location)
         #expect(try world.read("outside/canary") == "untouched", sourceLocation: location)
-    }
-}
-
-/// `--parents` takes all there is.
-let everything: CopyRequest.Parents = { _ in { _ in true } }
-
-/// `--parents` with the few patterns that tests here need: parts without `**/`, which stands for any folders.
-let globs: CopyRequest.Parents = { pattern in
-    let anywhere = pattern.hasPrefix("**/")
-    let parts = try pattern.split(separator: "/").filter { $0 != "**" && $0 != "." }.map { try PathPattern($0) }
-    return { path in
-        let names = path.split(separator: "/").map(String.init)
-        let tail = anywhere ? Array(names.suffix(parts.count)) : names
-        return tail.count >= parts.count && zip(parts, tail).allSatisfy { $0.matches($1) }
     }
 }
 
@@ -254,14 +241,14 @@ let globs: CopyRequest.Parents = { pattern in
         (["d*/./x"], ["x"]), (["dir/./*nothing"], []),
     ]) func `with parents keeps the path below the pivot`(_ sources: [String], _ made: [String]) throws {
         let copy = try context()
-        try copy.copy(sources, to: "/p/") { $0.parents = globs }
+        try copy.copy(sources, to: "/p/") { $0.keepsParents = true }
         #expect(try copy.world.tree("dst/p") == made)
     }
 
     @Test(arguments: ["missing", "dir/./missing", "missing/./x", "a/./x"])
     func `with parents misses what is not there`(_ source: String) throws {
         let copy = try context()
-        #expect(throws: (any Error).self) { try copy.copy([source], to: "/p/") { $0.parents = globs } }
+        #expect(throws: (any Error).self) { try copy.copy([source], to: "/p/") { $0.keepsParents = true } }
     }
 
     @Test func `makes directories as mkdir does, with the permissions of --chmod`() throws {
@@ -278,17 +265,25 @@ let globs: CopyRequest.Parents = { pattern in
         #expect(try copy.world.status("dst/sticky/a")?.permissions == 0o1770)
     }
 
+    @Test(arguments: [false, true]) func `refuses a malformed pattern`(keepsParents: Bool) throws {
+        let copy = try context()
+        let error = #expect(throws: SandboxError.self) {
+            try copy.copy(["dir/a["], to: "/d/") { $0.keepsParents = keepsParents }
+        }
+        #expect(error?.description.contains("a bracket is not closed") == true)
+    }
+
     @Test func `leaves out what is excluded`() throws {
         let copy = try context()
-        let text = CopyRequest.Exclusion(hasExceptions: false) { $0.hasSuffix(".txt") || $0 == "deep" }
-        try copy.copy(["dir", "*.txt", "a"], to: "/d/") { $0.exclusion = text }
+        let text = try IgnorePatterns(flags: ["**/*.txt", "deep"])
+        try copy.copy(["dir", "*.txt", "a"], to: "/d/") { $0.excludes = text }
         // A file that is a source itself is not excluded by its name.
         #expect(try copy.world.tree("dst/d") == ["a", "b.txt", "c.txt", "x"])
-        let all = CopyRequest.Exclusion(hasExceptions: true) { $0 != "deep/z" }
-        try copy.copy(["dir"], to: "/e/") { $0.exclusion = all }
+        let all = try IgnorePatterns(flags: ["*", "!deep/z"])
+        try copy.copy(["dir"], to: "/e/") { $0.excludes = all }
         #expect(try copy.world.tree("dst/e") == ["deep/", "deep/z"])
-        let everything = CopyRequest.Exclusion(hasExceptions: false) { _ in true }
-        try copy.copy(["dir"], to: "/f/") { $0.exclusion = everything }
+        let everything = try IgnorePatterns(flags: ["*"])
+        try copy.copy(["dir"], to: "/f/") { $0.excludes = everything }
         #expect(try copy.world.tree("dst/f") == [])
     }
 

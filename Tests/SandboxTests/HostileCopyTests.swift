@@ -32,7 +32,9 @@ import Testing
         try copy.world.link("src/link", to: copy.world.path + "/outside")
         try copy.world.link("src/folder", to: "../outside")
         _ = try? copy.copy([source], to: "/got/")
-        _ = try? copy.copy([source], to: "/got/") { $0.parents = everything }
+        for pattern in [source, source + "/./**"] {
+            _ = try? copy.copy([pattern], to: "/got/") { $0.keepsParents = true }
+        }
         #expect(try copy.made().allSatisfy { !$0.hasSuffix("canary") })
         try copy.expectCanary()
     }

@@ -1,41 +1,8 @@
-// The parts that need no container: patterns, modes, users, JSON, logs, the filter.
+// The parts that need no container: modes, users, JSON, logs, the filter.
 import Linux
 import Testing
 
 @testable import Sandbox
-
-@Suite struct `Source patterns` {
-    // Go: filepath.Match's own table, without what crosses a slash.
-    @Test(arguments: [
-        ("abc", "abc", true), ("*", "abc", true), ("*c", "abc", true), ("a*", "a", true), ("a*", "abc", true),
-        ("a*b*c*d*e*", "axbxcxdxe", true), ("a*b?c*x", "abxbbxdbxebxczzx", true),
-        ("a*b?c*x", "abxbbxdbxebxczzy", false),
-        ("ab[c]", "abc", true), ("ab[b-d]", "abc", true), ("ab[e-g]", "abc", false), ("ab[^c]", "abc", false),
-        ("ab[^e-g]", "abc", true), ("a\\*b", "a*b", true), ("a\\*b", "ab", false), ("a?b", "a☺b", true),
-        ("a[^a]b", "a☺b", true), ("a???b", "a☺b", false), ("[a-ζ]*", "α", true), ("*[a-ζ]", "A", false),
-        ("[\\]a]", "]", true), ("[\\-]", "-", true), ("[x\\-]", "x", true), ("[x\\-]", "z", false), ("*x", "xxx", true),
-        ("", "", true), ("", "a", false),
-    ]) func `match as Go's`(_ pattern: String, _ name: String, _ matches: Bool) throws {
-        #expect(try PathPattern(pattern).matches(name) == matches)
-    }
-
-    @Test(arguments: ["[]a]", "[-]", "[x-]", "[-x]", "[a-b-c]", "[", "[^", "[^bc", "a[", "\\", "[z-a]"])
-    func `that make no sense are errors`(_ pattern: String) {
-        #expect(throws: SandboxError.self) { try PathPattern(pattern) }
-    }
-
-    @Test func `of many stars stay fast`() throws {
-        let pattern = try PathPattern(String(repeating: "*a", count: 500) + "b")
-        #expect(!pattern.matches(String(repeating: "a", count: 5000)))
-    }
-
-    @Test(arguments: [
-        ("a/b/c", ["a"], true), ("a/b/c", ["a", "b"], true), ("a/b/c", ["b"], false), ("a/b/c", ["a", "x"], false),
-        ("a/*/c", ["a", "x", "y"], true), ("*/c", ["x"], true), ("a\\*/c", ["x"], true), ("./a", ["x"], true),
-    ]) func `of trees know where nothing can match`(_ pattern: String, _ names: [String], _ mayMatch: Bool) throws {
-        #expect(try TreePattern(pattern) { _ in { _ in false } }.mayMatch(below: names) == mayMatch)
-    }
-}
 
 @Suite struct `File modes` {
     @Test(arguments: [

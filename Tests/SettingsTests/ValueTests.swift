@@ -71,6 +71,7 @@ import Testing
         ("a/**/b", "a/x/y/b", true), ("a/**/b", "a/x/y", false), ("team-*/api", "team-1/api", true),
         ("team-*/api", "team-/api", true), ("*a*b", "xaxxb", true), ("*a*b", "xaxxbc", false), ("shop", "shop", true),
         ("shop", "shop/api", false), ("localhost:5000/shop/*", "localhost:5000/shop/api", true), ("**/**", "a", true),
+        ("shop*/**", "shop", true), ("shop/**/**", "shop", true), ("shop/**/*", "shop", false),
     ])
     func `matches`(pattern: String, repo: String, isMatch: Bool) {
         #expect(RepoPattern(pattern)?.matches(repo) == isMatch)

@@ -1,5 +1,6 @@
 // werf's checksum of added files, made anew only when a file of the list is another one than before.
 import Digests
+import GoCompat
 import SystemPackage
 
 extension AddedFiles {

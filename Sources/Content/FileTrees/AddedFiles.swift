@@ -1,4 +1,5 @@
 // contextAddFiles: files of the project folder that are not committed and yet belong to a build context.
+import GoCompat
 package import SystemPackage
 
 package struct AddedFiles: Sendable {

@@ -1,5 +1,6 @@
 // A small index on disk from git's blob ids to SHA-256, so that an unchanged blob is never read again.
 import Digests
+import GoCompat
 import Synchronization
 package import SystemPackage
 

@@ -1,5 +1,6 @@
 // Go's directory hash (golang.org/x/mod/sumdb/dirhash, "h1:") over files of a context, without extracting it.
 import Digests
+import GoCompat
 
 /// Checksums of the sources of staged COPY, ADD and bind mounts.
 package struct ContextChecksum<Contents: FileContents>: Sendable {

@@ -1,4 +1,5 @@
 // All files of a build context by name, links resolved inside it: what globs and directory hashes look at.
+import GoCompat
 
 /// Folders exist by the files they hold. Later additions replace earlier ones.
 package struct ContextFiles: Sendable {

@@ -1,4 +1,5 @@
 // Globs over the files of a context, as Go's filepath.Glob with `**` as any number of folders.
+import GoCompat
 
 extension ContextFiles {
     /// Paths that `glob` matches, sorted; the context itself is `.`. Folders reached through links count, `**` follows none.
@@ -6,11 +7,12 @@ extension ContextFiles {
         let elements = GoPath.clean([GoPath.slash] + PathBytes(glob.utf8)).split(separator: GoPath.slash)
         var found: Set<PathBytes> = [[]]
         for element in elements {
-            let pattern = try GoElementPattern(PathBytes(element))
+            let pattern: GoGlob
+            do { pattern = try GoGlob(GoPath.text(element)) } catch { throw .badPattern(error.pattern, error.reason) }
             var next: Set<PathBytes> = []
             for path in found {
                 guard let node = node(at: path, isLinkFollowed: true) else { continue }
-                if pattern.isAnyFolders {
+                if element.elementsEqual("**".utf8) {
                     collectFolders(node, path, into: &next)
                 } else if let children = children(of: node) {
                     for name in children.keys where pattern.matches(name) { next.insert(joined(path, name)) }
@@ -31,26 +33,4 @@ extension ContextFiles {
     func joined(_ path: PathBytes, _ name: PathBytes) -> PathBytes {
         path.isEmpty || path == [UInt8(ascii: ".")] ? name : path + [GoPath.slash] + name
     }
-}
-
-/// One element of a Go glob: like doublestar's, without alternatives, and only `^` negates a class.
-private struct GoElementPattern {
-    let isAnyFolders: Bool
-    private let pattern: DoublestarPattern
-
-    init(_ element: PathBytes) throws(FileTreeError) {
-        isAnyFolders = element == Array("**".utf8)
-        var translated: PathBytes = []
-        var isEscaped = false
-        for (index, byte) in element.enumerated() {
-            let isBrace = byte == UInt8(ascii: "{") || byte == UInt8(ascii: "}")
-            let isClassMark = byte == UInt8(ascii: "!") && index > 0 && element[index - 1] == UInt8(ascii: "[")
-            if !isEscaped, isBrace || isClassMark { translated.append(UInt8(ascii: "\\")) }
-            isEscaped = !isEscaped && byte == UInt8(ascii: "\\")
-            translated.append(byte)
-        }
-        pattern = try DoublestarPattern(translated)
-    }
-
-    func matches(_ name: PathBytes) -> Bool { pattern.matches(name) }
 }

@@ -1,5 +1,6 @@
 // The bytes of one open file, piece by piece, and the check that it did not change its size meanwhile.
 import Digests
+import GoCompat
 import SystemPackage
 
 // Safety: the buffer is an array of this call; the pieces handed out are spans of it.

@@ -1,5 +1,6 @@
 // A folder on disk, held open: everything below is reached relative to it, so that nothing outside is ever touched.
 import Glibc
+import GoCompat
 import Linux
 package import SystemPackage
 

@@ -1,4 +1,5 @@
 // The files of a tree that a matcher selects, one by one.
+import GoCompat
 
 extension FileTree {
     /// Files and links below `scope` that `matcher` matches, in git's order, submodules entered.

@@ -1,4 +1,5 @@
 // A tree of files as git sees it: names, modes, object ids, in a few flat arrays.
+import GoCompat
 
 /// What stands at a name in a tree.
 package enum FileKind: UInt8, Sendable {

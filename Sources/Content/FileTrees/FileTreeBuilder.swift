@@ -1,4 +1,5 @@
 // Puts a FileTree together from git's tree objects, in any order.
+import GoCompat
 
 /// Reserve the root, then define each reserved directory once; `finish` when nothing is left to define.
 package struct FileTreeBuilder {

@@ -4,7 +4,6 @@ package import SystemPackage
 package enum FileTreeError: Error, Equatable, CustomStringConvertible {
     /// A pattern that cannot be understood: the pattern, and why.
     case badPattern(String, String)
-    case tooManyAlternatives(String, limit: Int)
     case tooManyFiles(limit: Int)
     case tooManyNames(bytesMax: Int)
     case tooDeep(path: String, limit: Int)
@@ -29,8 +28,6 @@ package enum FileTreeError: Error, Equatable, CustomStringConvertible {
         switch self {
         case .badPattern(let pattern, let reason):
             "the pattern \"\(pattern)\" is not valid: \(reason). Escape literal special characters with a backslash."
-        case .tooManyAlternatives(let pattern, let limit):
-            "the pattern \"\(pattern)\" expands to more than \(limit) alternatives. Write several shorter patterns."
         case .tooManyFiles(let limit):
             "the tree contains more than \(limit) files. Check that this is the intended build context."
         case .tooManyNames(let bytesMax):

@@ -1,5 +1,6 @@
 // Reads the entries of one open folder, many with each system call, without a stat for any whose kind is told.
 import Glibc
+import GoCompat
 import Linux
 import SystemPackage
 

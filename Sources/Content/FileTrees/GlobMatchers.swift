@@ -1,4 +1,5 @@
 // Include and exclude globs as path matchers, down to the question whether a directory is taken whole.
+import GoCompat
 
 /// A glob in the three forms that a path is tried against, and element by element for the way down.
 struct CompiledGlob: Sendable {
@@ -22,12 +23,12 @@ struct CompiledGlob: Sendable {
         var forms: [PathBytes] = []
         for form in [formatted, trimmed, everythingInside] where !forms.contains(form) { forms.append(form) }
         var compiled: [DoublestarPattern] = []
-        for form in forms { compiled.append(try DoublestarPattern(form)) }
+        for form in forms { compiled.append(try Self.compile(form)) }
         var elements: [Element] = []
         for (index, part) in parts.enumerated() {
             elements.append(
                 Element(
-                    pattern: try DoublestarPattern(part),
+                    pattern: try Self.compile(part),
                     holdsDoublestar: zip(part, part.dropFirst()).contains { $0 == star && $1 == star },
                     isUniversalFromHere: Self.trimmed(Array(parts[index...])).isEmpty))
         }
@@ -36,12 +37,16 @@ struct CompiledGlob: Sendable {
         isUniversal = trimmed.isEmpty
     }
 
+    private static func compile(_ pattern: PathBytes) throws(FileTreeError) -> DoublestarPattern {
+        do { return try DoublestarPattern(pattern) } catch { throw .badPattern(error.pattern, error.reason) }
+    }
+
     private static let doublestar = [star, star]
 
     /// The glob without its trailing elements that are only stars.
     private static func trimmed(_ parts: [PathBytes]) -> PathBytes {
         let kept = parts.lastIndex { part in part.contains { $0 != star } }
-        return kept.map { GoPath.joined(parts[...$0]) } ?? []
+        return kept.map { GoPath.joined(Array(parts[...$0])) } ?? []
     }
 
     func matches(_ path: PathBytes) -> Bool { forms.contains { $0.matches(path) } }

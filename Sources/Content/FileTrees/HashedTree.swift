@@ -1,4 +1,5 @@
 // A tree on disk whose files were hashed: its files in the order of their paths, and Go's hash of it all.
+import GoCompat
 
 package struct HashedTree: Sendable {
     private let top: WalkedFolder

@@ -1,4 +1,8 @@
 // Which paths of a tree count: the matchers that werf combines (Digests.md#tree-checksum).
+import GoCompat
+
+/// Bytes of a path; Linux names need not be UTF-8.
+package typealias PathBytes = [UInt8]
 
 /// Paths are formatted: relative to the tree's root, cleaned, the root is empty.
 package protocol PathMatcher: Sendable {
@@ -69,18 +73,18 @@ package struct BasePath: PathMatcher {
 
 /// An ignore file, by two functions of whoever understands it.
 package struct IgnoreFile: PathMatcher {
-    private let isIgnored: @Sendable (String) -> Bool
-    private let goThrough: @Sendable (String) -> Bool
+    private let isIgnored: @Sendable (PathBytes) -> Bool
+    private let goThrough: @Sendable (PathBytes) -> Bool
 
     /// `isIgnored`: the patterns exclude the path. `shouldGoThrough`: some pattern may decide differently inside the
-    /// directory. Both get formatted paths as text; bytes that are not UTF-8 come as U+FFFD.
+    /// directory. Both get formatted paths.
     package init(
-        isIgnored: @escaping @Sendable (String) -> Bool, shouldGoThrough: @escaping @Sendable (String) -> Bool
+        isIgnored: @escaping @Sendable (PathBytes) -> Bool, shouldGoThrough: @escaping @Sendable (PathBytes) -> Bool
     ) {
         self.isIgnored = isIgnored
         goThrough = shouldGoThrough
     }
 
-    package func isMatched(_ path: PathBytes) -> Bool { !isIgnored(GoPath.text(path)) }
-    package func shouldGoThrough(_ path: PathBytes) -> Bool { goThrough(GoPath.text(path)) }
+    package func isMatched(_ path: PathBytes) -> Bool { !isIgnored(path) }
+    package func shouldGoThrough(_ path: PathBytes) -> Bool { goThrough(path) }
 }

@@ -1,6 +1,7 @@
 // Trees of commits that were read before: a tree that git would hand over object by object is one small file here.
 import Digests
 import Glibc
+import GoCompat
 import Linux
 package import SystemPackage
 

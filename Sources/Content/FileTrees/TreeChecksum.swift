@@ -1,5 +1,6 @@
 // werf's checksum of the part of a tree that a matcher selects (Digests.md#tree-checksum).
 import Digests
+import GoCompat
 
 package enum TreeChecksum {
     /// SHA-256 (lower-case hex) over the object ids of what `matcher` selects below `scope`, ordered by path; empty text
@@ -32,7 +33,7 @@ package enum TreeChecksum {
 
     /// A source as a path relative to the context: `/` is all of it.
     private static func normalized(source: String) -> String {
-        let cleaned = GoPath.clean(source.utf8)
+        let cleaned = GoPath.clean(PathBytes(source.utf8))
         if cleaned == [GoPath.slash] { return "." }
         return GoPath.text(cleaned.first == GoPath.slash ? cleaned.dropFirst() : cleaned[...])
     }

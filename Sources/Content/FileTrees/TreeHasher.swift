@@ -1,5 +1,6 @@
 // Hashes files and trees on disk, on several threads, with or without an index of what was hashed before.
 import Glibc
+import GoCompat
 import Linux
 import Synchronization
 package import SystemPackage

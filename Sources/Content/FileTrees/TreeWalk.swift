@@ -1,5 +1,6 @@
 // Walks a folder on several threads: lists it, looks at its files, and hashes those that are wanted.
 import Glibc
+import GoCompat
 import Linux
 import Synchronization
 

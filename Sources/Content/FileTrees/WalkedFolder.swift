@@ -1,4 +1,5 @@
 // A folder as a walk found it: all names in one array of bytes, what is known of each entry in another.
+import GoCompat
 
 /// An entry of a walked folder.
 struct WalkedEntry {

@@ -1,5 +1,6 @@
 // Files as git writes them into a work tree, where that is not what the commit holds: git-lfs, git-crypt, `ident`.
 import FileTrees
+import GoCompat
 import Linux
 import Synchronization
 import SystemPackage

@@ -1,5 +1,6 @@
 // The files of one commit, those of checked-out submodules included: the tree, and the bytes.
 package import FileTrees
+import GoCompat
 import SystemPackage
 
 /// The tree is read whole at once: level by level, one `cat-file --batch` conversation, each tree object once.

@@ -1,5 +1,6 @@
 // The files of a project under werf's giterminism: from the commit, with the exceptions that the configuration allows.
 import FileTrees
+import GoCompat
 import Synchronization
 import SystemPackage
 

@@ -1,6 +1,7 @@
 // Writes files of a tree to disk as a Dockerfile's build context: only inside the given folder, always the same modes.
 package import FileTrees
 import Glibc
+import GoCompat
 import Linux
 package import SystemPackage
 

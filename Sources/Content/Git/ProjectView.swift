@@ -1,5 +1,6 @@
 // The two places that a project's file can be read from, behind one shape: the commit, and the disk.
 import FileTrees
+import GoCompat
 import SystemPackage
 
 /// What stands at a path, no link followed.

@@ -1,5 +1,6 @@
 // Finds the files that a matcher selects, through links to folders, under the names by which they were reached.
 import FileTrees
+import GoCompat
 
 struct ProjectWalk<Matcher: PathMatcher> {
     let view: any ProjectView

@@ -1,7 +1,7 @@
 // COPY and ADD: files from a context, a stage, the Dockerfile itself or the web.
 import BlobStore
-import Dockerfiles
 import Fetching
+import GoCompat
 import Layers
 import Reports
 import Sandbox
@@ -40,16 +40,8 @@ extension NodeRunner {
         var request = CopyRequest(sources: sources, destination: work.destination + (slash ? "/" : ""))
         request.owner = work.owner
         request.mode = work.mode
-        if work.keepsParents {
-            request.parents = { pattern in
-                let patterns = try IgnorePatterns(flags: [PathText.relative(pattern)])
-                return { patterns.matches($0) }
-            }
-        }
-        if !work.excludes.isEmpty {
-            let patterns = try IgnorePatterns(flags: work.excludes)
-            request.exclusion = CopyRequest.Exclusion(hasExceptions: patterns.hasExceptions) { patterns.matches($0) }
-        }
+        request.keepsParents = work.keepsParents
+        request.excludes = try IgnorePatterns(flags: work.excludes)
         return request
     }
 

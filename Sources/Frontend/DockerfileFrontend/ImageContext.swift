@@ -6,6 +6,7 @@ import Fetching
 import FileTrees
 import Git
 import Glibc
+import GoCompat
 import Images
 import Projects
 import Stages

@@ -2,6 +2,7 @@
 import Dockerfiles
 package import Fetching
 package import FileTrees
+import GoCompat
 package import Projects
 import Stages
 import Synchronization

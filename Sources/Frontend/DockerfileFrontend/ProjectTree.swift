@@ -1,6 +1,7 @@
 // The files that a build takes its contexts from: those of a commit, in the loose mode too.
 package import FileTrees
 package import Git
+import GoCompat
 package import SystemPackage
 
 package struct ProjectTree: Sendable {

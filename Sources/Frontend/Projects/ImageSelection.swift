@@ -1,4 +1,5 @@
 // Which images a command line asks for, what they need, and in which sets they stand.
+import GoCompat
 
 package struct ImageSelection: Sendable, Equatable {
     /// Images that the patterns name, in the order of the file.
@@ -91,8 +92,8 @@ extension Project {
         }
     }
 
-    private static func glob(_ pattern: String) throws(ConfigError) -> ShellPattern {
-        guard let glob = ShellPattern(pattern) else { throw error("the pattern \"\(pattern)\" is malformed.") }
+    private static func glob(_ pattern: String) throws(ConfigError) -> GoGlob {
+        guard let glob = try? GoGlob(pattern) else { throw error("the pattern \"\(pattern)\" is malformed.") }
         return glob
     }
 

@@ -12,7 +12,7 @@ package protocol ProjectFiles: Sendable {
     /// True for a file that stands on the disk or in the commit, whether it may be read or not.
     func isAnywhere(_ path: String) throws -> Bool
     func isDirectory(_ path: String) throws -> Bool
-    /// Files, not folders, that match a doublestar pattern; sorted. `PathPattern` does the matching.
+    /// Files, not folders, that match a doublestar pattern; sorted.
     func glob(_ pattern: String) throws -> [String]
     /// All files under a folder, at any depth, as paths from the project's root; sorted. Empty when there is none.
     func list(under folder: String) throws -> [String]

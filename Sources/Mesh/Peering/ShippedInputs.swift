@@ -4,6 +4,7 @@ import Digests
 package import Fetching
 import FileTrees
 import Git
+import GoCompat
 package import Mesh
 package import Stages
 package import SystemPackage

@@ -2,6 +2,7 @@
 import CommandSupport
 import FileTrees
 import FoundationEssentials
+import GoCompat
 
 struct ProjectPath {
     /// Absolute, without links.
@@ -21,7 +22,7 @@ struct ProjectPath {
     }
 
     private func inWorkTree(_ path: String) -> PathBytes? {
-        let place = GoPath.formatted(GoPath.relative(GoPath.clean(path.utf8), to: GoPath.clean(workTree.utf8)))
+        let place = GoPath.formatted(GoPath.relative(GoPath.clean(Array(path.utf8)), to: GoPath.clean(Array(workTree.utf8))))
         return place == Array("..".utf8) || place.starts(with: "../".utf8) ? nil : place
     }
 

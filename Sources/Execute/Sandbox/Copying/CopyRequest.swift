@@ -1,4 +1,5 @@
 // What COPY and ADD ask for, and what came of it.
+package import GoCompat
 package import Linux
 package import SystemPackage
 
@@ -15,7 +16,7 @@ package struct CopySource: Sendable {
     package var root: RootDirectory
     package var origin: Origin
     /// Paths below `root`, with or without a leading slash; `*`, `?` and `[]` as in Go's filepath.Match. With
-    /// `parents`, `/./` marks what is not part of the parents, and what is behind it has a syntax of its own.
+    /// `keepsParents` they are read as `ParentsPattern`.
     package var patterns: [String]
     /// False where the patterns are plain paths, whatever they hold.
     package var hasWildcards = true
@@ -41,19 +42,6 @@ package struct CopyRequest: Sendable {
         static let mode: UInt32 = 0o644
     }
 
-    /// `--exclude`. Paths are relative to the copied directory; a file that is a source itself, even by a wildcard, is
-    /// copied in any case, as BuildKit does.
-    package struct Exclusion: Sendable {
-        package var excludes: @Sendable (String) -> Bool
-        /// True when something below an excluded directory may be wanted again (`!` patterns).
-        package var hasExceptions: Bool
-
-        package init(hasExceptions: Bool, excludes: @escaping @Sendable (String) -> Bool) {
-            self.excludes = excludes
-            self.hasExceptions = hasExceptions
-        }
-    }
-
     /// Unpacks local archives of ADD.
     package struct Unpacking: Sendable {
         package var isArchive: @Sendable (_ file: FileDescriptor) throws -> Bool
@@ -72,10 +60,6 @@ package struct CopyRequest: Sendable {
         }
     }
 
-    /// `--parents`: reads what is behind the pivot of a source, and gives what says whether a path, or one above it,
-    /// matches.
-    package typealias Parents = @Sendable (_ pattern: String) throws -> @Sendable (_ path: String) -> Bool
-
     package var sources: [CopySource]
     package var inlineFiles: [InlineFile] = []
     /// Absolute path in the image. A final `/` means that it is a directory, whatever exists there.
@@ -84,8 +68,11 @@ package struct CopyRequest: Sendable {
     package var owner: String?
     /// `--chmod`: octal or symbolic.
     package var mode: String?
-    package var exclusion: Exclusion?
-    package var parents: Parents?
+    /// `--exclude`. Paths are relative to the copied directory; a file that is a source itself, even by a wildcard, is
+    /// copied in any case, as BuildKit does.
+    package var excludes = IgnorePatterns()
+    /// `--parents`.
+    package var keepsParents = false
     package var unpacking: Unpacking?
     /// False makes a wildcard that matches nothing an error. BuildKit copies nothing then, silently.
     package var allowsEmptyWildcard = true

@@ -1,5 +1,6 @@
 // COPY and ADD without a container: files go straight from a context or another root into a mounted root.
 import Glibc
+import GoCompat
 import Linux
 import SystemPackage
 
@@ -21,8 +22,8 @@ package struct FileCopier {
         for source in request.sources {
             copier.writer.origin = source.origin
             for pattern in source.patterns {
-                if let parents = request.parents {
-                    try copier.copyWithParents(pattern, parents, from: source.root)
+                if request.keepsParents {
+                    try copier.copyWithParents(pattern, from: source.root)
                 } else if source.hasWildcards {
                     try copier.copy(pattern, from: source.root)
                 } else {
@@ -98,12 +99,12 @@ package struct FileCopier {
 
     /// A directory's content goes into the destination, which keeps its own owner and mode.
     private mutating func copyDirectory(_ source: RootDirectory.Location) throws {
-        let exclusion = request.exclusion
+        let excludes = request.excludes
         let modified = try self.modified(source)
         let target = try destinationDirectory(modified: modified)
-        try copyTree(from: source.deepest, to: target) { path, _ in
-            guard let exclusion, exclusion.excludes(path) else { return .take }
-            return exclusion.hasExceptions ? .look : .skip
+        try copyTree(from: source.deepest, to: target) { path in
+            guard excludes.matches(path) else { return .take }
+            return excludes.hasExceptions ? .look : .skip
         }
         try finish(target, modified: modified)
     }
@@ -136,33 +137,25 @@ package struct FileCopier {
 
     /// `--parents`: the path below the pivot `/./`, or below the root, is made in the destination as it is. What is before
     /// the pivot and no directory is a source like any other.
-    private mutating func copyWithParents(
-        _ pattern: String, _ parents: CopyRequest.Parents, from root: RootDirectory
-    ) throws {
-        var base = ""
-        var rest = pattern[...]
-        if let pivot = pattern.firstRange(of: "/./") {
-            base = String(pattern[..<pivot.lowerBound])
-            rest = pattern[pivot.upperBound...]
-        }
-        let wanted = try TreePattern(String(rest), parents)
-        let isPlain = !PathPattern.hasWildcard(pattern)
-        for match in try SourceGlob.expand(base, in: root) {
+    private mutating func copyWithParents(_ pattern: String, from root: RootDirectory) throws {
+        let wanted = try SandboxError.checking { () throws(GlobError) in try ParentsPattern(pattern) }
+        let isPlain = !GoGlob.hasWildcard(pattern)
+        for match in try SourceGlob.expand(wanted.head, in: root) {
             writer.links = [:]
             let source = try root.locate(match)
-            if isPlain, try !root.locate(try FileName(match.text + "/" + rest), followLast: false).exists {
+            if isPlain, try !root.locate(try FileName(match.text + "/" + wanted.rest), followLast: false).exists {
                 throw SandboxError.missing("\"\(pattern)\" not found: no such file or directory in the source")
             }
             guard source.isDirectory else {
                 try copy(match, from: root)
                 continue
             }
-            let exclusion = request.exclusion
+            let excludes = request.excludes
             let modified = try self.modified(source)
             let target = try destinationDirectory(modified: modified)
-            try copyTree(from: source.deepest, to: target) { path, names in
-                if let exclusion, exclusion.excludes(path) { return exclusion.hasExceptions ? .look : .skip }
-                return wanted.matches(path) ? .take : wanted.mayMatch(below: names) ? .look : .skip
+            try copyTree(from: source.deepest, to: target) { path in
+                if excludes.matches(path) { return excludes.hasExceptions ? .look : .skip }
+                return wanted.matches(path) ? .take : wanted.mayMatch(below: path) ? .look : .skip
             }
             try finish(target, modified: modified)
         }
@@ -203,9 +196,9 @@ extension FileCopier {
         case skip
     }
 
-    /// Copies what lies in `source`. `choose` gets a path relative to the first call's source, whole and in parts.
+    /// Copies what lies in `source`. `choose` gets a path relative to the first call's source.
     private mutating func copyTree(
-        from source: Handle, to target: CopyTarget, names: [String] = [], _ choose: (String, [String]) -> Choice
+        from source: Handle, to target: CopyTarget, names: [[UInt8]] = [], _ choose: ([UInt8]) -> Choice
     ) throws {
         guard names.count < Self.depthMax else {
             throw SandboxError.request(
@@ -214,8 +207,8 @@ extension FileCopier {
         for name in try Kernel.names(in: source) {
             try writer.checkpoint()
             guard let status = try Kernel.status(name, at: source) else { continue }
-            let parts = names + [name.text]
-            let choice = choose(parts.joined(separator: "/"), parts)
+            let parts = names + [name.content]
+            let choice = choose(Array(parts.joined(separator: [GoPath.slash])))
             if status.kind == .directory, choice != .skip {
                 let directory = try Kernel.openDirectory(name, at: source)
                 let below = CopyTarget(

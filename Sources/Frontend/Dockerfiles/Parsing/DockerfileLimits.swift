@@ -19,8 +19,6 @@ package enum DockerfileLimits {
     package static let expansionPatternMax = 4_096
     /// Levels of arrays and objects in an exec form, as Go's JSON decoder has it.
     package static let jsonNestingMax = 10_000
-    /// Bytes of one ignore pattern or source glob.
-    package static let globBytesMax = 4_096
     /// Patterns in one ignore file.
     package static let ignorePatternsMax = 10_000
     /// Bytes of a word for which a similar known word is looked for.

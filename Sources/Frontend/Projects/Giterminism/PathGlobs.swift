@@ -1,25 +1,30 @@
 // Globs as werf's configuration uses them: a glob also stands for everything below what it names.
+import GoCompat
 
 /// `dir`, `dir/*` and `dir/**/*` all allow `dir` and every path below it: werf drops the stars on the right and adds
 /// `**/*`.
 struct PathGlob: Sendable {
-    private let patterns: [PathPattern]
+    private let patterns: [DoublestarPattern]
 
     init?(_ glob: String) {
         var stem = glob[...]
         while let last = stem.last, last == "/" || (last == "*" && stem.dropLast().last != "\\") { stem.removeLast() }
         let below = stem.isEmpty ? (glob.hasPrefix("/") ? "/**/*" : "**/*") : "\(stem)/**/*"
-        var patterns: [PathPattern] = []
+        var patterns: [DoublestarPattern] = []
         for text in [glob, String(stem), below] {
-            guard let pattern = PathPattern(text) else { return nil }
+            guard let pattern = try? DoublestarPattern(lenient: Self.normalized(text)) else { return nil }
             patterns.append(pattern)
         }
         self.patterns = patterns
     }
 
     func matches(_ path: String) -> Bool {
-        patterns.contains { $0.matches(path) }
+        let path = Self.normalized(path)
+        return patterns.contains { $0.matches(path) }
     }
+
+    /// Absolute or relative does not matter, as long as pattern and path agree.
+    private static func normalized(_ path: String) -> String { GoPath.split(path).joined(separator: "/") }
 }
 
 struct PathGlobs: Sendable {

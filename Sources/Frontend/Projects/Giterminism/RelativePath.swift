@@ -1,4 +1,5 @@
 // Paths as werf.yaml writes them, cleaned by their text alone: no link is followed here.
+import GoCompat
 
 enum RelativePath {
     /// `a/./b//c/..` as `a/b`; "" for the folder itself. nil when the path is absolute or leaves its folder.
@@ -10,11 +11,8 @@ enum RelativePath {
     /// Likewise, but a path that leaves its folder begins with `..`.
     static func cleanClimbing(_ path: String) -> String? {
         guard !path.hasPrefix("/") else { return nil }
-        var parts: [Substring] = []
-        for part in path.split(separator: "/") where part != "." {
-            if part == "..", let last = parts.last, last != ".." { parts.removeLast() } else { parts.append(part) }
-        }
-        return parts.joined(separator: "/")
+        let cleaned = GoPath.clean(path)
+        return cleaned == "." ? "" : cleaned
     }
 
     static func join(_ folder: String, _ path: String) -> String {
@@ -34,10 +32,6 @@ enum RelativePath {
             guard let base else { return path }
             absolute = base + "/" + path
         }
-        var parts: [Substring] = []
-        for part in absolute.split(separator: "/") where part != "." {
-            if part == ".." { _ = parts.popLast() } else { parts.append(part) }
-        }
-        return "/" + parts.joined(separator: "/")
+        return GoPath.clean("/" + absolute)
     }
 }

@@ -1,4 +1,5 @@
 // default, ternary and their kin; fail, required; what a value is.
+import GoCompat
 
 extension BuiltinFunctions {
     static func addChoices(_ table: inout [String: TemplateFunction]) {
@@ -51,31 +52,16 @@ extension BuiltinFunctions {
         table.add("dir", 1) { (call) throws(FunctionFailure) in
             let path = try call.string(0)
             guard let slash = path.lastIndex(of: "/") else { return .string(".") }
-            return .string(cleaned(String(path[...slash])))
+            return .string(GoPath.clean(String(path[...slash])))
         }
         table.add("ext", 1) { (call) throws(FunctionFailure) in
             let name = try call.string(0).split(separator: "/", omittingEmptySubsequences: false).last ?? ""
             return .string(name.lastIndex(of: ".").map { String(name[$0...]) } ?? "")
         }
-        table.add("clean", 1) { (call) throws(FunctionFailure) in .string(cleaned(try call.string(0))) }
+        table.add("clean", 1) { (call) throws(FunctionFailure) in .string(GoPath.clean(try call.string(0))) }
         table.add("isAbs", 1) { (call) throws(FunctionFailure) in .bool(try call.string(0).hasPrefix("/")) }
         for (name, path) in [
             ("osBase", "base"), ("osDir", "dir"), ("osExt", "ext"), ("osClean", "clean"), ("osIsAbs", "isAbs"),
         ] { table[name] = table[path] }
-    }
-
-    /// Go's path.Clean.
-    private static func cleaned(_ path: String) -> String {
-        let isAbsolute = path.hasPrefix("/")
-        var parts: [Substring] = []
-        for part in path.split(separator: "/") where part != "." {
-            if part == "..", let last = parts.last, last != ".." {
-                parts.removeLast()
-            } else if part != ".." || !isAbsolute {
-                parts.append(part)
-            }
-        }
-        let joined = parts.joined(separator: "/")
-        return isAbsolute ? "/" + joined : joined.isEmpty ? "." : joined
     }
 }

@@ -1,4 +1,5 @@
 // Patterns of repos: `shop/api`, `shop/*`, `shop/**`.
+import GoCompat
 
 /// `*` stands for anything within one part of the path, `**` as a whole part for any number of parts, also none.
 package struct RepoPattern: Hashable, Sendable, CustomStringConvertible {
@@ -6,7 +7,7 @@ package struct RepoPattern: Hashable, Sendable, CustomStringConvertible {
     package static let bytesMax = 255
 
     package let description: String
-    private let parts: [String]
+    private let patterns: [DoublestarPattern]
 
     package init?(_ text: String) {
         guard (1...Self.bytesMax).contains(text.utf8.count), text.utf8.allSatisfy(Self.isByte) else { return nil }
@@ -15,57 +16,18 @@ package struct RepoPattern: Hashable, Sendable, CustomStringConvertible {
             return nil
         }
         description = text
-        self.parts = parts
+        // Doublestar's `a*/**` does not match `a`: the pattern is also tried without its final `**`.
+        let stem = parts[..<(parts.lastIndex { $0 != "**" }.map { $0 + 1 } ?? 0)].joined(separator: "/")
+        patterns = (stem == text ? [text] : [text, stem]).compactMap { try? DoublestarPattern($0) }
     }
 
-    package func matches(_ repo: String) -> Bool {
-        let names = repo.split(separator: "/", omittingEmptySubsequences: false).map { Array($0.utf8) }
-        // Whether the first `count` parts match the names before each place.
-        var reached = [true] + names.map { _ in false }
-        for part in parts {
-            var next = names.map { _ in false } + [false]
-            if part == "**" {
-                var isOpen = false
-                for place in next.indices {
-                    isOpen = isOpen || reached[place]
-                    next[place] = isOpen
-                }
-            } else {
-                for (place, name) in names.enumerated() where reached[place] {
-                    next[place + 1] = Self.matches(Array(part.utf8), name)
-                }
-            }
-            reached = next
-        }
-        return reached.last ?? false
-    }
+    package func matches(_ repo: String) -> Bool { patterns.contains { $0.matches(repo) } }
 
     /// - Parameter repo: with or without its registry. A pattern without one is for all registries.
     package func matchesInRegistry(_ repo: String) -> Bool {
         guard !matches(repo) else { return true }
         let hasRegistry = repo.prefix { $0 != "/" }.contains { ".:".contains($0) } || repo.hasPrefix("localhost/")
         return hasRegistry && matches(repo.split(separator: "/", maxSplits: 1).last.map(String.init) ?? repo)
-    }
-
-    /// One part against one name; each `*` takes as little as it can, and more when what follows asks for it.
-    private static func matches(_ pattern: [UInt8], _ name: [UInt8]) -> Bool {
-        var (at, place) = (0, 0)
-        var star: (at: Int, place: Int)?
-        while place < name.count {
-            if at < pattern.count, pattern[at] == UInt8(ascii: "*") {
-                star = (at, place)
-                at += 1
-            } else if at < pattern.count, pattern[at] == name[place] {
-                at += 1
-                place += 1
-            } else if let last = star {
-                star = (last.at, last.place + 1)
-                (at, place) = (last.at + 1, last.place + 1)
-            } else {
-                return false
-            }
-        }
-        return pattern[at...].allSatisfy { $0 == UInt8(ascii: "*") }
     }
 
     private static func isByte(_ byte: UInt8) -> Bool {

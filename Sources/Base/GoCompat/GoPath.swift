@@ -1,18 +1,16 @@
 // Paths as Go's path/filepath cleans and splits them: the rules that werf's matchers stand on.
 
-/// Bytes of a path; Linux names need not be UTF-8.
-package typealias PathBytes = [UInt8]
-
+/// Paths are bytes: Linux names need not be UTF-8. Nothing here looks at a disk.
 package enum GoPath {
-    static let slash = UInt8(ascii: "/")
+    package static let slash = UInt8(ascii: "/")
     private static let dot = UInt8(ascii: ".")
     private static let backslash = UInt8(ascii: "\\")
 
     /// `filepath.Clean`: no empty, `.` or inner `..` elements; the empty path is `.`.
-    package static func clean(_ path: some Collection<UInt8>) -> PathBytes {
-        if isClean(path) { return PathBytes(path) }
+    package static func clean(_ path: [UInt8]) -> [UInt8] {
+        if isClean(path) { return path }
         let isAbsolute = path.first == slash
-        var kept: [PathBytes] = []
+        var kept: [[UInt8]] = []
         for element in path.split(separator: slash) {
             if element.elementsEqual([dot]) { continue }
             guard element.elementsEqual([dot, dot]) else {
@@ -25,9 +23,22 @@ package enum GoPath {
                 kept.append([dot, dot])
             }
         }
-        let joined = PathBytes(kept.joined(separator: [slash]))
+        let joined = Array(kept.joined(separator: [slash]))
         if isAbsolute { return [slash] + joined }
         return joined.isEmpty ? [dot] : joined
+    }
+
+    package static func clean(_ path: String) -> String { isClean(path.utf8) ? path : text(clean(Array(path.utf8))) }
+
+    /// Cleaned and relative to a root at which `..` stops: `/a/../../b/` is `b`; the root itself is `.`.
+    package static func belowRoot(_ path: String) -> String {
+        let cleaned = clean([slash] + path.utf8).dropFirst()
+        return cleaned.isEmpty ? "." : text(cleaned)
+    }
+
+    /// The elements of a path, without empty ones and `.`; `..` stays.
+    package static func split(_ path: String) -> [String] {
+        path.utf8.split(separator: slash).map { text($0) }.filter { $0 != "." }
     }
 
     /// Whether there is nothing to clean, so that the path need not be taken apart: most paths.
@@ -47,18 +58,20 @@ package enum GoPath {
     }
 
     /// A cleaned path in which the root (`.`, `/`, empty) is the empty path.
-    package static func formatted(_ path: some Collection<UInt8>) -> PathBytes {
-        if path.isEmpty || path.elementsEqual([slash]) { return [] }
+    package static func formatted(_ path: String.UTF8View) -> [UInt8] { formatted(Array(path)) }
+
+    package static func formatted(_ path: [UInt8]) -> [UInt8] {
+        if path.isEmpty || path == [slash] { return [] }
         let cleaned = clean(path)
         return cleaned == [dot] ? [] : cleaned
     }
 
     /// Elements of a cleaned path, without the leading slash; a slash after a backslash does not split.
-    package static func elements(of path: some Collection<UInt8>) -> [PathBytes] {
+    package static func elements(of path: [UInt8]) -> [[UInt8]] {
         let cleaned = formatted(path)
         let relative = cleaned.first == slash ? cleaned.dropFirst() : cleaned[...]
-        var elements: [PathBytes] = []
-        var element: PathBytes = []
+        var elements: [[UInt8]] = []
+        var element: [UInt8] = []
         for byte in relative {
             if byte == slash, element.last != backslash {
                 elements.append(element)
@@ -70,26 +83,26 @@ package enum GoPath {
         return relative.isEmpty ? [] : elements + [element]
     }
 
-    static func joined(_ elements: some Collection<PathBytes>) -> PathBytes {
-        elements.isEmpty ? [] : formatted(PathBytes(elements.joined(separator: [slash])))
+    package static func joined(_ elements: [[UInt8]]) -> [UInt8] {
+        elements.isEmpty ? [] : formatted(Array(elements.joined(separator: [slash])))
     }
 
     /// True when `path` lies inside `base` and is not `base`; everything lies inside the empty base.
-    static func isStrictlyInside(_ path: PathBytes, base: PathBytes) -> Bool {
+    package static func isStrictlyInside(_ path: [UInt8], base: [UInt8]) -> Bool {
         if base.isEmpty { return !path.isEmpty }
         return path.count > base.count && path[base.count] == slash && path.starts(with: base)
     }
 
     /// `path` as seen from `base`, both formatted; climbs with `..` when it is not inside.
-    package static func relative(_ path: PathBytes, to base: PathBytes) -> PathBytes {
+    package static func relative(_ path: [UInt8], to base: [UInt8]) -> [UInt8] {
         if path == base { return [] }
         if base.isEmpty { return path }
-        if isStrictlyInside(path, base: base) { return PathBytes(path.dropFirst(base.count + 1)) }
+        if isStrictlyInside(path, base: base) { return Array(path.dropFirst(base.count + 1)) }
         let from = elements(of: base)
         let to = elements(of: path)
         let shared = zip(from, to).prefix { $0 == $1 }.count
         let climbs = Array(repeating: [dot, dot], count: from.count - shared)
-        return PathBytes((climbs + to.dropFirst(shared)).joined(separator: [slash]))
+        return Array((climbs + to.dropFirst(shared)).joined(separator: [slash]))
     }
 
     /// The text of a path for messages; bytes that are not UTF-8 are shown as U+FFFD.

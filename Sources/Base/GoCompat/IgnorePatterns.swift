@@ -1,9 +1,10 @@
-// Ignore files (.dockerignore): which paths of a context don't exist for the build.
+// Lists of patterns with the meaning of moby's patternmatcher: .dockerignore, `--exclude` and `--parents`.
 
 package struct IgnorePatterns: Sendable, Equatable {
-    private let patterns: [IgnorePattern]
+    private var patterns: [IgnorePattern]
 
     package var isEmpty: Bool { patterns.isEmpty }
+    package var count: Int { patterns.count }
     /// Cleaned, exceptions with their `!`.
     package var texts: [String] { patterns.map { ($0.isException ? "!" : "") + $0.text } }
     package var hasExceptions: Bool { patterns.contains { $0.isException } }
@@ -13,37 +14,10 @@ package struct IgnorePatterns: Sendable, Equatable {
     /// No patterns: nothing is ignored.
     package init() { patterns = [] }
 
-    private init(_ patterns: [IgnorePattern]) { self.patterns = patterns }
-
-    /// Reads the bytes of an ignore file; `name` is only used in messages.
-    package static func parse(_ bytes: [UInt8], name: String) throws(DockerfileError) -> IgnorePatterns {
-        let source = try SourceText(bytes, file: name)
-        var patterns: [IgnorePattern] = []
-        for index in 0..<source.lineCount {
-            let line = content(of: source.line(index), isFirst: index == 0)
-            guard !line.isEmpty else { continue }
-            try source.checkText(ofLine: index)
-            guard patterns.count < DockerfileLimits.ignorePatternsMax else {
-                throw source.error(
-                    Fault("more than \(DockerfileLimits.ignorePatternsMax) patterns", at: line.startIndex))
-            }
-            do {
-                patterns.append(try pattern(trimmed: line))
-            } catch {
-                throw source.error(Fault(error.description, at: line.startIndex))
-            }
-        }
-        return IgnorePatterns(patterns)
-    }
-
     /// Patterns in the form that lines of a file have.
     package init(_ texts: [String]) throws(GlobError) {
-        var patterns: [IgnorePattern] = []
-        for text in texts {
-            let line = Array(text.utf8)[...].trimmingSpace()
-            if !line.isEmpty { patterns.append(try Self.pattern(trimmed: line)) }
-        }
-        self.patterns = patterns
+        patterns = []
+        for text in texts { try append(line: text) }
     }
 
     /// The values of `--exclude`, or a source of `COPY --parents`. Only the reader of ignore files takes leading slashes
@@ -51,32 +25,34 @@ package struct IgnorePatterns: Sendable, Equatable {
     package init(flags texts: [String]) throws(GlobError) {
         var patterns: [IgnorePattern] = []
         for text in texts {
-            let line = Array(text.utf8)[...].trimmingSpace()
+            let line = Self.trimmed(text)
             guard !line.isEmpty else { continue }
-            let cleaned = CleanPath.clean(line.text)
+            let cleaned = GoPath.clean(line)
             guard cleaned != "!" else { throw GlobError(pattern: cleaned, reason: "nothing follows the '!'") }
             let isException = cleaned.utf8.first == UInt8(ascii: "!")
             patterns.append(
-                try IgnorePattern(isException ? String(cleaned.dropFirst()) : cleaned, isException: isException))
+                try IgnorePattern(isException ? GoPath.text(cleaned.utf8.dropFirst()) : cleaned, isException: isException))
         }
         self.patterns = patterns
     }
 
-    /// A line without white space around it; empty for comments, whose `#` is the first character of the line.
-    private static func content(of line: ArraySlice<UInt8>, isFirst: Bool) -> ArraySlice<UInt8> {
-        let mark: [UInt8] = [0xEF, 0xBB, 0xBF]
-        let line = isFirst && line.starts(with: mark) ? line.dropFirst(mark.count) : line
-        return line.first == UInt8(ascii: "#") ? line.prefix(0) : line.trimmingSpace()
+    /// A leading slash means nothing: all patterns are relative to the root of the context.
+    package mutating func append(line: String) throws(GlobError) {
+        let line = Self.trimmed(line)
+        if line.isEmpty { return }
+        let isException = line.utf8.first == UInt8(ascii: "!")
+        let body = isException ? Self.trimmed(GoPath.text(line.utf8.dropFirst())) : line
+        guard !body.isEmpty else { throw GlobError(pattern: line, reason: "nothing follows the '!'") }
+        var text = GoPath.clean(body)
+        if text.utf8.count > 1, text.utf8.first == GoPath.slash { text = GoPath.text(text.utf8.dropFirst()) }
+        patterns.append(try IgnorePattern(text, isException: isException))
     }
 
-    /// A leading slash means nothing: all patterns are relative to the root of the context.
-    private static func pattern(trimmed line: ArraySlice<UInt8>) throws(GlobError) -> IgnorePattern {
-        let isException = line.first == UInt8(ascii: "!")
-        let body = isException ? line.dropFirst().trimmingSpace() : line
-        guard !body.isEmpty else { throw GlobError(pattern: line.text, reason: "nothing follows the '!'") }
-        var text = CleanPath.clean(body.text)
-        if text.utf8.count > 1, text.utf8.first == UInt8(ascii: "/") { text = String(text.dropFirst()) }
-        return try IgnorePattern(text, isException: isException)
+    /// `strings.TrimSpace`.
+    private static func trimmed(_ text: String) -> String {
+        var scalars = text.unicodeScalars.drop { $0.properties.isWhitespace }
+        while scalars.last?.properties.isWhitespace == true { scalars.removeLast() }
+        return String(scalars)
     }
 
     /// Whether builders leave `path` (relative, slashes) out of the context: the last pattern that matches it or one
@@ -85,9 +61,9 @@ package struct IgnorePatterns: Sendable, Equatable {
     /// A pattern is asked only where it would change the answer, and what it says of a directory holds for all below:
     /// an exception that matches a directory which nothing left out says nothing of what is in it (fsutil's walk with
     /// `MatchesUsingParentResults` of moby's patternmatcher).
-    package func matches(_ path: String) -> Bool {
+    package func matches(_ path: [UInt8]) -> Bool {
         guard hasExceptions else { return decide(path) { $0.matchesPathOrParent($1) } }
-        let scalars = Array(CleanPath.clean(path).unicodeScalars)[...]
+        let scalars = Rune.scalars(GoPath.clean(path))[...]
         guard !scalars.elementsEqual(".".unicodeScalars) else { return false }
         var matched = Array(repeating: false, count: patterns.count)
         for slash in scalars.indices where scalars[slash] == "/" && slash > scalars.startIndex {
@@ -107,16 +83,16 @@ package struct IgnorePatterns: Sendable, Equatable {
     }
 
     /// Whether something below a directory that is left out may be wanted again.
-    package func mayKeepSomething(below directory: String) -> Bool {
+    package func mayKeepSomething(below directory: [UInt8]) -> Bool {
         guard hasExceptions else { return false }
-        let folder = CleanPath.clean(directory) + "/"
-        return folder == "./"
-            || patterns.contains { $0.isException && ($0.isGlob || ($0.text + "/").hasPrefix(folder)) }
+        let folder = GoPath.clean(directory) + [GoPath.slash]
+        return folder.elementsEqual("./".utf8)
+            || patterns.contains { $0.isException && ($0.isGlob || ($0.text + "/").utf8.starts(with: folder)) }
     }
 
     /// The older rule that werf's checksums still follow: of the parents only the one that has as many parts as the
     /// pattern counts. `**/node_modules` then matches `a/node_modules` but not `a/b/node_modules/file`.
-    package func matchesOnlyEqualDepth(_ path: String) -> Bool {
+    package func matchesOnlyEqualDepth(_ path: [UInt8]) -> Bool {
         decide(path) { pattern, scalars in
             if pattern.matches(scalars) { return true }
             let slashes = scalars.indices.filter { scalars[$0] == "/" }
@@ -125,9 +101,9 @@ package struct IgnorePatterns: Sendable, Equatable {
         }
     }
 
-    private func decide(_ path: String, _ matches: (IgnorePattern, ArraySlice<Unicode.Scalar>) -> Bool) -> Bool {
+    private func decide(_ path: [UInt8], _ matches: (IgnorePattern, ArraySlice<Unicode.Scalar>) -> Bool) -> Bool {
         guard !patterns.isEmpty else { return false }
-        let scalars = Array(CleanPath.clean(path).unicodeScalars)[...]
+        let scalars = Rune.scalars(GoPath.clean(path))[...]
         guard !scalars.elementsEqual(".".unicodeScalars) else { return false }
         var isIgnored = false
         for pattern in patterns where pattern.isException == isIgnored && matches(pattern, scalars) {
@@ -138,11 +114,11 @@ package struct IgnorePatterns: Sendable, Equatable {
 
     /// werf's question on its walk through a tree: must this directory be entered, or is it decided as a whole?
     /// Of the patterns that fit the directory so far the last one decides: complete means no, begun means yes.
-    package func shouldGoThrough(directory: String) -> Bool {
+    package func shouldGoThrough(directory: [UInt8]) -> Bool {
         guard !patterns.isEmpty else { return false }
-        let path = CleanPath.clean(directory)
-        guard path != "." else { return true }
-        let parts = Array(path.unicodeScalars).split(separator: "/")
+        let path = GoPath.clean(directory)
+        guard !path.elementsEqual(".".utf8) else { return true }
+        let parts = path.split(separator: GoPath.slash).map { Array($0) }
         var result = false
         for pattern in patterns {
             switch pattern.progress(through: parts) {
@@ -155,13 +131,20 @@ package struct IgnorePatterns: Sendable, Equatable {
     }
 }
 
+extension IgnorePatterns {
+    package func matches(_ path: String) -> Bool { matches(Array(path.utf8)) }
+    package func matchesOnlyEqualDepth(_ path: String) -> Bool { matchesOnlyEqualDepth(Array(path.utf8)) }
+    package func mayKeepSomething(below directory: String) -> Bool { mayKeepSomething(below: Array(directory.utf8)) }
+    package func shouldGoThrough(directory: String) -> Bool { shouldGoThrough(directory: Array(directory.utf8)) }
+}
+
 extension IgnorePattern {
     enum Progress {
         case begun, complete, failed
     }
 
     /// How far the pattern gets with the parts of a directory. Parts beyond a complete match don't matter.
-    fileprivate func progress(through directory: [ArraySlice<Unicode.Scalar>]) -> Progress {
+    fileprivate func progress(through directory: [[UInt8]]) -> Progress {
         var index = 0
         for part in directory {
             guard index < parts.count else { return .complete }

@@ -1,13 +1,5 @@
 // Reading the pieces that all globs share: escapes and brackets, with the syntax of Go's filepath.Match.
 
-/// Why a pattern is malformed, as a phrase.
-package struct GlobError: Error, Sendable, Equatable, CustomStringConvertible {
-    package let pattern: String
-    package let reason: String
-
-    package var description: String { "malformed pattern \(quoted(pattern)): \(reason)" }
-}
-
 struct GlobReader {
     let pattern: String
     private let scalars: [Unicode.Scalar]
@@ -16,8 +8,8 @@ struct GlobReader {
     init(_ pattern: String) throws(GlobError) {
         self.pattern = pattern
         scalars = Array(pattern.unicodeScalars)
-        guard pattern.utf8.count <= DockerfileLimits.globBytesMax else {
-            throw failure("it has more than \(DockerfileLimits.globBytesMax) bytes")
+        guard pattern.utf8.count <= GlobError.patternBytesMax else {
+            throw failure("it has more than \(GlobError.patternBytesMax) bytes")
         }
     }
 
@@ -44,17 +36,16 @@ struct GlobReader {
     }
 
     /// Behind `[`: at least one character or range; `]` and `-` stand for themselves only when escaped.
-    mutating func bracket(negations: String.UnicodeScalarView) throws(GlobError) -> ScalarClass {
+    ///
+    /// - Parameter allowsReversedRange: `z-a` is empty for filepath.Match, and an error for moby's regular expressions.
+    mutating func bracket(allowsReversedRange: Bool) throws(GlobError) -> ScalarClass {
         var result = ScalarClass()
-        if let scalar = peek(), negations.contains(scalar) {
-            index += 1
-            result.isNegated = true
-        }
+        result.isNegated = skip("^")
         repeat {
             let low = try bracketed()
             let high = skip("-") ? try bracketed() : low
-            guard low <= high else { throw failure("the range \(low)-\(high) is reversed") }
-            result.ranges.append(low...high)
+            guard low <= high || allowsReversedRange else { throw failure("the range \(low)-\(high) is reversed") }
+            if low <= high { result.ranges.append(low...high) }
         } while !skip("]")
         return result
     }

@@ -1,4 +1,4 @@
-// A compiled path pattern: an automaton whose states all advance together, so that no pattern makes matching
+// A compiled ignore pattern: an automaton whose states all advance together, so that no pattern makes matching
 // exponential. The cost is at most states times characters.
 
 struct PathProgram: Sendable, Equatable {
@@ -12,7 +12,6 @@ struct PathProgram: Sendable, Equatable {
         case loop
         /// Goes on at the next node and at every one listed, at no cost.
         case fork([Int])
-        case jump(Int)
     }
 
     private let nodes: [Node]
@@ -77,7 +76,7 @@ struct PathProgram: Sendable, Equatable {
         case .oneOf(let scalars): scalars.contains(scalar) ? state + 1 : nil
         case .loopButSlash: scalar != "/" ? state : nil
         case .loop: scalar != "\n" ? state : nil
-        case .fork, .jump: nil
+        case .fork: nil
         }
     }
 
@@ -99,7 +98,6 @@ struct PathProgram: Sendable, Equatable {
             case .fork(let others):
                 waiting.append(state + 1)
                 waiting += others
-            case .jump(let target): waiting.append(target)
             case .scalar, .anyButSlash, .oneOf: break
             }
         }

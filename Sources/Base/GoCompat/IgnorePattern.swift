@@ -6,7 +6,7 @@ struct IgnorePattern: Sendable, Equatable {
     /// `!`: what matches is not ignored after all.
     let isException: Bool
     /// The patterns of the single path parts, for the walk through directories.
-    let parts: [PartPattern]
+    let parts: [Part]
     private let form: Form
     /// What it matches is no single path with all below it.
     var isGlob: Bool { if case .exact = form { false } else { true } }
@@ -24,10 +24,8 @@ struct IgnorePattern: Sendable, Equatable {
     init(_ text: String, isException: Bool) throws(GlobError) {
         self.text = text
         self.isException = isException
-        // Everything that Go's matcher would refuse is refused, whatever the form.
-        _ = try GoGlob(text)
         form = try Self.form(text)
-        parts = text.utf8.split(separator: UInt8(ascii: "/")).map { PartPattern(String(Substring($0))) }
+        parts = text.utf8.split(separator: UInt8(ascii: "/")).map { Part(GoPath.text($0)) }
     }
 
     /// Whether the path itself matches; parents are the caller's matter.
@@ -87,7 +85,7 @@ struct IgnorePattern: Sendable, Equatable {
             case "*": nodes.append(.loopButSlash)
             case "?": nodes.append(.anyButSlash)
             case "[":
-                nodes.append(.oneOf(try reader.bracket(negations: "^".unicodeScalars)))
+                nodes.append(.oneOf(try reader.bracket(allowsReversedRange: false)))
             case "\\": nodes.append(.scalar(try reader.escaped()))
             default:
                 nodes.append(.scalar(scalar))
@@ -98,5 +96,27 @@ struct IgnorePattern: Sendable, Equatable {
         }
         guard isPlain else { return .program(PathProgram(nodes)) }
         return leadingStars ? .suffix(literal) : .exact(literal)
+    }
+}
+
+extension IgnorePattern {
+    /// One element of the pattern, which werf's walk through directories reads as a doublestar pattern.
+    struct Part: Sendable, Equatable {
+        /// Bounds the memory of an ignore file, whose every part is unfolded.
+        private static let alternativesMax = 64
+
+        /// `**` may stand for any number of parts, so the walk never gets past it.
+        let spansParts: Bool
+        private let text: [UInt8]
+        /// Nil when malformed: werf crashes then, here the part is literal text.
+        private let pattern: DoublestarPattern?
+
+        init(_ text: String) {
+            self.text = Array(text.utf8)
+            spansParts = self.text.firstRange(of: "**".utf8) != nil
+            pattern = try? DoublestarPattern(lenient: text, alternativesMax: Self.alternativesMax)
+        }
+
+        func matches(_ name: [UInt8]) -> Bool { pattern?.matches(name) ?? (name == text) }
     }
 }

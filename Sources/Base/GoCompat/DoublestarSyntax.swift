@@ -1,10 +1,10 @@
-// The parts of a pattern: what is well formed, alternatives, character classes, characters.
+// The parts of a doublestar pattern: what is well formed, alternatives, character classes.
 
-enum PatternSyntax {
+enum DoublestarSyntax {
     private static let backslash = UInt8(ascii: "\\")
 
     /// Why a pattern is malformed; nil when it is fine.
-    static func problem(in pattern: PathBytes) -> String? {
+    static func problem(in pattern: [UInt8]) -> String? {
         var depth = 0
         var index = 0
         while index < pattern.count {
@@ -26,8 +26,27 @@ enum PatternSyntax {
         return depth == 0 ? nil : "a \"{\" has no \"}\""
     }
 
+    /// `pattern` with a backslash before each `}` that closes nothing.
+    static func escapingStrayBraces(_ pattern: [UInt8]) -> [UInt8] {
+        var escaped: [UInt8] = []
+        var (depth, index) = (0, 0)
+        while index < pattern.count {
+            var end = index + 1
+            switch pattern[index] {
+            case backslash: end = min(index + 2, pattern.count)
+            case UInt8(ascii: "["): end = endOfClass(pattern, from: index) ?? pattern.count
+            case UInt8(ascii: "{"): depth += 1
+            case UInt8(ascii: "}"): if depth == 0 { escaped.append(backslash) } else { depth -= 1 }
+            default: break
+            }
+            escaped += pattern[index..<end]
+            index = end
+        }
+        return escaped
+    }
+
     /// The index after the `]` of the class that starts at `start`.
-    static func endOfClass(_ pattern: PathBytes, from start: Int) -> Int? {
+    static func endOfClass(_ pattern: [UInt8], from start: Int) -> Int? {
         var index = start + 1
         if index < pattern.count, isNegation(pattern[index]) { index += 1 }
         if index < pattern.count, pattern[index] == UInt8(ascii: "]") { return nil }
@@ -42,7 +61,7 @@ enum PatternSyntax {
 
     /// The first outermost `{...}` of a well-formed pattern: what is before it, its choices, what is after it.
     static func firstAlternatives(
-        of pattern: PathBytes
+        of pattern: [UInt8]
     ) -> (head: ArraySlice<UInt8>, choices: [ArraySlice<UInt8>], tail: ArraySlice<UInt8>)? {
         var depth = 0
         var open = 0
@@ -74,10 +93,10 @@ enum PatternSyntax {
 
 enum CharacterClass {
     /// The pattern index after the class at `start` when it matches `character`, otherwise nil. Well-formed classes only.
-    static func match(_ pattern: PathBytes, at start: Int, _ character: UInt32) -> Int? {
-        guard let end = PatternSyntax.endOfClass(pattern, from: start) else { return nil }
+    static func match(_ pattern: [UInt8], at start: Int, _ character: Unicode.Scalar) -> Int? {
+        guard let end = DoublestarSyntax.endOfClass(pattern, from: start) else { return nil }
         var index = start + 1
-        let isNegated = PatternSyntax.isNegation(pattern[index])
+        let isNegated = DoublestarSyntax.isNegation(pattern[index])
         if isNegated { index += 1 }
         var isMatched = false
         while index < end - 1 {
@@ -92,28 +111,10 @@ enum CharacterClass {
         return isMatched != isNegated ? end : nil
     }
 
-    private static func next(_ pattern: PathBytes, _ index: inout Int) -> UInt32 {
+    private static func next(_ pattern: [UInt8], _ index: inout Int) -> Unicode.Scalar {
         if pattern[index] == UInt8(ascii: "\\"), index + 1 < pattern.count { index += 1 }
-        let value = Rune.value(pattern, at: index)
+        let value = Rune.scalar(pattern, at: index)
         index += Rune.count(pattern, at: index)
         return value
-    }
-}
-
-/// Characters of bytes that may be anything: what is not UTF-8 counts as one character a byte, as in Go.
-enum Rune {
-    static let replacement: UInt32 = 0xfffd
-
-    static func value(_ bytes: PathBytes, at index: Int) -> UInt32 { decoded(bytes, at: index).value }
-    static func count(_ bytes: PathBytes, at index: Int) -> Int { decoded(bytes, at: index).count }
-
-    private static func decoded(_ bytes: PathBytes, at index: Int) -> (value: UInt32, count: Int) {
-        if bytes[index] < 0x80 { return (UInt32(bytes[index]), 1) }
-        var iterator = bytes[index..<min(index + 4, bytes.count)].makeIterator()
-        var decoder = UTF8()
-        if case .scalarValue(let scalar) = decoder.decode(&iterator) {
-            return (scalar.value, UTF8.width(scalar))
-        }
-        return (replacement, 1)
     }
 }

@@ -5,48 +5,52 @@
 package struct DoublestarPattern: Sendable, Hashable {
     /// Unfolded alternatives of one pattern.
     package static let alternativesMax = 1_024
-    /// Bytes of one pattern.
-    package static let bytesMax = 4_096
 
-    private let alternatives: [PathBytes]
+    private let alternatives: [[UInt8]]
 
-    package init(_ pattern: PathBytes) throws(FileTreeError) {
-        guard pattern.count <= Self.bytesMax else {
-            throw .badPattern(GoPath.text(pattern.prefix(64)) + "…", "it is longer than \(Self.bytesMax) bytes")
+    package init(_ pattern: [UInt8], alternativesMax: Int = alternativesMax) throws(GlobError) {
+        func failure(_ reason: String) -> GlobError { GlobError(pattern: GoPath.text(pattern), reason: reason) }
+        guard pattern.count <= GlobError.patternBytesMax else {
+            throw failure("it is longer than \(GlobError.patternBytesMax) bytes")
         }
-        if let reason = PatternSyntax.problem(in: pattern) { throw .badPattern(GoPath.text(pattern), reason) }
-        var unfolded: [PathBytes] = []
+        if let reason = DoublestarSyntax.problem(in: pattern) { throw failure(reason) }
+        var unfolded: [[UInt8]] = []
         var waiting = [pattern]
         while let next = waiting.popLast() {
-            guard let (head, choices, tail) = PatternSyntax.firstAlternatives(of: next) else {
+            guard let (head, choices, tail) = DoublestarSyntax.firstAlternatives(of: next) else {
                 unfolded.append(next)
                 continue
             }
-            waiting += choices.reversed().map { PathBytes(head + $0 + tail) }
-            guard unfolded.count + waiting.count <= Self.alternativesMax else {
-                throw .tooManyAlternatives(GoPath.text(pattern), limit: Self.alternativesMax)
+            waiting += choices.reversed().map { Array(head + $0 + tail) }
+            guard unfolded.count + waiting.count <= alternativesMax else {
+                throw failure("it expands to more than \(alternativesMax) alternatives")
             }
         }
         alternatives = unfolded
     }
 
-    package init(_ pattern: String) throws(FileTreeError) { try self.init(PathBytes(pattern.utf8)) }
+    package init(_ pattern: String) throws(GlobError) { try self.init(Array(pattern.utf8)) }
+
+    /// A `}` that closes nothing is an ordinary character.
+    package init(lenient pattern: String, alternativesMax: Int = alternativesMax) throws(GlobError) {
+        try self.init(DoublestarSyntax.escapingStrayBraces(Array(pattern.utf8)), alternativesMax: alternativesMax)
+    }
 
     /// True when the pattern matches all of `path`.
-    package func matches(_ path: PathBytes) -> Bool {
+    package func matches(_ path: [UInt8]) -> Bool {
         alternatives.contains { alternative in
             var match = DoublestarMatch(pattern: alternative, path: path)
             return match.run()
         }
     }
 
-    package func matches(_ path: String) -> Bool { matches(PathBytes(path.utf8)) }
+    package func matches(_ path: String) -> Bool { matches(Array(path.utf8)) }
 }
 
 /// One run of one alternative over one path: a position in each, and where to go back to.
 private struct DoublestarMatch {
-    let pattern: PathBytes
-    let path: PathBytes
+    let pattern: [UInt8]
+    let path: [UInt8]
     private var at = 0
     private var pathAt = 0
     private var isSegmentStart = true
@@ -58,7 +62,7 @@ private struct DoublestarMatch {
     private static let slash = GoPath.slash
     private static let asterisk = UInt8(ascii: "*")
 
-    init(pattern: PathBytes, path: PathBytes) {
+    init(pattern: [UInt8], path: [UInt8]) {
         self.pattern = pattern
         self.path = path
     }
@@ -88,7 +92,7 @@ private struct DoublestarMatch {
             return .advanced
         case UInt8(ascii: "["):
             isSegmentStart = false
-            guard let end = CharacterClass.match(pattern, at: at, Rune.value(path, at: pathAt)) else { return .failed }
+            guard let end = CharacterClass.match(pattern, at: at, Rune.scalar(path, at: pathAt)) else { return .failed }
             at = end
             pathAt += Rune.count(path, at: pathAt)
             return .advanced

@@ -1,0 +1,32 @@
+// Reading an ignore file (.dockerignore), with the place of each mistake.
+package import GoCompat
+
+extension IgnorePatterns {
+    /// Reads the bytes of an ignore file; `name` is only used in messages.
+    package static func parse(_ bytes: [UInt8], name: String) throws(DockerfileError) -> IgnorePatterns {
+        let source = try SourceText(bytes, file: name)
+        var patterns = IgnorePatterns()
+        for index in 0..<source.lineCount {
+            let line = content(of: source.line(index), isFirst: index == 0)
+            guard !line.isEmpty else { continue }
+            try source.checkText(ofLine: index)
+            guard patterns.count < DockerfileLimits.ignorePatternsMax else {
+                throw source.error(
+                    Fault("more than \(DockerfileLimits.ignorePatternsMax) patterns", at: line.startIndex))
+            }
+            do {
+                try patterns.append(line: line.text)
+            } catch {
+                throw source.error(Fault(error.description, at: line.startIndex))
+            }
+        }
+        return patterns
+    }
+
+    /// A line without white space around it; empty for comments, whose `#` is the first character of the line.
+    private static func content(of line: ArraySlice<UInt8>, isFirst: Bool) -> ArraySlice<UInt8> {
+        let mark: [UInt8] = [0xEF, 0xBB, 0xBF]
+        let line = isFirst && line.starts(with: mark) ? line.dropFirst(mark.count) : line
+        return line.first == UInt8(ascii: "#") ? line.prefix(0) : line.trimmingSpace()
+    }
+}
