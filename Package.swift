@@ -215,7 +215,9 @@ let modules: [Target] = [
     tests(
         of: "Ledgers",
         with: ["Digests", "Etcd", "EtcdTesting", "LedgerTesting", "MeshSimulation", "Settings", .system]),
-    tests(of: "DockerfileFrontend", with: ["Dockerfiles", "Linux", "Sandbox"]),
+    tests(
+        of: "DockerfileFrontend",
+        with: ["FileTrees", "Git", "GoCompat", "Linux", "Projects", "Sandbox", "Stages", .system]),
     tests(of: "Executor", with: ["Linux", "Sandbox", "Stages"]),
     tests(
         of: "Locks",

@@ -92,9 +92,8 @@ import Testing
         return (Int.random(in: 0..<3, using: &numbers) == 0 ? "/" : "") + parts.joined(separator: "/")
     }
 
-    /// Never "*" in front: that is the whole context.
     private func pattern(_ numbers: inout SeededNumbers) -> String {
-        var parts = [one(of: ["a", "b", "ab", "c", "a*", "?"], &numbers)]
+        var parts = [one(of: ["a", "b", "ab", "c", "a*", "?", "*b", "[ac]", "a[^c]b", "a**"], &numbers)]
         for _ in 0..<Int.random(in: 0...3, using: &numbers) {
             parts.append(one(of: ["a", "b", "ab", "c", "a*", "*b", "?", "*", "**"], &numbers))
         }
@@ -121,6 +120,14 @@ import Testing
         #expect(try selected("src", entries) == ["src/deep/up", "src/up", "src/x"])
         #expect(try selected("src/d*", entries) == ["src/deep/up"])
         #expect(try selected("src/u*", entries) == ["lib/other", "src/up"])
+    }
+
+    @Test(arguments: [
+        ("*.json", ["a.json"]), ("[ab].json", ["a.json"]), ("\\a.jso?", ["a.json"]), ("lib/*.json", ["lib/b.json"]),
+        ("**/b.json", ["lib/b.json"]), ("[id]", ["[id]/page", "d"]), ("a[", ["a["]),
+    ]) func `holds only what wildcards match`(pattern: String, paths: [String]) throws {
+        let entries = ["a.json", "lib/b.json", "[id]/page", "d", "a["].map { ($0, nil) as (String, String?) }
+        #expect(try selected(pattern, entries) == paths)
     }
 
     @Test func `has one file of a folder in which wildcards find nothing`() throws {

@@ -1,5 +1,7 @@
 // A few files and links as a context on disk, and what instructions make of it.
+import FileTrees
 import Glibc
+import GoCompat
 import Linux
 import Testing
 
@@ -9,11 +11,13 @@ import Testing
 // Safety: paths are passed to system calls for the length of the call only.
 
 /// Paths and what stands there: nil for a file, which holds its own path, and the target of a link.
-struct SmallContext: CustomStringConvertible {
+struct SmallContext: ContextListing, CustomStringConvertible {
     private(set) var entries: [(path: String, target: String?)]
+    private let links: [String: String]
 
     init(_ entries: [(String, String?)]) {
         self.entries = entries.map { (path: $0.0, target: $0.1) }.sorted { $0.path < $1.path }
+        links = Dictionary(uniqueKeysWithValues: entries).compactMapValues { $0 }
     }
 
     var description: String {
@@ -22,10 +26,18 @@ struct SmallContext: CustomStringConvertible {
 
     /// The part that `patterns` select, or all of it.
     func selected(_ patterns: [String]) throws -> SmallContext {
-        let links = entries.compactMap { entry in entry.target.map { (Array(entry.path.utf8), Array($0.utf8)) } }
-        let selection = try ContextSelection(patterns, links: Dictionary(uniqueKeysWithValues: links))
-        guard let chosen = selection?.choose(among: entries.map { Array($0.path.utf8) }) else { return self }
-        return SmallContext(zip(entries, chosen).filter(\.1).map { ($0.0.path, $0.0.target) })
+        let selection = try ContextSelection(patterns, in: self)
+        return SmallContext(entries.filter { selection.isMatched($0.path) }.map { ($0.path, $0.target) })
+    }
+
+    func linkTarget(at path: PathBytes) -> PathBytes? { links[GoPath.text(path)].map { Array($0.utf8) } }
+
+    /// Asks `matcher` about each directory on the way, as a walk through a tree does.
+    func paths(below top: PathBytes, matching matcher: any PathMatcher) -> [PathBytes] {
+        entries.map { Array($0.path.utf8) }.filter { path in
+            (path == top || GoPath.isStrictlyInside(path, base: top)) && matcher.isMatched(path)
+                && ContextSelection.folders(holding: [path]).allSatisfy(matcher.isOfInterest)
+        }
     }
 
     func write(into folder: String) throws {
@@ -51,14 +63,20 @@ enum Use: CaseIterable {
     case copy, copyWithParents, mount
 
     /// What it makes of the context in `folder`; "fails" when it can't.
-    func outcome(_ patterns: [String], of folder: String, in scratch: String) throws -> [String] {
+    func outcome(_ patterns: [String], of folder: String, in scratch: String, excludes: [String] = []) throws
+        -> [String]
+    {
         let root = try RootDirectory(path: folder)
         if self == .mount {
             let path = "/" + patterns[0]
             guard let opened = try? root.openFile(path), let place = try? root.hostPath(of: path) else {
                 return ["fails"]
             }
-            let below = opened.isDirectory ? try Self.listing(of: place) : []
+            let name = place.split(separator: "/").last ?? ""
+            let below =
+                try opened.isDirectory
+                ? Self.listing(of: place)
+                : Self.listing(of: String(place.dropLast(name.count))).filter { $0.hasPrefix(name + " ") }
             return [String(place.dropFirst(folder.count))] + below
         }
         let target = scratch + "/copied"
@@ -66,6 +84,7 @@ enum Use: CaseIterable {
         defer { try? Kernel.removeTree(FileName(target)) }
         let source = CopySource(root: root, origin: .context, patterns: patterns)
         var request = CopyRequest(sources: [source], destination: "/to/")
+        request.excludes = try IgnorePatterns(flags: excludes)
         request.keepsParents = self == .copyWithParents
         do { try FileCopier.copy(request, into: RootDirectory(path: target)) } catch { return ["fails"] }
         return try Self.listing(of: target)

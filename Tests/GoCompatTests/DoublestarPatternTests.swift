@@ -14,7 +14,10 @@ import Testing
         ("{a,b/c}/d", "b/c/d", true),
         ("{a,b{c,d}}e", "bde", true), ("{a,b}", "c", false), ("a{,b}", "a", true), ("usr/bin/\\[", "usr/bin/[", true),
         ("images/*/{Dockerfile,werf.inc.yaml}", "images/img/Dockerfile", true), ("", "", true), ("a", "", false),
-        ("*", "a", true), ("a/**/c", "b/c", false), ("[^a]b", "cb", true), ("[!a]b", "ab", false), ("{a,b/c}d", "b/cd", true), ("{a,{b,c}}", "c", true), ("x{,y}", "x", true), ("a*b*c", "aXbYbZc", true), ("a**b", "axxb", true), ("a**b", "a/b", false), ("[a-c]", "b", true), ("[a-c]", "d", false), ("/a/*", "/a/b", true), ("[a-]", "-", true),
+        ("*", "a", true), ("a/**/c", "b/c", false), ("[^a]b", "cb", true), ("[!a]b", "ab", false),
+        ("{a,b/c}d", "b/cd", true), ("{a,{b,c}}", "c", true), ("x{,y}", "x", true), ("a*b*c", "aXbYbZc", true),
+        ("a**b", "axxb", true), ("a**b", "a/b", false), ("[a-c]", "b", true), ("[a-c]", "d", false),
+        ("/a/*", "/a/b", true), ("[a-]", "-", true),
     ])
     func `match as documented`(pattern: String, path: String, isMatch: Bool) throws {
         #expect(try DoublestarPattern(pattern).matches(path) == isMatch)

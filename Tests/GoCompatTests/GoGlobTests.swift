@@ -13,7 +13,9 @@ import Testing
         ("a???b", "a☺b", false),
         ("*[a-ζ]", "A", false), ("[\\]a]", "]", true), ("[\\-x]", "-", true), ("[x\\-]", "z", false),
         ("*x", "xxx", true), ("**", "a/b", false),
-        ("a*", "abc", true), ("a*b*c*d*e*", "axbxcxdxe", true), ("ab[b-d]", "abc", true), ("ab[e-g]", "abc", false), ("a?b", "a☺b", true), ("[a-ζ]*", "α", true), ("[\\-]", "-", true), ("[x\\-]", "x", true), ("[z-a]", "m", false), ("[a-Z0-9]", "5", true), ("[!a]", "!", true), ("{a,b}", "a", false),
+        ("a*", "abc", true), ("a*b*c*d*e*", "axbxcxdxe", true), ("ab[b-d]", "abc", true), ("ab[e-g]", "abc", false),
+        ("a?b", "a☺b", true), ("[a-ζ]*", "α", true), ("[\\-]", "-", true), ("[x\\-]", "x", true), ("[z-a]", "m", false),
+        ("[a-Z0-9]", "5", true), ("[!a]", "!", true), ("{a,b}", "a", false),
         ("", "", true), ("", "a", false), ("é", "e\u{301}", false),
     ])
     func `match as filepath.Match does`(pattern: String, path: String, isMatched: Bool) throws {

@@ -27,12 +27,15 @@ import Testing
             let path = text("aab/", Int.random(in: 0...10, using: &random), &random)
             let expected = plainMatch(pattern[...], path[...])
             #expect(try GoGlob(pattern).matches(path) == expected, "\(pattern) \(path)")
-            guard !pattern.contains("**"), [pattern, path].allSatisfy({ GoPath.clean("p" + $0) == "p" + $0 }) else { continue }
+            guard !pattern.contains("**"), [pattern, path].allSatisfy({ GoPath.clean("p" + $0) == "p" + $0 }) else {
+                continue
+            }
             // More nodes than a word has bits: the other way to run the automaton of an ignore pattern.
             let parents = path.indices.filter { path[$0] == "/" }.map { path[..<$0] }
             let isIgnored = expected || parents.contains { plainMatch(pattern[...], $0) }
             for prefix in ["p", padding] {
-                #expect(try IgnorePatterns([prefix + pattern]).matches(prefix + path) == isIgnored, "\(pattern) \(path)")
+                #expect(
+                    try IgnorePatterns([prefix + pattern]).matches(prefix + path) == isIgnored, "\(pattern) \(path)")
             }
         }
     }

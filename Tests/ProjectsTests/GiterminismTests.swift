@@ -1,6 +1,7 @@
 // werf-giterminism.yaml: what it allows, and its mistakes.
-@testable import Projects
 import Testing
+
+@testable import Projects
 
 @Suite struct `The giterminism file` {
     static let text = """

@@ -31,7 +31,8 @@ package struct IgnorePatterns: Sendable, Equatable {
             guard cleaned != "!" else { throw GlobError(pattern: cleaned, reason: "nothing follows the '!'") }
             let isException = cleaned.utf8.first == UInt8(ascii: "!")
             patterns.append(
-                try IgnorePattern(isException ? GoPath.text(cleaned.utf8.dropFirst()) : cleaned, isException: isException))
+                try IgnorePattern(
+                    isException ? GoPath.text(cleaned.utf8.dropFirst()) : cleaned, isException: isException))
         }
         self.patterns = patterns
     }

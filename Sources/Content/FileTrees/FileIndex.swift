@@ -1,4 +1,5 @@
 // SHA-256 of files that were hashed before, by what stat(2) told of them: an unchanged file costs one stat, no read.
+import Digests
 import Synchronization
 package import SystemPackage
 
@@ -11,7 +12,7 @@ package final class FileIndex: Sendable {
     static let fileName = "file-sha256"
     private static let files = RecordShape(
         magic: "weft file to sha256, version 1\n", keyWords: 2, valueWords: 9, recordsMax: recordsMax)
-    /// Lists of files, by a hash of all their names and identities.
+    /// Lists of files, by a hash of all their names and identities, or of their git tree.
     private static let lists = RecordShape(
         magic: "weft list of files to sha256, version 1\n", keyWords: 4, valueWords: 5, recordsMax: 20_000)
 
@@ -113,6 +114,15 @@ package final class FileIndex: Sendable {
     func remember(_ checksum: ContentDigest, of list: ContentDigest, now: Int64) {
         let value = (0..<4).map { checksum.words[$0] } + [UInt64(bitPattern: now)]
         listStore.add([(list.words, value)])
+    }
+
+    /// A SHA-256 in hex that was kept under `key`, the hash of all that it depends on.
+    package func name(for key: ContentDigest) -> String? { checksum(of: key)?.hex }
+
+    package func remember(name: String, for key: ContentDigest) {
+        guard let bytes = BlobDigest(hex: name)?.rawBytes else { return }
+        let words = (0..<4).map { word in bytes[8 * word..<8 * word + 8].reduce(0) { $0 << 8 | UInt64($1) } }
+        remember(ContentDigest(words: SIMD4(words)), of: key, now: 0)
     }
 
     var now: Int64 { clock() }

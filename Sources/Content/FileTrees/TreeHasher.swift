@@ -9,7 +9,7 @@ package import SystemPackage
 
 package struct TreeHasher: Sendable {
     private let threadCount: Int
-    let index: FileIndex?
+    package let index: FileIndex?
     private let progress: HashProgress?
 
     /// `threadCount`: usable cores are best for what is in memory.

@@ -64,6 +64,10 @@ final class CheckoutFilters: Sendable {
         }
     }
 
+    func mayFilter(_ files: [TreeFile]) throws -> Bool {
+        try state.withLock { try attributes(above: files, &$0).contains(where: \.isConverting) }
+    }
+
     // MARK: Attributes
 
     /// The `.gitattributes` of all folders on the way to `files`.

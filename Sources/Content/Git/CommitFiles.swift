@@ -30,6 +30,9 @@ package struct CommitFiles: FileContents, Sendable {
     /// filtered ones.
     package func checkedOut(_ files: [TreeFile]) throws -> [TreeFile] { try filters.checkedOut(files) }
 
+    /// Whether the commit's attributes could have a filter change one of `files`, here or on another host.
+    package func mayFilter(_ files: [TreeFile]) throws -> Bool { try filters.mayFilter(files) }
+
     package func read(_ files: [TreeFile], into sink: inout some FileSink) throws {
         var start = 0
         while start < files.count {

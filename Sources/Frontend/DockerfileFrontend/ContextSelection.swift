@@ -1,133 +1,148 @@
-// Which files of a context an instruction can touch: those that its patterns take, and those that links on the way lead to.
+// Which files of a context an instruction can read: those that its sources take, and those that symlinks on the way lead to.
 import FileTrees
+import GoCompat
 
-/// Enough for COPY, ADD and bind mounts, with `--parents` or without, to do what they would with the whole context, and
-/// to fail where they would: more never harms, less would. Links in a folder that is taken stay links and lead nowhere.
-struct ContextSelection {
-    /// Links that wildcards may find; beyond them the whole context is taken.
+/// What a selection asks of a context. Paths are relative to it, and a directory exists only where it holds a file.
+protocol ContextListing {
+    /// Nil where no symlink is.
+    func linkTarget(at path: PathBytes) throws -> PathBytes?
+    /// The files and symlinks at or below `path` that `matcher` matches, always in the same order.
+    func paths(below path: PathBytes, matching matcher: any PathMatcher) throws -> [PathBytes]
+}
+
+/// The instruction gets these files and no others, and its name is their hash. They are enough for COPY, ADD and bind
+/// mounts, with `--parents` or without, to do what they would with the whole context, and to fail where they would. A
+/// file too many costs a rebuild; a file too few makes a wrong image. Symlinks in a taken directory are not followed.
+struct ContextSelection: PathMatcher {
+    /// Part of the key of cached names: raise it when the same sources select other files, or files get other names.
+    static let version = "1"
+    /// Symlinks that wildcards may find; beyond them the whole context is taken.
     static let foundLinksMax = 10_000
 
-    private let globs: IncludeGlobs
-    private let walk: LinkWalk
-    /// Links that were followed.
-    private var followed: Set<PathBytes> = []
-    /// Files, or folders with all that they hold.
-    private var taken: Set<PathBytes> = []
-    /// Paths that stay where they are: of folders any file will do.
+    /// Files, or directories with all that they hold; they need not exist.
+    private var taken: Set<ArraySlice<UInt8>> = []
+    /// The directories above those.
+    private var above: Set<ArraySlice<UInt8>> = []
+    /// Paths of which the instruction asks only whether they are a file, a directory or nothing.
     private var needed: Set<PathBytes> = []
     private var foundLinks = 0
 
-    /// Nil when only the whole context is sure to be enough.
-    init?(_ patterns: [String], links: @autoclosure () throws -> [PathBytes: PathBytes]) throws {
-        guard let globs = try Self.globs(patterns) else { return nil }
-        self.globs = globs
-        walk = LinkWalk(links: try links())
+    init(_ patterns: [String], in context: some ContextListing) throws {
+        // A source is read in each of the three ways. Where it is malformed for one, the instruction fails by itself.
         for pattern in patterns {
-            guard add(pattern) else { return nil }
+            if let end = try follow(LinkWalk.parts(of: pattern.utf8), in: context) { take(end) }
+            if let source = try? SourcePattern(pattern), !source.wildcards.isEmpty {
+                for end in try expand(source, in: context) { take(end) }
+            }
+            if let parents = try? ParentsPattern(pattern) { try take(parents, in: context) }
         }
-        if taken.contains([]) { return nil }
+        // One file makes a directory exist. Inner directories go first: their files serve the outer ones.
+        for path in needed.sorted(by: { $1.lexicographicallyPrecedes($0) }) where !path.isEmpty && !isMatched(path) {
+            guard try context.paths(below: path, matching: self).isEmpty else { continue }
+            if let first = try context.paths(below: path, matching: AllPaths()).first { take(first) }
+        }
     }
 
-    /// For each of `paths`, which are those of the whole context, whether it is selected.
-    func choose(among paths: [PathBytes]) -> [Bool] {
-        var chosen = paths.map { globs.isMatched($0) || followed.contains($0) || holds(taken, $0) }
-        guard !needed.isEmpty else { return chosen }
-        var lacking = needed
-        for (path, isChosen) in zip(paths, chosen) where isChosen && !lacking.isEmpty {
-            lacking.subtract(Self.prefixes(of: path))
-        }
-        for (index, path) in paths.enumerated() where !lacking.isEmpty && holds(lacking, path) {
-            chosen[index] = true
-            lacking.subtract(Self.prefixes(of: path))
-        }
-        return chosen
+    func isMatched(_ path: PathBytes) -> Bool {
+        if taken.contains([]) { return true }
+        for index in path.indices where path[index] == GoPath.slash && taken.contains(path[..<index]) { return true }
+        return taken.contains(path[...])
     }
 
-    private func holds(_ set: Set<PathBytes>, _ path: PathBytes) -> Bool {
-        !set.isEmpty && Self.prefixes(of: path).contains(where: set.contains)
+    func shouldGoThrough(_ path: PathBytes) -> Bool { above.contains(path[...]) }
+
+    private mutating func take(_ path: PathBytes) {
+        taken.insert(path[...])
+        above.insert([])
+        for index in path.indices.reversed() where path[index] == GoPath.slash {
+            guard above.insert(path[..<index]).inserted else { break }
+        }
     }
 
-    /// The path, and the folders above it but the context itself.
-    private static func prefixes(of path: PathBytes) -> [PathBytes] { folders(of: path) + [path] }
+    /// Where a path leads; takes the symlinks on the way. Nil when they are too many: the whole context is taken then.
+    private mutating func follow(_ parts: [PathBytes], in context: some ContextListing) throws -> PathBytes? {
+        guard let end = try LinkWalk.end(of: parts, linkTarget: context.linkTarget) else {
+            take([])
+            return nil
+        }
+        for link in end.links { take(link) }
+        needed.formUnion(end.left)
+        return end.path
+    }
+
+    /// Where the paths that `source` names lead, as `SourceGlob` and `FileCopier` find them on a disk.
+    private mutating func expand(_ source: SourcePattern, in context: some ContextListing) throws -> [PathBytes] {
+        guard let base = try follow(source.base.map { PathBytes($0.utf8) }, in: context) else { return [] }
+        if source.wildcards.isEmpty { return [base] }
+        needed.insert(base)
+        let depth = LinkWalk.parts(of: base).count + source.wildcards.count
+        var (matches, targets) = ([PathBytes](), [PathBytes]())
+        for path in try context.paths(below: base, matching: BasePath(base, Wildcards(globs: source.wildcards))) {
+            if let last = matches.last, GoPath.isStrictlyInside(path, base: last) { continue }
+            let parts = LinkWalk.parts(of: path)
+            guard parts.count == depth, try context.linkTarget(at: path) != nil else {
+                matches.append(LinkWalk.joined(Array(parts.prefix(depth))))
+                continue
+            }
+            foundLinks += 1
+            guard foundLinks <= Self.foundLinksMax, let end = try follow(parts, in: context) else {
+                take([])
+                return []
+            }
+            targets.append(end)
+        }
+        return matches + targets
+    }
+
+    private mutating func take(_ pattern: ParentsPattern, in context: some ContextListing) throws {
+        guard let source = try? SourcePattern(pattern.head) else { return }
+        let heads = try expand(source, in: context)
+        needed.formUnion(heads)
+        var found: [PathBytes] = []
+        for head in heads where !isMatched(head) {
+            let matcher = AllOf([Outside(selection: self), BasePath(head, Parents(pattern: pattern))])
+            found += try context.paths(below: head, matching: matcher)
+        }
+        for path in found { take(path) }
+    }
+}
+
+extension ContextSelection {
+    /// Paths whose leading elements the globs match, one each.
+    private struct Wildcards: PathMatcher {
+        let globs: [GoGlob]
+
+        func isMatched(_ path: PathBytes) -> Bool { matchedCount(path) == globs.count }
+        func shouldGoThrough(_ path: PathBytes) -> Bool { matchedCount(path).map { $0 < globs.count } ?? false }
+
+        /// Nil when an element does not match.
+        private func matchedCount(_ path: PathBytes) -> Int? {
+            let names = path.split(separator: GoPath.slash)
+            return zip(globs, names).allSatisfy { $0.matches(PathBytes($1)) } ? min(globs.count, names.count) : nil
+        }
+    }
+
+    private struct Parents: PathMatcher {
+        let pattern: ParentsPattern
+
+        func isMatched(_ path: PathBytes) -> Bool { pattern.matches(path) }
+        func shouldGoThrough(_ path: PathBytes) -> Bool { pattern.mayMatch(below: path) }
+    }
+
+    /// What is not taken yet.
+    private struct Outside: PathMatcher {
+        let selection: ContextSelection
+
+        func isMatched(_ path: PathBytes) -> Bool { !selection.isMatched(path) }
+        func shouldGoThrough(_ path: PathBytes) -> Bool { false }
+    }
 
     static func folders(of path: PathBytes) -> [PathBytes] {
-        path.indices.filter { path[$0] == UInt8(ascii: "/") }.map { PathBytes(path[..<$0]) }
+        path.indices.filter { path[$0] == GoPath.slash }.map { PathBytes(path[..<$0]) }
     }
 
     /// All folders that `paths` lie in, with the context itself.
     static func folders(holding paths: [PathBytes]) -> Set<PathBytes> {
         paths.reduce(into: [[]]) { $0.formUnion(folders(of: $1)) }
-    }
-}
-
-// MARK: Links
-
-extension ContextSelection {
-    /// False when it can't be told what the pattern leads to.
-    private mutating func add(_ pattern: String) -> Bool {
-        let parts = LinkWalk.parts(of: pattern.utf8)
-        // A mount's source is no pattern, whatever it holds.
-        guard follow(parts), addWildcards(parts) else { return false }
-        guard let pivot = pattern.firstRange(of: "/./") else { return true }
-        return addWildcards(LinkWalk.parts(of: pattern[..<pivot.lowerBound].utf8))
-    }
-
-    /// All that a source leads to, when links are on its way; the globs take it otherwise.
-    private mutating func follow(_ source: [PathBytes]) -> Bool {
-        guard let end = walk.end(of: source) else { return false }
-        note(end)
-        if !end.links.isEmpty { taken.insert(end.path) }
-        return true
-    }
-
-    private mutating func note(_ end: LinkWalk.End) {
-        followed.formUnion(end.links)
-        needed.formUnion(end.left)
-    }
-
-    /// What is before the first wildcard is a folder, found through links; wildcards look through none, but a link that
-    /// the last of them finds is a source.
-    private mutating func addWildcards(_ parts: [PathBytes]) -> Bool {
-        let first = parts.firstIndex { $0.contains { "*?".utf8.contains($0) } } ?? parts.endIndex
-        guard let base = walk.end(of: Array(parts[..<first])) else { return false }
-        note(base)
-        if !base.parts.isEmpty { needed.insert(base.path) }
-        guard first < parts.endIndex else { return true }
-        let isElsewhere = !base.links.isEmpty
-        if isElsewhere { taken.insert(base.path) }
-        let depth = base.parts.count + parts.count - first
-        for link in walk.links.keys {
-            let place = LinkWalk.parts(of: link)
-            guard place.count == depth, place.starts(with: base.parts), isElsewhere || globs.isMatched(link) else {
-                continue
-            }
-            foundLinks += 1
-            guard foundLinks <= Self.foundLinksMax, follow(place) else { return false }
-        }
-        return true
-    }
-}
-
-// MARK: Globs
-
-extension ContextSelection {
-    /// Nil when only the whole context is sure to hold what the patterns take.
-    static func globs(_ patterns: [String]) throws -> IncludeGlobs? {
-        var globs: [String] = []
-        for pattern in patterns {
-            let path = glob(pattern)
-            if path == "." || path.contains(where: { "[]\\".contains($0) }) || path.hasPrefix("*") { return nil }
-            // `**` in a part spans parts for --parents only.
-            if path.split(separator: "/").contains(where: { $0 != "**" && $0.contains("**") }) { return nil }
-            globs.append(path.replacing("{", with: "\\{").replacing("}", with: "\\}"))
-        }
-        return try IncludeGlobs(globs)
-    }
-
-    /// Without the pivot of --parents. A wildcard before it may take files, which are sources themselves.
-    private static func glob(_ pattern: String) -> String {
-        guard let pivot = pattern.firstRange(of: "/./") else { return pattern }
-        let base = pattern[..<pivot.lowerBound]
-        return base.contains { "*?".contains($0) } ? String(base) : base + "/" + pattern[pivot.upperBound...]
     }
 }

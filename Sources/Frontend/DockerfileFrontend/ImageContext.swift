@@ -1,7 +1,6 @@
 // The build context of one image: which files belong to it, what they are called in digests, and how they get to disk.
 import Digests
 import DockerfileStages
-import Dockerfiles
 import Fetching
 import FileTrees
 import Git
@@ -17,8 +16,7 @@ package final class ImageContext: ContextNames, Sendable {
     private let tree: ProjectTree
     private let hashes: BlobHashes
     private let scope: PathBytes
-    /// What builders leave out.
-    private let ignore: any PathMatcher
+    private let context: ContextTree
     /// What werf leaves out of digests: it asks the patterns in an older way (Digests.md#tree-checksum).
     private let digestIgnore: any PathMatcher
     /// Builders may take files that werf's digests leave out.
@@ -27,18 +25,17 @@ package final class ImageContext: ContextNames, Sendable {
     private let addedPaths: [String]
     private let listed = OnceValue<[TreeFile]>()
     private let named = OnceValue<ContextFiles>()
-    /// Of committed links, by their paths from the top of the work tree.
-    private let targets = OnceValue<[PathBytes: PathBytes]>()
 
     init(
-        _ image: DockerfileImage, tree: ProjectTree, ignore: any PathMatcher, digestIgnore: any PathMatcher,
-        hasDeepExceptions: Bool, hashes: BlobHashes, hasher: TreeHasher
+        _ image: DockerfileImage, tree: ProjectTree, ignore: IgnorePatterns, digestIgnore: IgnorePatterns,
+        hashes: BlobHashes, hasher: TreeHasher
     ) {
         self.tree = tree
         self.hashes = hashes
-        self.ignore = ignore
-        self.digestIgnore = digestIgnore
-        self.hasDeepExceptions = hasDeepExceptions
+        self.digestIgnore = IgnoreFile(
+            isIgnored: { digestIgnore.matchesOnlyEqualDepth($0) },
+            shouldGoThrough: { digestIgnore.shouldGoThrough(directory: $0) })
+        hasDeepExceptions = ignore.hasDeepExceptions
         scope = tree.contextPath(image.context)
         addedPaths = image.contextAddFiles
         added =
@@ -46,6 +43,7 @@ package final class ImageContext: ContextNames, Sendable {
             ? nil
             : AddedFiles(
                 project: tree.projectDirectory, context: image.context, paths: image.contextAddFiles, hasher: hasher)
+        context = ContextTree(tree, scope: scope, ignore: ignore, added: added, hashes: hashes, index: hasher.index)
     }
 
     /// Throws when something that contextAddFiles names is not there, whether an instruction takes it or not.
@@ -73,13 +71,13 @@ package final class ImageContext: ContextNames, Sendable {
 
     /// Two results must not share a name: `checksum` with the name of all that the patterns take.
     private func completed(_ checksum: String, _ patterns: [String]) throws -> String {
-        JoinedHash.sha256([checksum, try name(of: patterns)])
+        JoinedHash.sha256([checksum, try context.name(of: patterns)])
     }
 
     /// An exception of the ignore file such as `!**/src` brings back files that werf's digest leaves out.
     private func takesMore(_ patterns: [String]) throws -> Bool {
         guard hasDeepExceptions else { return false }
-        let globs = try ContextSelection.globs(patterns)
+        let globs = try SourceGlobs.including(patterns)
         return try files().contains { file in
             let path = GoPath.relative(file.path, to: scope)
             return globs?.isMatched(path) ?? true && !digestIgnore.isMatched(path)
@@ -92,7 +90,7 @@ package final class ImageContext: ContextNames, Sendable {
         let path = GoPath.formatted((scope.isEmpty ? [] : scope + [slash]) + pattern.utf8)
         guard let found = try tree.tree.lookUp(path) else { return true }
         if case .found(let node) = found { return node.kind == .link }
-        guard pattern.contains(where: "*?[".contains), let globs = try ContextSelection.globs([pattern]) else {
+        guard pattern.contains(where: "*?[".contains), let globs = try SourceGlobs.including([pattern]) else {
             return false
         }
         let depth = pattern.count { $0 == "/" }
@@ -117,25 +115,7 @@ package final class ImageContext: ContextNames, Sendable {
 
     package func contentName(patterns: [String]) throws -> String {
         try checkCommitted(patterns)
-        return try name(of: patterns)
-    }
-
-    private func name(of patterns: [String]) throws -> String {
-        let selection = try selected(patterns)
-        var filtered = try hashes.digests(of: selection.files.filter(\.isFiltered), from: tree.contents).makeIterator()
-        var name = ContextName()
-        for file in selection.files {
-            let path = GoPath.relative(file.path, to: scope)
-            let digest = file.isFiltered ? filtered.next() : nil
-            name.add(
-                path: path, kind: file.kind.shipped, content: digest?.blob.rawBytes ?? file.id.bytes,
-                isGit: digest == nil)
-        }
-        for (file, content) in zip(selection.added, try added?.contents(of: selection.added) ?? []) {
-            guard let digest = content.digest else { continue }
-            name.add(path: file.path, kind: file.kind.shipped, content: digest.blob.rawBytes, isGit: false)
-        }
-        return name.finish()
+        return try context.name(of: patterns)
     }
 
     /// werf's checksum; the name of all files where that knows some of them only, or none.
@@ -162,63 +142,15 @@ package final class ImageContext: ContextNames, Sendable {
 
     /// Every committed file of the context that is not ignored, by its path from the top of the work tree.
     private func files() throws -> [TreeFile] {
-        try listed.value { try tree.tree.files(scope: scope, matcher: BasePath(scope, ignore)) }
-    }
-
-    private struct Selection {
-        var files: [TreeFile]
-        var added: [AddedFiles.File]
-    }
-
-    /// The files that `patterns` take, and those that links on the way lead to.
-    private func selected(_ patterns: [String]) throws -> Selection {
-        let added = try added?.files() ?? []
-        let all = Selection(files: notReplaced(try files(), by: added), added: added)
-        guard let selection = try ContextSelection(patterns, links: links(of: all)) else {
-            return Selection(files: try tree.checkedOut(all.files), added: all.added)
-        }
-        let paths = all.files.map { GoPath.relative($0.path, to: scope) } + all.added.map(\.path)
-        let chosen = selection.choose(among: paths)
-        return Selection(
-            files: try tree.checkedOut(zip(all.files, chosen).filter(\.1).map(\.0)),
-            added: zip(all.added, chosen[all.files.count...]).filter(\.1).map(\.0))
-    }
-
-    /// The targets of links by the links' paths in the context.
-    private func links(of all: Selection) throws -> [PathBytes: PathBytes] {
-        let files = all.files.filter { $0.kind == .link }
-        var links: [PathBytes: PathBytes] = [:]
-        if !files.isEmpty {
-            let targets = try targets.value {
-                let files = try self.files().filter { $0.kind == .link }
-                return Dictionary(
-                    zip(files.map(\.path), try tree.contents.linkTargets(of: files)), uniquingKeysWith: { $1 })
-            }
-            for file in files { links[GoPath.relative(file.path, to: scope)] = targets[file.path] }
-        }
-        for file in all.added where file.kind == .link { links[file.path] = try added?.linkTarget(of: file) }
-        return links
-    }
-
-    /// An added file takes the place of a committed one: of the same name, of a file or link where it needs a folder, and
-    /// of all that a folder of its name holds.
-    private func notReplaced(_ files: [TreeFile], by added: [AddedFiles.File]) -> [TreeFile] {
-        if added.isEmpty { return files }
-        let paths = Set(added.map(\.path))
-        let folders = Set(added.flatMap { ContextSelection.folders(of: $0.path) })
-        return files.filter { file in
-            let path = GoPath.relative(file.path, to: scope)
-            return !paths.contains(path) && !folders.contains(path)
-                && !ContextSelection.folders(of: path).contains(where: paths.contains)
-        }
+        try listed.value { try tree.tree.files(scope: scope, matcher: BasePath(scope, context.ignore)) }
     }
 
     /// Writes what `patterns` take into `directory`, which is made.
     func write(_ patterns: [String], into directory: FilePath) throws {
-        let selection = try selected(patterns)
+        let selection = try context.selected(patterns)
         let times = times(of: selection)
         try Materialiser.write(
-            selection.files, below: scope, from: tree.contents, into: directory, times: times.files,
+            selection.committed, below: scope, from: tree.contents, into: directory, times: times.files,
             folders: times.folders)
         guard let added, !selection.added.isEmpty else { return }
         try Materialiser.write(
@@ -233,14 +165,14 @@ package final class ImageContext: ContextNames, Sendable {
         let folders: [PathBytes: Int64]
     }
 
-    private func times(of selection: Selection) -> Times {
+    private func times(of selection: ContextTree.Files) -> Times {
         let times = CheckoutTimes(workTree: tree.workTree)
         let prefix = scope.isEmpty ? [] : scope + [slash]
-        let paths = selection.files.map { GoPath.relative($0.path, to: scope) } + selection.added.map(\.path)
+        let paths = selection.committed.map { GoPath.relative($0.path, to: scope) } + selection.added.map(\.path)
         let folders = Array(ContextSelection.folders(holding: paths))
         let folderTimes = times.times(of: folders.map { $0.isEmpty ? scope : prefix + $0 })
         return Times(
-            files: times.times(of: selection.files.map(\.path)),
+            files: times.times(of: selection.committed.map(\.path)),
             added: times.times(of: selection.added.map { prefix + $0.path }),
             folders: Dictionary(uniqueKeysWithValues: zip(folders, folderTimes)))
     }
@@ -249,11 +181,11 @@ package final class ImageContext: ContextNames, Sendable {
 
     /// What `patterns` take, by the digests of the bytes, and the folders that hold it.
     func shipped(_ patterns: [String]) throws -> (files: [ShippedFile], folders: [ContextFolder]) {
-        let selection = try selected(patterns)
-        let digests = try hashes.digests(of: selection.files, from: tree.contents)
+        let selection = try context.selected(patterns)
+        let digests = try hashes.digests(of: selection.committed, from: tree.contents)
         let times = times(of: selection)
         var shipped: [ShippedFile] = []
-        for ((file, digest), time) in zip(zip(selection.files, digests), times.files) {
+        for ((file, digest), time) in zip(zip(selection.committed, digests), times.files) {
             let path = GoPath.relative(file.path, to: scope)
             let entry = ContextEntry(
                 path: path, kind: file.kind.shipped, digest: digest.blob,
@@ -274,10 +206,10 @@ package final class ImageContext: ContextNames, Sendable {
 
     private func checkCommitted(_ patterns: [String]) throws {
         try tree.checkCommitted {
-            let globs = try ContextSelection.globs(patterns)
+            let globs = try SourceGlobs.including(patterns)
             let exceptions = try ExcludeGlobs(addedPaths)
             let included: any PathMatcher = globs.map { $0 as any PathMatcher } ?? AllPaths()
-            return BasePath(scope, AllOf([ignore, included, exceptions]))
+            return BasePath(scope, AllOf([context.ignore, included, exceptions]))
         }
     }
 
@@ -288,7 +220,7 @@ package final class ImageContext: ContextNames, Sendable {
 private let slash = UInt8(ascii: "/")
 
 extension FileKind {
-    fileprivate var shipped: ContextEntry.Kind {
+    var shipped: ContextEntry.Kind {
         switch self {
         case .link: .link
         case .executable: .executable

@@ -69,14 +69,7 @@ package final class ImageTable: Sendable {
         let patterns = found
         let exact = try Self.keeping(image.dockerfile, patterns) { $0.matchesOnlyEqualDepth($1) }
         let context = ImageContext(
-            image, tree: tree,
-            ignore: IgnoreFile(
-                isIgnored: { patterns.matches($0) },
-                shouldGoThrough: { patterns.shouldGoThrough(directory: $0) || patterns.mayKeepSomething(below: $0) }),
-            digestIgnore: IgnoreFile(
-                isIgnored: { exact.matchesOnlyEqualDepth($0) },
-                shouldGoThrough: { exact.shouldGoThrough(directory: $0) }),
-            hasDeepExceptions: patterns.hasDeepExceptions, hashes: hashes, hasher: hasher)
+            image, tree: tree, ignore: patterns, digestIgnore: exact, hashes: hashes, hasher: hasher)
         do {
             try context.checkAddedFiles()
         } catch let error as FileTreeError {

@@ -3,12 +3,9 @@ import FileTrees
 
 /// The rules of `RootDirectory`: absolute targets and `..` stay inside the context. Only links are known: whether another
 /// part is a folder, a file or nothing decides if the way ends in an error, never where it leads.
-struct LinkWalk {
+enum LinkWalk {
     /// Links on one way; the kernel's own limit (path_resolution(7)).
     static let linksMax = 40
-
-    /// The targets of all links, by their paths.
-    let links: [PathBytes: PathBytes]
 
     struct End: Equatable {
         fileprivate(set) var parts: [PathBytes] = []
@@ -21,7 +18,7 @@ struct LinkWalk {
     }
 
     /// Follows a link at the end, too. Nil when the way has more links than one may have.
-    func end(of parts: [PathBytes]) -> End? {
+    static func end(of parts: [PathBytes], linkTarget: (PathBytes) throws -> PathBytes?) rethrows -> End? {
         var end = End()
         var ahead = [PathBytes](parts.reversed())
         while let part = ahead.popLast() {
@@ -32,7 +29,7 @@ struct LinkWalk {
             }
             end.parts.append(part)
             let path = end.path
-            guard let target = links[path] else { continue }
+            guard let target = try linkTarget(path) else { continue }
             guard end.links.count < Self.linksMax else { return nil }
             end.links.append(path)
             if target.first == UInt8(ascii: "/") { end.parts = [] } else { end.parts.removeLast() }

@@ -14,6 +14,8 @@ package struct ProjectTree: Sendable {
     let workTree: FilePath
     /// Files of the tree as a checkout brings them.
     let checkedOut: @Sendable ([TreeFile]) throws -> [TreeFile]
+    /// False when no configuration of git makes a checkout change any of the files.
+    let mayFilter: @Sendable ([TreeFile]) throws -> Bool
     /// Changes that are not in the commit; empty where they don't matter.
     private let changes: @Sendable () throws -> [WorkTreeChange]
 
@@ -21,6 +23,7 @@ package struct ProjectTree: Sendable {
         tree: FileTree, contents: any FileContents, projectPath: String, projectDirectory: FilePath,
         workTree: FilePath,
         checkedOut: @escaping @Sendable ([TreeFile]) throws -> [TreeFile],
+        mayFilter: @escaping @Sendable ([TreeFile]) throws -> Bool,
         changes: @escaping @Sendable () throws -> [WorkTreeChange]
     ) {
         self.tree = tree
@@ -29,6 +32,7 @@ package struct ProjectTree: Sendable {
         self.projectDirectory = projectDirectory
         self.workTree = workTree
         self.checkedOut = checkedOut
+        self.mayFilter = mayFilter
         self.changes = changes
     }
 
@@ -40,7 +44,7 @@ package struct ProjectTree: Sendable {
         ProjectTree(
             tree: files.tree, contents: files, projectPath: repository.projectPath,
             projectDirectory: repository.projectDirectory, workTree: repository.workTree, checkedOut: files.checkedOut,
-            changes: { try changes?.all() ?? [] })
+            mayFilter: files.mayFilter, changes: { try changes?.all() ?? [] })
     }
 
     /// The folder of a context from the top of the work tree.

@@ -22,7 +22,8 @@ struct ProjectPath {
     }
 
     private func inWorkTree(_ path: String) -> PathBytes? {
-        let place = GoPath.formatted(GoPath.relative(GoPath.clean(Array(path.utf8)), to: GoPath.clean(Array(workTree.utf8))))
+        let place = GoPath.formatted(
+            GoPath.relative(GoPath.clean(Array(path.utf8)), to: GoPath.clean(Array(workTree.utf8))))
         return place == Array("..".utf8) || place.starts(with: "../".utf8) ? nil : place
     }
 

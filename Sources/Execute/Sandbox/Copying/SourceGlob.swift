@@ -46,7 +46,9 @@ extension SandboxError {
     /// Turns a malformed pattern into an error of the request.
     static func checking<Pattern>(_ read: () throws(GlobError) -> Pattern) throws(SandboxError) -> Pattern {
         do { return try read() } catch {
-            throw .request("\(error). Put a backslash before a literal [, and two for a literal backslash")
+            throw .request(
+                "\"\(error.pattern)\" is not a valid pattern: \(error.reason). Put a backslash before a literal [ or \\"
+            )
         }
     }
 }

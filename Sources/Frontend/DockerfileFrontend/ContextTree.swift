@@ -1,0 +1,145 @@
+// The files of a build context: the commit's, less the ignored ones, with those of contextAddFiles laid over them.
+import Digests
+import FileTrees
+import Git
+import GoCompat
+import Stages
+import Tasks
+
+/// Looks only into the directories that a question leads to: the cost follows the sources, not the context.
+final class ContextTree: ContextListing, Sendable {
+    struct Files {
+        /// By their paths from the top of the work tree.
+        var committed: [TreeFile]
+        var added: [AddedFiles.File]
+    }
+
+    private struct AddedListing {
+        let files: [AddedFiles.File]
+        let byPath: [PathBytes: AddedFiles.File]
+        let directories: Set<PathBytes>
+    }
+
+    /// What builders leave out.
+    let ignore: IgnoreFile
+    private let ignorePatterns: IgnorePatterns
+    private let tree: ProjectTree
+    private let scope: PathBytes
+    private let added: AddedFiles?
+    private let hashes: BlobHashes
+    private let index: FileIndex?
+    private let listedAdded = OnceValue<AddedListing>()
+
+    init(
+        _ tree: ProjectTree, scope: PathBytes, ignore: IgnorePatterns, added: AddedFiles?, hashes: BlobHashes,
+        index: FileIndex?
+    ) {
+        (self.tree, self.scope, self.added, self.hashes, self.index) = (tree, scope, added, hashes, index)
+        ignorePatterns = ignore
+        self.ignore = IgnoreFile(
+            isIgnored: { ignore.matches($0) },
+            shouldGoThrough: { ignore.shouldGoThrough(directory: $0) || ignore.mayKeepSomething(below: $0) })
+    }
+
+    /// The files that `patterns` can read, as a checkout brings them.
+    func selected(_ patterns: [String]) throws -> Files {
+        let files = try files(below: [], matching: ContextSelection(patterns, in: self))
+        return Files(committed: try tree.checkedOut(files.committed), added: files.added)
+    }
+
+    // MARK: Names
+
+    /// The `ContextName` of the selected files. It holds no time, no commit and nothing of this host.
+    func name(of patterns: [String]) throws -> String {
+        let key = try cacheKey(patterns)
+        if let key, let known = index?.name(for: key) { return known }
+        let files = try selected(patterns)
+        let name = try name(of: files)
+        // What git's filters make of a file depends on this host's configuration, which is not in the key.
+        if let key, try !tree.mayFilter(files.committed) { index?.remember(name: name, for: key) }
+        return name
+    }
+
+    /// The context's tree id stands for all its files. Nil with contextAddFiles, which are in no tree.
+    private func cacheKey(_ patterns: [String]) throws -> ContentDigest? {
+        guard added == nil, index != nil, let root = try tree.tree.node(at: scope), root.kind == .directory else {
+            return nil
+        }
+        let outer = scope.isEmpty ? [] : [[]] + ContextSelection.folders(of: scope)
+        let attributes = try outer.map { try tree.tree.node(at: $0 + "/.gitattributes".utf8)?.id.hex ?? "" }
+        let lists = [
+            ["context name", ContextSelection.version, root.id.hex], attributes, ignorePatterns.texts, patterns,
+        ]
+        let key = lists.map { list in list.map { "\($0.utf8.count):\($0)" }.joined() }.joined(separator: ";")
+        return ContentDigest(of: Array(key.utf8))
+    }
+
+    private func name(of files: Files) throws -> String {
+        var filtered = try hashes.digests(of: files.committed.filter(\.isFiltered), from: tree.contents).makeIterator()
+        var name = ContextName()
+        for file in files.committed {
+            let digest = file.isFiltered ? filtered.next() : nil
+            name.add(
+                path: GoPath.relative(file.path, to: scope), kind: file.kind.shipped,
+                content: digest?.blob.rawBytes ?? file.id.bytes, isGit: digest == nil)
+        }
+        if let added, !files.added.isEmpty {
+            for (file, content) in zip(files.added, try added.contents(of: files.added)) {
+                guard let digest = content.digest else { continue }
+                name.add(path: file.path, kind: file.kind.shipped, content: digest.blob.rawBytes, isGit: false)
+            }
+        }
+        return name.finish()
+    }
+
+    // MARK: Listing
+
+    func linkTarget(at path: PathBytes) throws -> PathBytes? {
+        let listing = try addedListing()
+        if let file = listing.byPath[path] { return file.kind == .link ? try added?.linkTarget(of: file) : nil }
+        guard ignore.isMatched(path), !isReplaced(path, by: listing),
+            let node = try tree.tree.node(at: fromTop(path)), node.kind == .link
+        else { return nil }
+        let link = TreeFile(path: fromTop(path), kind: .link, id: node.id, source: node.source)
+        return try tree.contents.linkTargets(of: [link]).first
+    }
+
+    func paths(below path: PathBytes, matching matcher: any PathMatcher) throws -> [PathBytes] {
+        let files = try files(below: path, matching: matcher)
+        return files.committed.map { GoPath.relative($0.path, to: scope) } + files.added.map(\.path)
+    }
+
+    private func files(below path: PathBytes, matching matcher: any PathMatcher) throws -> Files {
+        let listing = try addedListing()
+        // An ignored submodule need not be checked out.
+        let committed =
+            try ignore.isOfInterest(path)
+            ? tree.tree.files(scope: fromTop(path), matcher: BasePath(scope, AllOf([matcher, ignore]))) : []
+        if listing.files.isEmpty { return Files(committed: committed, added: []) }
+        return Files(
+            committed: committed.filter { !isReplaced(GoPath.relative($0.path, to: scope), by: listing) },
+            added: listing.files.filter { file in
+                (file.path == path || GoPath.isStrictlyInside(file.path, base: path)) && matcher.isMatched(file.path)
+            })
+    }
+
+    private func fromTop(_ path: PathBytes) -> PathBytes {
+        scope.isEmpty || path.isEmpty ? scope + path : scope + [GoPath.slash] + path
+    }
+
+    private func addedListing() throws -> AddedListing {
+        try listedAdded.value {
+            let files = try added?.files() ?? []
+            return AddedListing(
+                files: files, byPath: Dictionary(uniqueKeysWithValues: files.map { ($0.path, $0) }),
+                directories: Set(files.flatMap { ContextSelection.folders(of: $0.path) }))
+        }
+    }
+
+    /// An added file takes the place of a committed one: of the same name, of a file or link where it needs a directory,
+    /// and of all that a directory of its name holds.
+    private func isReplaced(_ path: PathBytes, by added: AddedListing) -> Bool {
+        added.directories.contains(path)
+            || (ContextSelection.folders(of: path) + [path]).contains { added.byPath[$0] != nil }
+    }
+}
