@@ -2,6 +2,7 @@
 import Digests
 import Foundation
 import Reports
+import Stages
 import Testing
 
 @Suite struct `Build traces` {

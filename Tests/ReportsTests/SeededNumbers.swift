@@ -1,5 +1,6 @@
 // Numbers and build events from a seed: the same in every run.
 import Reports
+import Stages
 
 struct SeededNumbers {
     private var state: UInt64
