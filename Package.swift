@@ -72,6 +72,9 @@ let modules: [Target] = [
             "Tasks", .system,
         ]),
     module(
+        "ImageSpecFrontend", in: .frontend,
+        uses: ["Digests", "DockerfileStages", "Dockerfiles", "Images", "Projects", "Reports", "Solver", "Stages"]),
+    module(
         "DockerfileFrontend", in: .frontend,
         uses: [
             "Digests", "DockerfileStages", "Dockerfiles", "Fetching", "FileTrees", "Git", "GoCompat", "Images",
@@ -129,7 +132,8 @@ let modules: [Target] = [
         "BuildDriver", in: .solve,
         uses: [
             "BlobStore", "CommandSupport", "Digests", "DockerfileFrontend", "DockerfileStages", "Executor", "Fetching",
-            "FileTrees", "Git", "GoCompat", "Images", "Ledgers", "Linux", "Locks", "Mesh", "MeshAccess", "Peering",
+            "FileTrees", "Git", "GoCompat", "ImageSpecFrontend", "Images", "Ledgers", "Linux", "Locks", "Mesh",
+            "MeshAccess", "Peering",
             "Projects",
             "Publishing", "Registry", "Reports", "Sandbox", "Scheduling", "Settings", "Solver", "Stages", "TLS",
             "Tasks", .logging, .system,
@@ -140,7 +144,8 @@ let modules: [Target] = [
         name: "weft",
         dependencies: [
             "Authority", "Availability", "BlobStore", "BuildDriver", "Cleaning", "CommandSupport", "Commit", "Digests",
-            "Etcd", "Executor", "Fetching", "FileTrees", "HTTPMessages", "Images", "Ledgers", "Linux", "LockServer",
+            "Etcd", "Executor", "Fetching", "FileTrees", "HTTPMessages", "ImageSpecFrontend", "Images", "Ledgers",
+            "Linux", "LockServer",
             "Membership", "Mesh", "MeshAccess", "Peering", "Projects", "Publishing", "Registry", "RegistryServer",
             "Reports", "Sandbox", "Settings", "Solver", "Stages", "TLS", "Tasks", "Templates", "Transport", .arguments,
             .httpTypes, .logging, .system,
@@ -189,6 +194,7 @@ let modules: [Target] = [
             "Digests", "DockerfileStages", "Dockerfiles", "Images", "Mesh", "MeshSimulation", "Projects", "Reports",
             "Scheduling", "Stages",
         ]),
+    tests(of: "ImageSpecFrontend", with: ["Digests", "Images", "Projects", "Reports", "Solver", "Stages"]),
     tests(of: "Linux", with: ["CLinux", .system]),
     tests(of: "FileTrees", with: ["Digests", "GoCompat", .system]),
     tests(of: "Git", with: ["FileTrees", "GoCompat", .system]),

@@ -57,8 +57,8 @@ struct Mistake: CustomTestStringConvertible, Sendable {
             "configVersion: 1\nproject: a\nbuild:\n  staged: maybe",
             "werf.yaml:4:11: `staged` in `build` must be true or false, not a string"),
         Mistake(
-            "configVersion: 1\nproject: a\nbuild:\n  imageSpec: {author: x}",
-            "werf.yaml:4:3: `imageSpec` in `build`: changes to the image config are not supported"),
+            "configVersion: 1\nproject: a\nbuild:\n  imageSpec: {config: {user: x}}",
+            "werf.yaml:4:24: `user` is not allowed in `build.imageSpec.config`. Move it to the `imageSpec` of an image"),
         Mistake("configVersion: 1\nproject: a\nbuild: 5", "werf.yaml:3:8: `build` must be a mapping, not a number"),
         Mistake(
             "configVersion: 1\nproject: a\ncleanup:\n  disabled: true",
@@ -137,8 +137,8 @@ struct Mistake: CustomTestStringConvertible, Sendable {
             "werf.yaml:6:1: `ssh` in the image section: forwarding an SSH agent is not supported by this version of weft"
         ),
         Mistake(
-            "image: a\ndockerfile: D\nimageSpec: {}",
-            "werf.yaml:6:1: `imageSpec` in the image section: changes to the image config are not supported"),
+            "image: a\ndockerfile: D\nimageSpec: []",
+            "werf.yaml:6:12: `imageSpec` must be a mapping, not a list"),
         Mistake(
             "image: a\ndockerfile: D\nplatform: [linux/arm64]",
             "werf.yaml:6:11: building for linux/arm64 is not supported by this version of weft on a linux/amd64 host"),

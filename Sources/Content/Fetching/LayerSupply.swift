@@ -134,6 +134,16 @@ package struct LayerSupply: Sendable {
         }
     }
 
+    /// Of a stage of the build's own repo. One whose documents are lost is noted as broken.
+    package func config(of stage: StageID) async throws -> ImageConfig {
+        do {
+            return try await published.image(of: stage).config
+        } catch {
+            note(error, in: StageContent(root: .published(stage)))
+            throw error
+        }
+    }
+
     /// A published stage that lacks a part, or has a wrong one, is of no use to anybody.
     package func note(_ error: any Error, in content: StageContent) {
         guard let stage = stage(at: content.root) else { return }

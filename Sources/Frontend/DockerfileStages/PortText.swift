@@ -1,13 +1,13 @@
 // EXPOSE's words: `80`, `80/udp`, `8000-8010/tcp`, as members of an image's configuration.
 
-enum PortText {
-    static let portMax = 65_535
+package enum PortText {
+    package static let portMax = 65_535
     private static let kinds = ["tcp", "udp", "sctp"]
 
     /// `NUMBER/PROTOCOL` for each port that `text` names; tcp unless said otherwise.
     ///
     /// `[IP:][HOST:]CONTAINER` is what -p takes: like BuildKit, EXPOSE checks the host's ports and keeps the container's.
-    static func ports(_ text: String, place: String) throws(StagingError) -> Set<String> {
+    package static func ports(_ text: String, place: String) throws(StagingError) -> Set<String> {
         let parts = text.split(separator: ":", omittingEmptySubsequences: false)
         let container = (parts.last ?? "").split(separator: "/", maxSplits: 1, omittingEmptySubsequences: false)
         let kind = container.count == 2 && !container[1].isEmpty ? container[1].lowercased() : "tcp"

@@ -1,6 +1,6 @@
 // STOPSIGNAL's word: a number, or the name of a Linux signal with or without SIG.
 
-enum SignalText {
+package enum SignalText {
     private static let names: Set<String> = {
         var names: Set = [
             "ABRT", "ALRM", "BUS", "CHLD", "CLD", "CONT", "FPE", "HUP", "ILL", "INT", "IO", "IOT", "KILL", "PIPE",
@@ -13,7 +13,7 @@ enum SignalText {
     }()
 
     /// Docker takes any number but 0, and names in any case.
-    static func isSignal(_ text: String) -> Bool {
+    package static func isSignal(_ text: String) -> Bool {
         if let number = Int(text) { return number != 0 }
         let name = text.uppercased()
         return names.contains(name.hasPrefix("SIG") ? String(name.dropFirst(3)) : name)

@@ -26,6 +26,8 @@ package struct DockerfileImage: Sendable, Equatable {
     package var secrets: [Secret] = []
     package var staged = false
     package var dependencies: [Dependency] = []
+    /// Merged with the project's; nil with `--skip-image-spec-stage`.
+    package var imageSpec: ImageSpec?
     package var location: ConfigLocation
 
     package init(name: String, dockerfile: String, location: ConfigLocation) {

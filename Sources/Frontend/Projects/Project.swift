@@ -41,6 +41,8 @@ package struct ProjectMeta: Sendable, Equatable {
     package var platforms: [Platform] = []
     /// `build.staged`: the default of images that don't say.
     package var staged = false
+    /// `build.imageSpec`; it is already merged into the images.
+    package var imageSpec: ImageSpec?
     /// `cleanup.disable`
     package var cleanupDisabled = false
     /// `cleanup.disableGitHistoryBasedPolicy`: true also stops the publishing of commit metadata tags.

@@ -20,6 +20,8 @@ package struct ProjectOptions: Sendable {
     package var hostPlatform: Platform
     /// `$WERF_FORCE_STAGED_DOCKERFILE`
     package var forceStaged = false
+    /// `--skip-image-spec-stage`: `imageSpec` is checked, and no image gets one.
+    package var skipsImageSpec = false
     /// Absolute paths for secrets' `src`; nil leaves `~` and relative paths as written.
     package var homeDirectory: String?
     package var projectDirectory: String?

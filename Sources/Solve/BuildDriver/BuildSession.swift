@@ -7,6 +7,7 @@ import Executor
 import Fetching
 import FoundationEssentials
 import Git
+import ImageSpecFrontend
 import Images
 import Mesh
 import MeshAccess
@@ -36,6 +37,7 @@ package struct BuildSession {
     struct Reading: Sendable {
         let images: [ImageRequest]
         fileprivate let table: ImageTable
+        fileprivate let specs: ImageSpecs
         fileprivate let sets: [[PlannedImage]]
     }
 
@@ -64,7 +66,7 @@ package struct BuildSession {
         try refuseDigestsOfLocalImages(reading.images.map(\.image))
         try reading.table.checkSecrets()
         parts.report(.planned(sets: reading.sets, limit: limit))
-        for warning in reading.table.warnings { parts.report(.warning(warning)) }
+        for warning in reading.table.warnings + reading.specs.warnings { parts.report(.warning(warning)) }
         let mode: BuildRequest.Mode = flags.checkBuiltImages ? .check : .build
         let outcome = try await withBackend(reading, mode) { try await build(reading, mode, on: $0, deliver) }
         await parts.fillCaches()
@@ -92,7 +94,8 @@ package struct BuildSession {
                 guard opened.changes.isLooking else { break }
                 source.nameAhead(image: number)
             }
-            return Reading(images: images, table: table, sets: sets)
+            let specs = try ImageSpecs(of: images.map(\.image), project: opened.project.name)
+            return Reading(images: images, table: table, specs: specs, sets: sets)
         }
         try opened.changes.settle()
         return reading
@@ -172,9 +175,11 @@ package struct BuildSession {
             beganAt: NodeParts.now())
         let clock = ContinuousClock()
         let start = clock.now
+        let frontend = SpecAppender(
+            try parts.source(opened, reading.table, isDryRun: mode.isPlan), specs: reading.specs,
+            configs: mode == .build ? .read { [supply = backend.supply] in try await supply.config(of: $0) } : .dryRun)
         let world = Coordinator.World(
-            frontend: try parts.source(opened, reading.table, isDryRun: mode.isPlan), repo: backend.repo,
-            nodes: backend.nodes,
+            frontend: frontend, repo: backend.repo, nodes: backend.nodes,
             report: parts.report, now: { Scheduler.Moment(nanoseconds: start.duration(to: clock.now).nanoseconds) },
             deliver: { [supply = backend.supply] in try await deliver($0, supply) })
         return Coordinator(request, world: world, isVerified: backend.isVerified)

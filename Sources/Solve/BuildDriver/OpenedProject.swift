@@ -82,6 +82,7 @@ package struct OpenedProject {
         options.projectName = flags.projectName
         options.environmentName = flags.env
         options.platforms = flags.platform
+        options.skipsImageSpec = flags.skipImageSpecStage
         options.forceStaged = ["1", "true", "yes"].contains(environment["WERF_FORCE_STAGED_DOCKERFILE"] ?? "")
         options.homeDirectory = environment["HOME"]
         options.sha256 = { Digests.BlobDigest(of: $0).hex }

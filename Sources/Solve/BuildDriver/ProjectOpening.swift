@@ -15,8 +15,13 @@ package struct ProjectOpening: Sendable {
     package var debugTemplates: Bool
     package var platform: [String]
     package var projectName: String?
+    package var skipImageSpecStage: Bool
 
-    package init(dir: String?, gitWorkTree: String?, config: String?, configTemplatesDir: String?, configRenderPath: String?, giterminismConfig: String, looseGiterminism: Bool, dev: Bool, devBranch: String, devIgnore: [String], env: String, debugTemplates: Bool, platform: [String], projectName: String?) {
+    package init(
+        dir: String?, gitWorkTree: String?, config: String?, configTemplatesDir: String?, configRenderPath: String?,
+        giterminismConfig: String, looseGiterminism: Bool, dev: Bool, devBranch: String, devIgnore: [String],
+        env: String, debugTemplates: Bool, platform: [String], projectName: String?, skipImageSpecStage: Bool
+    ) {
         self.dir = dir
         self.gitWorkTree = gitWorkTree
         self.config = config
@@ -31,5 +36,6 @@ package struct ProjectOpening: Sendable {
         self.debugTemplates = debugTemplates
         self.platform = platform
         self.projectName = projectName
+        self.skipImageSpecStage = skipImageSpecStage
     }
 }

@@ -4,20 +4,29 @@ import BuildDriver
 extension ProjectFlags {
     var options: ProjectOpening {
         ProjectOpening(
-dir: dir, gitWorkTree: gitWorkTree, config: config, configTemplatesDir: configTemplatesDir, configRenderPath: configRenderPath, giterminismConfig: giterminismConfig, looseGiterminism: looseGiterminism, dev: dev, devBranch: devBranch, devIgnore: devIgnore, env: env, debugTemplates: debugTemplates, platform: platform, projectName: projectName)
+            dir: dir, gitWorkTree: gitWorkTree, config: config, configTemplatesDir: configTemplatesDir,
+            configRenderPath: configRenderPath, giterminismConfig: giterminismConfig,
+            looseGiterminism: looseGiterminism, dev: dev, devBranch: devBranch, devIgnore: devIgnore, env: env,
+            debugTemplates: debugTemplates, platform: platform, projectName: projectName,
+            skipImageSpecStage: skipImageSpecStage)
     }
 }
 
 extension RepoFlags {
     var options: RepoOptions {
         RepoOptions(
-repo: repo, secondaryRepo: secondaryRepo, cacheRepo: cacheRepo, insecureRegistry: insecureRegistry, skipTlsVerifyRegistry: skipTlsVerifyRegistry, containerRegistryMirror: containerRegistryMirror, dockerConfig: dockerConfig, homeDir: homeDir, backendStoragePath: backendStoragePath, synchronization: synchronization, kubeConfig: kubeConfig, kubeConfigBase64: kubeConfigBase64, kubeContext: kubeContext, mesh: mesh)
+            repo: repo, secondaryRepo: secondaryRepo, cacheRepo: cacheRepo, insecureRegistry: insecureRegistry,
+            skipTlsVerifyRegistry: skipTlsVerifyRegistry, containerRegistryMirror: containerRegistryMirror,
+            dockerConfig: dockerConfig, homeDir: homeDir, backendStoragePath: backendStoragePath,
+            synchronization: synchronization, kubeConfig: kubeConfig, kubeConfigBase64: kubeConfigBase64,
+            kubeContext: kubeContext, mesh: mesh)
     }
 }
 
 extension BuildFlags {
     var options: BuildOptions {
         BuildOptions(
-parallel: parallel, parallelTasksLimit: parallelTasksLimit, keepGoing: keepGoing, checkBuiltImages: checkBuiltImages, finalImagesOnly: finalImagesOnly, publishTimeout: publishTimeout)
+            parallel: parallel, parallelTasksLimit: parallelTasksLimit, keepGoing: keepGoing,
+            checkBuiltImages: checkBuiltImages, finalImagesOnly: finalImagesOnly, publishTimeout: publishTimeout)
     }
 }

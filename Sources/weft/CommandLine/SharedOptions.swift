@@ -51,6 +51,9 @@ struct ProjectFlags: ParsableArguments {
         help: ArgumentHelp("Platforms to build for; only the host platform is supported.", valueName: "os/arch"))
     var platform: [String] = []
 
+    @Flag(help: "Ignore `imageSpec`: images end with the stage below it.")
+    var skipImageSpecStage = false
+
     /// As in werf, not in the help.
     @Option(
         name: [.long, .customShort("N")],
@@ -65,6 +68,7 @@ struct ProjectFlags: ParsableArguments {
         EnvironmentFlag("--dev-ignore", .list), EnvironmentFlag("--env", .text),
         EnvironmentFlag("--debug-templates", .isSet), EnvironmentFlag("--project-name", .text),
         EnvironmentFlag("--platform", .text, "WERF_PLATFORM", "DOCKER_DEFAULT_PLATFORM"),
+        EnvironmentFlag("--skip-image-spec-stage", .isSet),
     ]
 }
 

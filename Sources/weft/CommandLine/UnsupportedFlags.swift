@@ -73,7 +73,7 @@ enum UnsupportedFlags {
             UnsupportedFlag("--introspect-stage", .result, .list),
             UnsupportedFlag("--use-build-report", .result, .isSet),
             UnsupportedFlag("--allow-includes-update", .nothing, .isSet),
-            UnsupportedFlag("--skip-image-spec-stage", .nothing, .isSet),
+            UnsupportedFlag("--skip-image-spec-stage", .ofBuild, .isSet),
             UnsupportedFlag("--docker-options", .result),
             UnsupportedFlag("--meta-repo", .nothing), UnsupportedFlag("--tmp-dir", .nothing),
             UnsupportedFlag("--log-project-dir", .nothing, .isSet),

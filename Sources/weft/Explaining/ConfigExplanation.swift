@@ -1,6 +1,8 @@
 // The checked project as words and JSON; values of secrets are never among them.
+import ImageSpecFrontend
 import Images
 import Projects
+import Stages
 
 struct ConfigExplanation: Encodable {
     struct Image: Encodable {
@@ -19,6 +21,8 @@ struct ConfigExplanation: Encodable {
         let cacheVersion: String
         let secrets: [String]
         let dependencies: [Dependency]
+        /// The keys that have a value after the merge with the project's spec, as the digest has them.
+        let imageSpec: [String: [String]]?
     }
 
     struct Dependency: Encodable {
@@ -55,7 +59,17 @@ struct ConfigExplanation: Encodable {
                 Dependency(
                     image: dependency.image,
                     imports: dependency.imports.map { "\($0.type.rawValue) → \($0.targetBuildArg)" })
-            })
+            }, imageSpec: image.imageSpec.map { values(of: $0, mask) })
+    }
+
+    private static func values(of spec: ImageSpec, _ mask: SecretMask) -> [String: [String]] {
+        var values: [String: [String]] = [:]
+        for input in spec.digestInputs {
+            let words = input.words.compactMap { if case .text(let text) = $0 { mask.masked(text) } else { nil } }
+            let isFlag = input.label.hasPrefix("clear") || input.label.hasPrefix("keep")
+            if ![[], [isFlag ? "false" : ""], ["<nil>"]].contains(words) { values[input.label] = words }
+        }
+        return values
     }
 
     /// What is as by default is left out.
@@ -83,6 +97,9 @@ struct ConfigExplanation: Encodable {
         add("platforms", image.platforms.joined(separator: ", "))
         add("cache version", image.cacheVersion)
         for secret in image.secrets { add("secret", secret) }
+        for (key, words) in (image.imageSpec ?? [:]).sorted(by: { $0.key < $1.key }) {
+            add("imageSpec", "\(key): \(words.joined(separator: " "))")
+        }
         for dependency in image.dependencies {
             let imports = dependency.imports.isEmpty ? "" : ": " + dependency.imports.joined(separator: ", ")
             add("depends on", dependency.image + imports)

@@ -41,7 +41,8 @@ struct StageName {
             return result
         }
         let explanation = RebuildExplanation(image: image, memory: memory, repo: repo, mask: mask)
-        let title = stage ?? image.titles[image.whole ?? image.titles.count - 1]
+        // The image is its last published stage, which may be one above the `dockerfile` stage.
+        let title = stage ?? image.titles[image.titles.count - 1]
         if let found = explanation.stage(title) { return found }
         let stages = zip(image.solved.stages, image.titles).filter { $0.0.publicity != .base }
         let known = (stages.filter(\.0.collectsSteps) + stages.filter { !$0.0.collectsSteps }).map(\.1)

@@ -16,6 +16,13 @@ struct DocumentContext {
         return meta.platforms.isEmpty ? [options.hostPlatform] : meta.platforms
     }
 
+    /// The project's spec applies to final images only.
+    func imageSpec(written: ImageSpec?, isFinal: Bool) -> ImageSpec? {
+        guard !options.skipsImageSpec else { return nil }
+        guard isFinal, let project = meta.imageSpec else { return written }
+        return project.merged(into: written)
+    }
+
     func unsupported(_ platform: Platform, fields: FieldReader) -> ConfigError {
         let problem =
             "building for \(platform) is not supported by this version of weft on a \(options.hostPlatform) host."

@@ -6,7 +6,7 @@ struct ImageDocument {
 
     static let keys = [
         "image", "dockerfile", "context", "contextAddFile", "contextAddFiles", "target", "args", "addHost", "network",
-        "staged", "final", "cacheVersion", "platform", "secrets", "dependencies",
+        "staged", "final", "cacheVersion", "platform", "secrets", "dependencies", "imageSpec",
     ]
 
     init(_ node: YAMLNode, context: DocumentContext) throws(ConfigError) {
@@ -15,9 +15,7 @@ struct ImageDocument {
     }
 
     func images() throws(ConfigError) -> [DockerfileImage] {
-        try fields.refuse([
-            "imageSpec": "changes to the image config are", "ssh": "forwarding an SSH agent is",
-        ])
+        try fields.refuse(["ssh": "forwarding an SSH agent is"])
         try fields.allow(Self.keys)
         var image = DockerfileImage(
             name: "", dockerfile: try dockerfile(), location: context.source.location(fields.node))
@@ -26,6 +24,8 @@ struct ImageDocument {
         image.secrets = try SecretList(fields, context: context).secrets
         image.dependencies = try DependencyList(fields).dependencies
         try checkArguments(of: image)
+        image.imageSpec = context.imageSpec(
+            written: try ImageSpecSection.read(fields, isOfProject: false), isFinal: image.final)
         return try names().map { name in
             image.name = name
             return image

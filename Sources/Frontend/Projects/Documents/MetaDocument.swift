@@ -54,8 +54,8 @@ struct MetaDocument {
         _ meta: FieldReader, options: ProjectOptions, into result: inout ProjectMeta
     ) throws(ConfigError) {
         guard let build = try meta.fields("build") else { return }
-        try build.refuse(["imageSpec": "changes to the image config are"])
-        try build.allow(["cacheVersion", "platform", "staged"])
+        try build.allow(["cacheVersion", "platform", "staged", "imageSpec"])
+        result.imageSpec = try ImageSpecSection.read(build, isOfProject: true)
         result.cacheVersion = try build.string("cacheVersion") ?? ""
         result.staged = try build.bool("staged") ?? false
         result.platforms = try build.platforms(host: options.hostPlatform)

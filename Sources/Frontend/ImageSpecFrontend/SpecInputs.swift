@@ -1,0 +1,80 @@
+// What names an `imageSpec` stage: werf's inputs for its digest, and the exact ones for its record (Digests.md#imagespec).
+import Digests
+package import Projects
+package import Stages
+
+extension ImageSpec {
+    /// werf's words in werf's order (pkg/build/stage/image_spec.go). A list has no mark at its end.
+    package var digestInputs: [NameInput] {
+        let health = healthcheck.map {
+            "&{[\($0.test.joined(separator: " "))] \($0.interval) \($0.timeout) \($0.startPeriod) \($0.retries)}"
+        }
+        let fields: KeyValuePairs<String, [String]> = [
+            "author": [author],
+            "clearHistory": [String(clearHistory)],
+            "cmd": [(cmd ?? []).joined(separator: " ")],
+            "entrypoint": [(entrypoint ?? []).joined(separator: " ")],
+            "env": env.sortedPairs.flatMap { [$0.key, $0.value.text] },
+            "expose": (expose ?? []).map(\.text).sortedByBytes,
+            "healthcheck": [health ?? "<nil>"],
+            "labels": labels.sortedPairs.flatMap { [$0.key, $0.value] },
+            "stopSignal": [stopSignal?.text ?? ""],
+            "user": [user],
+            "volumes": volumes.sortedByBytes,
+            "workingDir": [workingDir],
+            "removeLabels": removeLabels.map(\.text).sortedByBytes,
+            "removeVolumes": removeVolumes.sortedByBytes,
+            "removeEnv": removeEnv.map(\.text).sortedByBytes,
+            "keepEssentialWerfLabels": [String(keepEssentialWerfLabels)],
+            "clearCmd": [String(clearCmd)],
+            "clearEntrypoint": [String(clearEntrypoint)],
+            "clearUser": [String(clearUser)],
+            "clearWorkingDir": [String(clearWorkingDir)],
+        ]
+        return fields.map { NameInput($0.key, words: $0.value.map(NameWord.text)) }
+    }
+}
+
+extension SpecPlan {
+    static let stageName = "imageSpec"
+
+    /// - Parameter platform: as the rule of the stage below has it.
+    func rule(on below: StageIndex, platform: String?) -> NameRule {
+        NameRule(platform: platform, keyword: Self.stageName, inputs: spec.digestInputs, previous: below)
+    }
+
+    /// The hash for the stage's record. Every list and text in it has its length in front, so no two specs share it.
+    ///
+    /// - Parameter below: stands for the inputs of the stage below.
+    func inputs(below: String) -> BlobDigest {
+        var lists: [[String]?] = spec.digestInputs.map { input in
+            input.words.compactMap { if case .text(let text) = $0 { text } else { nil } }
+        }
+        lists += [spec.cmd, spec.entrypoint, spec.healthcheck?.test, ports]
+        lists += [labels.sortedPairs.flatMap { [$0.key, $0.value] }, [below]]
+        let text = lists.map { list in
+            list.map { "\($0.count)[" + $0.map { "\($0.utf8.count):\($0)" }.joined() } ?? "-"
+        }
+        return BlobDigest(of: Array(text.joined().utf8))
+    }
+
+    /// Whether a stage with this spec's digest was built from this spec, and werf gives it the same meaning. werf's
+    /// digest joins the words of commands, runs the lists of removals together, and leaves placeholders unexpanded.
+    var isDeterminedByDigest: Bool {
+        let isOneWord = { (list: [String]?) in
+            list.map { $0.count == 1 && !$0[0].isEmpty && !$0[0].utf8.contains(UInt8(ascii: " ")) } ?? true
+        }
+        return isOneWord(spec.cmd) && isOneWord(spec.entrypoint) && spec.healthcheck == nil && ports != []
+            && spec.removeLabels.isEmpty && spec.removeVolumes.isEmpty && spec.removeEnv.isEmpty
+            && labels == spec.labels
+    }
+}
+
+extension [String] {
+    /// Go's order of strings.
+    var sortedByBytes: [String] { sorted { $0.utf8.lexicographicallyPrecedes($1.utf8) } }
+}
+
+extension Dictionary where Key == String {
+    var sortedPairs: [(key: String, value: Value)] { sorted { $0.key.utf8.lexicographicallyPrecedes($1.key.utf8) } }
+}
