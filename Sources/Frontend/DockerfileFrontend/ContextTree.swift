@@ -60,6 +60,29 @@ final class ContextTree: ContextListing, Sendable {
         return name
     }
 
+    /// The name that completes werf's checksum of `patterns`.
+    func digestSupplement(of patterns: [String]) throws -> String {
+        var files = try files(below: [], matching: AllPaths())
+        let paths = files.committed.map { GoPath.relative($0.path, to: scope) } + files.added.map(\.path)
+        if let selection = try SupplementSelection(patterns, links: linkTargets(among: files)) {
+            let chosen = selection.choose(among: paths)
+            files = Files(
+                committed: zip(files.committed, chosen).filter(\.1).map(\.0),
+                added: zip(files.added, chosen[files.committed.count...]).filter(\.1).map(\.0))
+        }
+        return try name(of: Files(committed: tree.checkedOut(files.committed), added: files.added))
+    }
+
+    private func linkTargets(among files: Files) throws -> [PathBytes: PathBytes] {
+        let links = files.committed.filter { $0.kind == .link }
+        var targets: [PathBytes: PathBytes] = [:]
+        for (link, target) in zip(links, try tree.contents.linkTargets(of: links)) {
+            targets[GoPath.relative(link.path, to: scope)] = target
+        }
+        for file in files.added where file.kind == .link { targets[file.path] = try added?.linkTarget(of: file) }
+        return targets
+    }
+
     /// The context's tree id stands for all its files. Nil with contextAddFiles, which are in no tree.
     private func cacheKey(_ patterns: [String]) throws -> ContentDigest? {
         guard added == nil, index != nil, let root = try tree.tree.node(at: scope), root.kind == .directory else {

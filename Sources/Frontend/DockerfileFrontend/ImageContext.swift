@@ -71,7 +71,7 @@ package final class ImageContext: ContextNames, Sendable {
 
     /// Two results must not share a name: `checksum` with the name of all that the patterns take.
     private func completed(_ checksum: String, _ patterns: [String]) throws -> String {
-        JoinedHash.sha256([checksum, try context.name(of: patterns)])
+        JoinedHash.sha256([checksum, try context.digestSupplement(of: patterns)])
     }
 
     /// An exception of the ignore file such as `!**/src` brings back files that werf's digest leaves out.
