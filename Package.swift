@@ -85,7 +85,7 @@ let modules: [Target] = [
         "Executor", in: .execute,
         uses: [
             "BlobStore", "Digests", "DockerfileStages", "Dockerfiles", "Fetching", "GoCompat", "Images", "Layers",
-            "Linux", "Mesh",
+            "Linux",
             "Registry", "Reports", "Sandbox", "Solver", "Stages", "Tasks", .system,
         ]),
     module(
