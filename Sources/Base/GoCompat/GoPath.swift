@@ -42,7 +42,7 @@ package enum GoPath {
     }
 
     /// Whether there is nothing to clean, so that the path need not be taken apart: most paths.
-    private static func isClean(_ path: some Collection<UInt8>) -> Bool {
+    package static func isClean(_ path: some Collection<UInt8>) -> Bool {
         // Of the element so far: its bytes, and whether all of them are dots.
         var (count, hasOnlyDots) = (0, true)
         for byte in path {

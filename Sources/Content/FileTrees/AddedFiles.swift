@@ -5,7 +5,7 @@ package import SystemPackage
 package struct AddedFiles: Sendable {
     let project: FilePath
     let context: PathBytes
-    let paths: [PathBytes]
+    package let paths: [PathBytes]
     let hasher: TreeHasher
 
     /// One file or link, by its path from the context's root.

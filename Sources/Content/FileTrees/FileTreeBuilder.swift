@@ -115,6 +115,18 @@ package struct FileTreeBuilder {
 extension FileTreeBuilder {
     private typealias RawEntry = (mode: Int, name: ArraySlice<UInt8>, id: ObjectID)
 
+    /// One entry of the tree object `id`; nil when it has none of that name.
+    package static func entry(
+        named name: ArraySlice<UInt8>, in object: [UInt8], of id: ObjectID
+    ) throws(FileTreeError) -> (kind: FileKind, id: ObjectID)? {
+        var rest = object[...]
+        while !rest.isEmpty {
+            let entry = try nextEntry(of: &rest, in: id)
+            if entry.name == name { return kind(mode: entry.mode).map { ($0, entry.id) } }
+        }
+        return nil
+    }
+
     private static func nextEntry(
         of rest: inout ArraySlice<UInt8>, in tree: ObjectID
     ) throws(FileTreeError) -> RawEntry {

@@ -1,7 +1,6 @@
 // Files as git writes them into a work tree, where that is not what the commit holds: git-lfs, git-crypt, `ident`.
 import FileTrees
 import GoCompat
-import Linux
 import Synchronization
 import SystemPackage
 
@@ -16,6 +15,8 @@ extension TreeFile {
 final class CheckoutFilters: Sendable {
     /// Files that are on the disk at once while they are read: git-lfs is for large ones.
     private static let filesAtOnce = 64
+    /// Directories that git is asked about one by one, each at the price of a few processes; then about the whole tree.
+    private static let scopesMax = 4
 
     private let tree: FileTree
     /// By `TreeFile.source`.
@@ -32,7 +33,11 @@ final class CheckoutFilters: Sendable {
         var originals: [ObjectID: TreeFile] = [:]
         /// By `TreeFile.source`.
         var drivers: [Int: FilterDrivers] = [:]
-        var isWarned = false
+        /// Files of git-lfs that stay pointers here; nil once the user was warned.
+        var pointers: Set<PathBytes>? = []
+        var portable = CheckoutConversions()
+        /// Directories that `portable` was asked for; nil when it covers the whole tree.
+        var scopesAsked: Int? = 0
     }
 
     private struct AttributesFile {
@@ -48,11 +53,12 @@ final class CheckoutFilters: Sendable {
     /// `files` in their order; those that a checkout would change are filtered ones.
     func checkedOut(_ files: [TreeFile]) throws -> [TreeFile] {
         try state.withLock { state in
-            let attributes = try attributes(above: files, &state)
-            guard attributes.contains(where: \.isConverting) else { return files }
-            let unknown = files.filter { $0.kind != .link && state.conversions[$0.path] == nil }
-            for (source, files) in Dictionary(grouping: unknown, by: \.source) {
-                try convert(files, of: source, attributes.map(\.file).filter { $0.source == source }, &state)
+            guard try learn(files, &state) else { return files }
+            if let pointers = state.pointers, let file = files.first(where: { pointers.contains($0.path) }) {
+                state.pointers = nil
+                warn(
+                    "\(GoPath.text(file.path)) is stored in git-lfs, which is not set up here: images get the pointer "
+                        + "file instead. Install git-lfs and run `git lfs install`.")
             }
             return files.map { file in
                 guard let conversion = state.conversions[file.path] ?? nil else { return file }
@@ -68,7 +74,38 @@ final class CheckoutFilters: Sendable {
         try state.withLock { try attributes(above: files, &$0).contains(where: \.isConverting) }
     }
 
+    func conversions(below scope: PathBytes) throws -> CheckoutConversions {
+        try state.withLock { state in
+            guard let asked = state.scopesAsked else { return state.portable }
+            let blobs = asked > 0 ? [] : tree.nodes(named: ".gitattributes").filter(\.kind.hasContent)
+            guard try asked > 0 || blobs.contains(where: isConverting) else {
+                state.scopesAsked = nil
+                return state.portable
+            }
+            let scope = asked < Self.scopesMax ? scope : []
+            _ = try learn(tree.presentFiles(scope: scope), &state)
+            state.scopesAsked = scope.isEmpty ? nil : asked + 1
+            return state.portable
+        }
+    }
+
     // MARK: Attributes
+
+    /// Fills `state.conversions` for `files`; false where no attribute can change any of them.
+    private func learn(_ files: [TreeFile], _ state: inout State) throws -> Bool {
+        let attributes = try attributes(above: files, &state)
+        guard attributes.contains(where: \.isConverting) else { return false }
+        let unknown = files.filter { $0.kind != .link && state.conversions[$0.path] == nil }
+        for (source, files) in Dictionary(grouping: unknown, by: \.source) {
+            try convert(files, of: source, attributes.map(\.file).filter { $0.source == source }, &state)
+        }
+        return true
+    }
+
+    private func isConverting(_ node: FileTree.Node) throws -> Bool {
+        let text = String(decoding: try readers[node.source].blob(node.id), as: UTF8.self)
+        return ["filter", "ident", "encoding", "crlf"].contains(where: text.contains)
+    }
 
     /// The `.gitattributes` of all folders on the way to `files`.
     private func attributes(above files: [TreeFile], _ state: inout State) throws -> [AttributesFile] {
@@ -90,10 +127,9 @@ final class CheckoutFilters: Sendable {
         let path = (folder.isEmpty ? [] : folder + [slash]) + Array(".gitattributes".utf8)
         var found: AttributesFile?
         if let node = try tree.node(at: path), node.kind.hasContent, node.kind != .link {
-            let text = String(decoding: try readers[node.source].blob(node.id), as: UTF8.self)
             found = AttributesFile(
                 file: TreeFile(path: path, kind: .file, id: node.id, source: node.source),
-                isConverting: ["filter", "ident", "encoding", "crlf"].contains(where: text.contains))
+                isConverting: try isConverting(node))
         }
         state.attributes[folder] = .some(found)
         return found
@@ -110,11 +146,10 @@ final class CheckoutFilters: Sendable {
         try checkout.add(attributes)
         for (file, attributes) in zip(files, try checkout.attributes(of: files)) {
             state.conversions[file.path] = .some(drivers.conversion(attributes))
-            guard attributes.filter == "lfs", !drivers.isKnown("lfs"), !state.isWarned else { continue }
-            state.isWarned = true
-            warn(
-                "\(GoPath.text(file.path)) is stored in git-lfs, which is not set up here: images get the pointer "
-                    + "file instead. Install git-lfs and run `git lfs install`.")
+            if let conversion = drivers.conversion(attributes, namesCommands: false) {
+                state.portable.add(file.path, conversion)
+            }
+            if attributes.filter == "lfs", !drivers.isKnown("lfs") { state.pointers?.insert(file.path) }
         }
     }
 
@@ -154,106 +189,3 @@ final class CheckoutFilters: Sendable {
 }
 
 private let slash = UInt8(ascii: "/")
-
-/// The commands that git's configuration has for filters.
-private struct FilterDrivers: Sendable {
-    /// By the filter's name, as the configuration has them.
-    private var commands: [String: String] = [:]
-    /// git-lfs leaves pointers as they are where this is set.
-    private let isSkipping: Bool
-
-    init(_ git: GitProgram, in repository: FilePath) throws {
-        isSkipping = git.hasVariable("GIT_LFS_SKIP_SMUDGE")
-        let arguments = ["config", "--null", "--get-regexp", #"^filter\..*\.(smudge|process)$"#]
-        let answer = try git.ask(arguments, in: repository)
-        guard answer.status == .exited(0) || answer.status == .exited(1) else {
-            throw git.failure(arguments, answer, in: repository)
-        }
-        for entry in answer.output.split(separator: 0) {
-            let parts = String(decoding: entry, as: UTF8.self).split(separator: "\n", maxSplits: 1)
-            guard let key = parts.first, let end = key.lastIndex(of: "."), parts.count == 2 else { continue }
-            commands[String(key[..<end].dropFirst("filter.".count)), default: ""] += " \(key[end...])=\(parts[1])"
-        }
-    }
-
-    func isKnown(_ filter: String) -> Bool { commands[filter] != nil }
-
-    /// Nil where a checkout leaves a file as it is.
-    func conversion(_ attributes: Checkout.Attributes) -> String? {
-        var steps: [String] = []
-        if let commands = commands[attributes.filter] {
-            steps.append("filter \(attributes.filter)\(commands)\(isSkipping ? " skipped" : "")")
-        }
-        if attributes.ident == "set" { steps.append("ident") }
-        if attributes.lineEnd == "crlf" { steps.append("crlf") }
-        if !["unspecified", "unset", "set"].contains(attributes.encoding) { steps.append(attributes.encoding) }
-        return steps.isEmpty ? nil : steps.joined(separator: ", ")
-    }
-}
-
-/// An index and a work tree of our own, in which git does to a few files what a checkout does.
-private struct Checkout {
-    /// gitattributes(5); `unspecified`, `unset`, `set`, or a value.
-    struct Attributes {
-        var filter = "", ident = "", lineEnd = "", encoding = ""
-    }
-
-    private static let names = ["filter", "ident", "eol", "working-tree-encoding"]
-
-    let git: GitProgram
-    let repository: FilePath
-    private let folder: PathBytes
-    private let scratch: ScratchFolder
-    private let variables: [String]
-
-    init(_ reader: ObjectReader, below folder: PathBytes) throws {
-        (git, repository, self.folder) = (reader.git, reader.repository, folder)
-        scratch = try ScratchFolder(for: git.owner)
-        try scratch.makeFolder("files")
-        variables = [
-            "GIT_INDEX_FILE=\(scratch.path.appending("index"))", "GIT_WORK_TREE=\(scratch.path.appending("files"))",
-        ]
-    }
-
-    func remove() { scratch.remove() }
-
-    private func path(of file: TreeFile) -> PathBytes { PathBytes(file.path.dropFirst(folder.count)) }
-
-    /// Adds files to the index.
-    func add(_ files: [TreeFile]) throws {
-        let entries = files.flatMap { file -> [UInt8] in
-            Array("\(file.kind == .executable ? "100755" : "100644") \(file.id)\t".utf8) + path(of: file) + [0]
-        }
-        _ = try git.run(["update-index", "-z", "--index-info"], in: repository, input: entries, variables: variables)
-    }
-
-    private func list(_ files: [TreeFile]) -> [UInt8] { files.flatMap { path(of: $0) + [0] } }
-
-    func attributes(of files: [TreeFile]) throws -> [Attributes] {
-        let arguments = ["check-attr", "-z", "--cached", "--stdin"] + Self.names
-        let output = try git.run(arguments, in: repository, input: list(files), variables: variables)
-        // Path, name and value of each attribute.
-        let fields = output.split(separator: 0, omittingEmptySubsequences: false).dropLast()
-        guard fields.count == files.count * Self.names.count * 3 else {
-            throw GitError.unexpectedOutput(command: "check-attr", "\(fields.count) fields")
-        }
-        let values = stride(from: 2, to: fields.count, by: 3).map { String(decoding: fields[$0], as: UTF8.self) }
-        return stride(from: 0, to: values.count, by: Self.names.count).map { start in
-            Attributes(
-                filter: values[start], ident: values[start + 1], lineEnd: values[start + 2], encoding: values[start + 3]
-            )
-        }
-    }
-
-    /// Writes files as a checkout does.
-    func write(_ files: [TreeFile]) throws {
-        try add(files)
-        _ = try git.run(
-            ["checkout-index", "-z", "--force", "--stdin"], in: repository, input: list(files), variables: variables)
-    }
-
-    func read(_ file: TreeFile, index: Int, into sink: inout some FileSink) throws {
-        let disk = try DiskFolder(scratch.path.appending("files"))
-        try disk.read(path(of: file), isLink: false, index: index, into: &sink)
-    }
-}

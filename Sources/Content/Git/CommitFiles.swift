@@ -33,6 +33,11 @@ package struct CommitFiles: FileContents, Sendable {
     /// Whether the commit's attributes could have a filter change one of `files`, here or on another host.
     package func mayFilter(_ files: [TreeFile]) throws -> Bool { try filters.mayFilter(files) }
 
+    /// The files below `scope` that a checkout changes, and perhaps others.
+    package func conversions(below scope: PathBytes) throws -> CheckoutConversions {
+        try filters.conversions(below: scope)
+    }
+
     package func read(_ files: [TreeFile], into sink: inout some FileSink) throws {
         var start = 0
         while start < files.count {

@@ -35,6 +35,16 @@ package struct GitProgram: Sendable {
         return git
     }
 
+    /// The same git, for which a partial clone fetches no missing object. Versions without the first variable are left
+    /// no protocol to fetch with.
+    func withoutFetching() -> GitProgram {
+        let variables = ["GIT_NO_LAZY_FETCH": "1", "GIT_ALLOW_PROTOCOL": "none"]
+        var git = self
+        git.environment.removeAll { variables[String($0.prefix { $0 != "=" })] != nil }
+        git.environment += variables.map { "\($0)=\($1)" }
+        return git
+    }
+
     /// Variables that point git at another repository or index (a build may be started by a hook), or that are set here.
     private static func isRepositoryVariable(_ variable: String) -> Bool {
         let names: Set<Substring> = [

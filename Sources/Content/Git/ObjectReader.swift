@@ -38,9 +38,15 @@ package final class ObjectReader: Sendable {
         if ids.isEmpty { return }
         try process.withLock { process in
             let batch = try process ?? BatchProcess(git, repository: repository)
-            // After any error the conversation is out of step: the next call begins with a new process.
+            // After an error the conversation is out of step: the next call begins with a new process.
             process = nil
-            try batch.read(ids, type: type, firstIndex: firstIndex, into: &sink)
+            do {
+                try batch.read(ids, type: type, firstIndex: firstIndex, into: &sink)
+            } catch GitError.objectMissing(let id, let repository) where ids.count == 1 {
+                // Its one line was the whole answer. A shallow clone may be asked for many commits that it lacks.
+                process = batch
+                throw GitError.objectMissing(id, repository: repository)
+            }
             process = batch
         }
     }

@@ -98,6 +98,14 @@ package struct Repository: Sendable {
         return head.status == .exited(0) ? git.failure(question, answer, in: start) : .noCommits(start.string)
     }
 
+    /// The same repository, read without ever asking a remote for an object.
+    package func withoutFetching() -> Repository {
+        let git = git.withoutFetching()
+        return Repository(
+            workTree: workTree, gitDirectory: gitDirectory, head: head, projectPath: projectPath, isShallow: isShallow,
+            objects: ObjectReader(git, repository: workTree), git: git)
+    }
+
     package func commit(_ id: ObjectID) throws -> Commit { try objects.commit(id) }
 }
 
