@@ -23,7 +23,8 @@ let modules: [Target] = [
     module("Wire", in: .base),
     module("Projects", in: .frontend, uses: ["GoCompat", "Images", "Templates", "YAML"]),
     module("Stages", in: .solve, uses: ["Digests", "GoCompat", "Images"]),
-    module("DockerfileStages", in: .frontend, uses: ["Digests", "Dockerfiles", "Images", "Projects", "Stages"]),
+    module(
+        "DockerfileStages", in: .frontend, uses: ["Digests", "Dockerfiles", "GoCompat", "Images", "Projects", "Stages"]),
     module("Reports", in: .solve, uses: ["Digests", "Stages"]),
     module("Settings", in: .mesh, uses: ["GoCompat", "YAML"]),
     module("HTTPMessages", in: .network, uses: [.httpTypes]),
@@ -223,7 +224,7 @@ let modules: [Target] = [
         with: ["Digests", "Etcd", "EtcdTesting", "LedgerTesting", "MeshSimulation", "Settings", .system]),
     tests(
         of: "DockerfileFrontend",
-        with: ["FileTrees", "Git", "GoCompat", "Linux", "Projects", "Sandbox", "Stages", .system]),
+        with: ["Digests", "FileTrees", "Git", "GoCompat", "Linux", "Projects", "Sandbox", "Stages", .system]),
     tests(of: "Executor", with: ["Linux", "Sandbox", "Stages"]),
     tests(
         of: "Locks",

@@ -22,12 +22,14 @@ final class ContextTree: ContextListing, Sendable {
 
     /// What builders leave out.
     let ignore: IgnoreFile
+    let ignoreDepth: IgnoreDepth
     private let ignorePatterns: IgnorePatterns
-    private let tree: ProjectTree
-    private let scope: PathBytes
-    private let added: AddedFiles?
+    let tree: ProjectTree
+    let scope: PathBytes
+    let added: AddedFiles?
     private let hashes: BlobHashes
     private let index: FileIndex?
+    let conversions = OnceValue<CheckoutConversions>()
     private let listedAdded = OnceValue<AddedListing>()
 
     init(
@@ -36,6 +38,7 @@ final class ContextTree: ContextListing, Sendable {
     ) {
         (self.tree, self.scope, self.added, self.hashes, self.index) = (tree, scope, added, hashes, index)
         ignorePatterns = ignore
+        ignoreDepth = IgnoreDepth(ignore)
         self.ignore = IgnoreFile(
             isIgnored: { ignore.matches($0) },
             shouldGoThrough: { ignore.shouldGoThrough(directory: $0) || ignore.mayKeepSomething(below: $0) })
@@ -132,7 +135,7 @@ final class ContextTree: ContextListing, Sendable {
         return files.committed.map { GoPath.relative($0.path, to: scope) } + files.added.map(\.path)
     }
 
-    private func files(below path: PathBytes, matching matcher: any PathMatcher) throws -> Files {
+    func files(below path: PathBytes, matching matcher: any PathMatcher) throws -> Files {
         let listing = try addedListing()
         // An ignored submodule need not be checked out.
         let committed =
@@ -146,7 +149,7 @@ final class ContextTree: ContextListing, Sendable {
             })
     }
 
-    private func fromTop(_ path: PathBytes) -> PathBytes {
+    func fromTop(_ path: PathBytes) -> PathBytes {
         scope.isEmpty || path.isEmpty ? scope + path : scope + [GoPath.slash] + path
     }
 

@@ -8,7 +8,7 @@ import Glibc
 import GoCompat
 import Images
 import Projects
-import Stages
+package import Stages
 import SystemPackage
 import Tasks
 
@@ -16,7 +16,7 @@ package final class ImageContext: ContextNames, Sendable {
     private let tree: ProjectTree
     private let hashes: BlobHashes
     private let scope: PathBytes
-    private let context: ContextTree
+    let context: ContextTree
     /// What werf leaves out of digests: it asks the patterns in an older way (Digests.md#tree-checksum).
     private let digestIgnore: any PathMatcher
     /// Builders may take files that werf's digests leave out.
@@ -57,6 +57,8 @@ package final class ImageContext: ContextNames, Sendable {
     }
 
     func isCommitted(_ sources: [String]) -> Bool { (try? checkCommitted(sources.map(Self.pattern))) != nil }
+
+    func areCommitted(_ patterns: [String]) -> Bool { (try? checkCommitted(patterns)) != nil }
 
     /// The same, committed or not.
     func checksum(sources: [String]) throws -> String {
@@ -116,6 +118,11 @@ package final class ImageContext: ContextNames, Sendable {
     package func contentName(patterns: [String]) throws -> String {
         try checkCommitted(patterns)
         return try context.name(of: patterns)
+    }
+
+    package func addFiles(_ patterns: [String], to hasher: inout InputHasher) throws {
+        try checkCommitted(patterns)
+        try context.addFiles(patterns, to: &hasher)
     }
 
     /// werf's checksum; the name of all files where that knows some of them only, or none.
@@ -204,9 +211,9 @@ package final class ImageContext: ContextNames, Sendable {
 
     // MARK: Giterminism
 
-    private func checkCommitted(_ patterns: [String]) throws {
+    private func checkCommitted(_ patterns: @autoclosure () -> [String]) throws {
         try tree.checkCommitted {
-            let globs = try SourceGlobs.including(patterns)
+            let globs = try SourceGlobs.including(patterns())
             let exceptions = try ExcludeGlobs(addedPaths)
             let included: any PathMatcher = globs.map { $0 as any PathMatcher } ?? AllPaths()
             return BasePath(scope, AllOf([context.ignore, included, exceptions]))

@@ -1,4 +1,6 @@
 // What is known of the images of a build on this node: contexts, secrets, ignore rules; made when first asked for.
+import Digests
+package import DockerfileStages
 import Dockerfiles
 package import Fetching
 package import FileTrees
@@ -16,6 +18,7 @@ package final class ImageTable: Sendable {
     private let hasher: TreeHasher
     private let environment: [String: String]
     let remotes: RemoteFiles
+    let noCache: NoCache
     private let contexts = Mutex<[Int: ImageContext]>([:])
     private let ahead = Mutex<[Int: NameAhead]>([:])
     /// By path: many images may be targets of one file, and each is asked for more than once.
@@ -23,7 +26,7 @@ package final class ImageTable: Sendable {
 
     package init(
         images: [DockerfileImage], tree: ProjectTree, files: ProjectFileSet, hashes: BlobHashes,
-        hasher: TreeHasher, environment: [String: String], remotes: RemoteFiles
+        hasher: TreeHasher, environment: [String: String], remotes: RemoteFiles, noCache: NoCache = .nothing
     ) {
         self.images = images
         self.tree = tree
@@ -32,17 +35,28 @@ package final class ImageTable: Sendable {
         self.hasher = hasher
         self.environment = environment
         self.remotes = remotes
+        self.noCache = noCache
         files.dockerfiles.expect(Set(images.map(Self.dockerfilePath)).sorted())
     }
 
     /// A name, and the sources that must be committed for it to be true.
     struct NameAhead: Sendable {
         let rule: NameRule
+        let inputs: BlobDigest
+        /// Those of werf's checksums, and those of the input hash.
         let sources: [[String]]
+        let patterns: [[String]]
     }
 
     func keep(_ name: NameAhead, of number: Int) { ahead.withLock { $0[number] = name } }
     func nameAhead(of number: Int) -> NameAhead? { ahead.withLock { $0[number] } }
+
+    /// A table of one image, on the files of another commit.
+    func table(of image: DockerfileImage, tree: ProjectTree, files: ProjectFileSet) -> ImageTable {
+        ImageTable(
+            images: [image], tree: tree, files: files, hashes: hashes, hasher: hasher, environment: environment,
+            remotes: remotes)
+    }
 
     func image(_ number: Int) -> DockerfileImage { images[number] }
 
@@ -118,6 +132,18 @@ package final class ImageTable: Sendable {
         let numbers = Dictionary(images.indices.map { (dockerfilePath($0), $0) }) { first, _ in first }
         return numbers.sorted { $0.key < $1.key }.flatMap { (try? dockerfile($0.value))?.warnings ?? [] }
             .map(\.description)
+    }
+
+    /// Throws when `--no-cache-filter` names a stage that no image has.
+    package func checkNoCache() throws {
+        guard case .stages(let wanted) = noCache, !wanted.isEmpty else { return }
+        let names = Set(try images.indices.flatMap { try dockerfile($0).stages.compactMap(\.name) })
+        guard let unknown = wanted.subtracting(names).min() else { return }
+        throw BuildingError(
+            "--no-cache-filter: no image of this build has a stage \"\(unknown)\"; "
+                + (names.isEmpty
+                    ? "their Dockerfiles have no named stage: write FROM IMAGE AS NAME, or use --no-cache"
+                    : "their stages are: \(names.sorted().joined(separator: ", "))"))
     }
 
     /// Throws when a secret of an image can't be had: asked before anything is built, as werf does.

@@ -26,19 +26,17 @@ package struct PublisherInfo: Sendable {
 extension ProjectSource: Frontend {
     /// An unstaged image is one published stage, whose steps are only lowered on a cache miss.
     package func expand(_ request: ExpansionRequest) async throws -> Expansion {
-        let image = images.image(request.image)
-        let arguments = arguments(of: image, request.dependencies)
+        let recipe = try recipe(request.image, arguments(of: images.image(request.image), request.dependencies))
         var stages: [Stage]
         var internalImages: [InternalImage] = []
         var last: StageIndex?
-        if image.staged {
-            let lowered = try await lower(image: request.image, arguments: arguments)
+        if recipe.image.staged {
+            let lowered = try await lower(recipe, bases(of: recipe, image: request.image), image: request.image)
             (stages, internalImages, last) = (lowered.stages, lowered.internalImages, lowered.last)
         } else if let deferred = request.deferred {
-            let lowered = try await lower(image: request.image, arguments: arguments)
-            stages = lowered.stages + [Self.dockerfileStage(image, deferred.rule, on: lowered.last)]
+            stages = try await steps(of: recipe, image: request.image, replacing: deferred)
         } else {
-            stages = [Self.dockerfileStage(image, try await name(image: request.image, arguments: arguments), on: nil)]
+            stages = [try deferredStage(of: recipe, image: request.image)]
         }
         let labels = StageLabel.service(
             project: publisher.project, builder: publisher.builder, commit: publisher.commit,
@@ -49,10 +47,37 @@ extension ProjectSource: Frontend {
             internalImages: internalImages)
     }
 
-    /// Asked only about stages with `Selection.inputs`.
     package func isCurrent(
         _ stage: Stage, at index: StageIndex, commit: String, dependencies: [PublishedStage]
-    ) async -> Bool { true }
+    ) async -> Bool {
+        let image = index.image
+        guard let recipe = try? recipe(image, arguments(of: images.image(image), dependencies)) else { return true }
+        return await recordless.isCurrent(stage, of: image, recipe, in: images, commit: commit) {
+            try await bases(of: recipe, image: image)
+        }
+    }
+
+    /// Asks no registry.
+    private func deferredStage(of recipe: ImageRecipe, image: Int) throws -> Stage {
+        let (rule, inputs) = try name(recipe, of: image)
+        var stage = Self.dockerfileStage(recipe.image, rule, on: nil)
+        stage.selection.inputs = inputs
+        stage.ignoresCache = try DockerfileLowering.ignoresCache(recipe)
+        return stage
+    }
+
+    /// The steps of an unstaged image, and its published stage on top of them.
+    private func steps(of recipe: ImageRecipe, image: Int, replacing deferred: Stage) async throws -> [Stage] {
+        let bases = try await bases(of: recipe, image: image)
+        let lowered = try await lower(recipe, bases, image: image)
+        var stage = Self.dockerfileStage(recipe.image, deferred.rule, on: lowered.last)
+        stage.selection.inputs = try UnstagedRecord.inputs(recipe, bases: bases, names: images.context(of: image))
+        for below in sequence(first: lowered.last, next: { lowered.stages[$0.number].parent }) {
+            if case .base(let base) = lowered.stages[below.number].work { stage.selection.base = base.manifestDigest }
+        }
+        stage.ignoresCache = deferred.ignoresCache || lowered.stages.contains(where: \.ignoresCache)
+        return lowered.stages + [stage]
+    }
 
     /// - Parameter lastStep: nil for the deferred stage.
     private static func dockerfileStage(_ image: DockerfileImage, _ rule: NameRule, on lastStep: StageIndex?) -> Stage {

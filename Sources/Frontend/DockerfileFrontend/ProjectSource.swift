@@ -12,27 +12,33 @@ package struct ProjectSource: Sendable {
     private let platform: Platform
     private let hasFromStage: Bool
     let publisher: PublisherInfo
+    let recordless: RecordlessCheck
 
     /// Rounds of looking for base images: a base's ONBUILD may name others, and theirs again.
     private static let baseRoundsMax = 32
 
     package init(
-        images: ImageTable, bases: BaseImages, platform: Platform, hasFromStage: Bool, publisher: PublisherInfo
+        images: ImageTable, bases: BaseImages, platform: Platform, hasFromStage: Bool, publisher: PublisherInfo,
+        recordless: RecordlessCheck
     ) {
         self.images = images
         self.bases = bases
         self.platform = platform
         self.hasFromStage = hasFromStage
         self.publisher = publisher
+        self.recordless = recordless
     }
 
-    func name(image: Int, arguments: [String: String]) async throws -> NameRule {
-        if arguments.isEmpty, let ahead = images.nameAhead(of: image) {
-            let context = try images.context(of: image)
-            // Otherwise it is named once more, to say where the error is.
-            if ahead.sources.allSatisfy(context.isCommitted) { return ahead.rule }
+    /// werf's rule for an unstaged image, and its input hash as far as it is known without any base.
+    func name(_ recipe: ImageRecipe, of image: Int) throws -> (rule: NameRule, inputs: BlobDigest) {
+        let context = try images.context(of: image)
+        // With something uncommitted it is named once more, to say where the error is.
+        if recipe.dependencyArguments.isEmpty, let ahead = images.nameAhead(of: image),
+            ahead.sources.allSatisfy(context.isCommitted), ahead.patterns.allSatisfy(context.areCommitted)
+        {
+            return (ahead.rule, ahead.inputs)
         }
-        return try UnstagedName.rule(recipe(image, arguments), names: images.context(of: image))
+        return try UnstagedRecord.first(recipe, names: context)
     }
 
     /// Names an unstaged image that depends on no other before anybody asks, and before it is known whether its context is
@@ -40,19 +46,18 @@ package struct ProjectSource: Sendable {
     package func nameAhead(image: Int) {
         guard let context = try? images.context(of: image) else { return }
         let names = NamesAhead(context)
-        guard let rule = try? UnstagedName.rule(recipe(image, [:]), names: names) else { return }
-        images.keep(ImageTable.NameAhead(rule: rule, sources: names.sources), of: image)
+        guard let (rule, inputs) = try? UnstagedRecord.first(recipe(image, [:]), names: names) else { return }
+        images.keep(
+            ImageTable.NameAhead(rule: rule, inputs: inputs, sources: names.sources, patterns: names.patterns),
+            of: image)
     }
 
-    func lower(image: Int, arguments: [String: String]) async throws -> LoweredImage {
-        let recipe = try recipe(image, arguments)
-        let context = try images.context(of: image)
+    /// The registry images that the recipe needs, by the names that it has for them.
+    func bases(of recipe: ImageRecipe, image: Int) async throws -> [String: BaseImage] {
         var known: [String: BaseImage] = [:]
         for _ in 0..<Self.baseRoundsMax {
             let missing = try DockerfileLowering.missingBases(recipe, known: known)
-            guard !missing.isEmpty else {
-                return try await lower(recipe, known, context, image)
-            }
+            if missing.isEmpty { return known }
             for name in missing { known[name] = try await bases.image(named: name) }
         }
         throw BuildingError(
@@ -68,9 +73,8 @@ package struct ProjectSource: Sendable {
     }
 
     /// Where files of the web count in the names of steps, they are fetched first.
-    private func lower(
-        _ recipe: ImageRecipe, _ bases: [String: BaseImage], _ context: ImageContext, _ image: Int
-    ) async throws -> LoweredImage {
+    func lower(_ recipe: ImageRecipe, _ bases: [String: BaseImage], image: Int) async throws -> LoweredImage {
+        let context = try images.context(of: image)
         let first = try DockerfileLowering.lower(recipe, bases: bases, names: context, imageNumber: image)
         guard !first.unknownRemotes.isEmpty else { return first }
         var contents: [String: BlobDigest] = [:]
@@ -85,9 +89,9 @@ package struct ProjectSource: Sendable {
             recipe, bases: bases, remotes: contents, names: context, imageNumber: image)
     }
 
-    private func recipe(_ image: Int, _ arguments: [String: String]) throws -> ImageRecipe {
+    func recipe(_ image: Int, _ arguments: [String: String]) throws -> ImageRecipe {
         ImageRecipe(
             image: images.image(image), dockerfile: try images.dockerfile(image), platform: platform,
-            dependencyArguments: arguments, hasFromStage: hasFromStage)
+            dependencyArguments: arguments, hasFromStage: hasFromStage, noCache: images.noCache)
     }
 }

@@ -16,6 +16,8 @@ package struct ProjectTree: Sendable {
     let checkedOut: @Sendable ([TreeFile]) throws -> [TreeFile]
     /// False when no configuration of git makes a checkout change any of the files.
     let mayFilter: @Sendable ([TreeFile]) throws -> Bool
+    /// The files below a directory that a checkout changes.
+    let conversions: @Sendable (PathBytes) throws -> CheckoutConversions
     /// Changes that are not in the commit; empty where they don't matter.
     private let changes: @Sendable () throws -> [WorkTreeChange]
 
@@ -24,6 +26,7 @@ package struct ProjectTree: Sendable {
         workTree: FilePath,
         checkedOut: @escaping @Sendable ([TreeFile]) throws -> [TreeFile],
         mayFilter: @escaping @Sendable ([TreeFile]) throws -> Bool,
+        conversions: @escaping @Sendable (PathBytes) throws -> CheckoutConversions,
         changes: @escaping @Sendable () throws -> [WorkTreeChange]
     ) {
         self.tree = tree
@@ -33,6 +36,7 @@ package struct ProjectTree: Sendable {
         self.workTree = workTree
         self.checkedOut = checkedOut
         self.mayFilter = mayFilter
+        self.conversions = conversions
         self.changes = changes
     }
 
@@ -44,7 +48,8 @@ package struct ProjectTree: Sendable {
         ProjectTree(
             tree: files.tree, contents: files, projectPath: repository.projectPath,
             projectDirectory: repository.projectDirectory, workTree: repository.workTree, checkedOut: files.checkedOut,
-            mayFilter: files.mayFilter, changes: { try changes?.all() ?? [] })
+            mayFilter: files.mayFilter,
+            conversions: files.conversions, changes: { try changes?.all() ?? [] })
     }
 
     /// The folder of a context from the top of the work tree.

@@ -30,6 +30,8 @@ extension DockerfileLowering {
     }
 
     mutating func put(_ stage: Stage, _ walk: inout Walk) {
+        var stage = stage
+        stage.ignoresCache = recipe.noCache.covers(recipe.dockerfile.stages[walk.index])
         let index = append(stage)
         walk.last = index
         walk.previous = index

@@ -1,6 +1,7 @@
 // COPY and ADD: which files, from where, to where, as whom.
 import Digests
 import Dockerfiles
+import GoCompat
 import Images
 import Projects
 import Stages
@@ -14,7 +15,7 @@ extension DockerfileLowering {
             throw StagingError(place: place, reason: "COPY can't fetch the remote source \"\(path)\": use ADD")
         }
         try check(mode: copy.mode, place)
-        let patterns = copy.sources.paths.map(pattern)
+        let patterns = copy.sources.paths.map(Self.pattern)
         if let from = copy.from { origin = source(.copy(from, located.location), &sources) }
         let work = CopyWork(
             source: origin, patterns: patterns, inlineFiles: inline(copy.sources),
@@ -39,7 +40,7 @@ extension DockerfileLowering {
                 remotes.append(remote(path, try checksum(add.checksum, place), place))
             } else {
                 try refuseGit(path, place)
-                patterns.append(pattern(path))
+                patterns.append(Self.pattern(path))
             }
         }
         if add.checksum != nil, remotes.count != 1 || add.sources.paths.count != 1 {
@@ -71,7 +72,8 @@ extension DockerfileLowering {
     }
 
     /// Sources are relative to their root, whatever they look like; a trailing slash says nothing of a source.
-    private func pattern(_ path: String) -> String {
+    static func pattern(_ path: String) -> String {
+        if GoPath.isClean(path.utf8) { return path }
         // `/./` marks where --parents begins to keep directories, so it must survive.
         let parts = path.split(separator: "/", omittingEmptySubsequences: false)
         guard let pivot = parts.dropFirst().dropLast().firstIndex(of: ".") else { return PathText.relative(path) }

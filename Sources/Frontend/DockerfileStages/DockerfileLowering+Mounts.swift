@@ -60,12 +60,11 @@ extension DockerfileLowering {
     private func secret(
         _ mount: Dockerfiles.RunMount, _ target: String?, _ place: String
     ) throws(StagingError) -> Stages.RunMount {
-        let named = mount.source.isEmpty ? mount.id : mount.source
-        let id = named.isEmpty ? Self.lastElement(target ?? "") : named
+        let id = Self.secretID(mount, target: target ?? "")
         guard !id.isEmpty else {
             throw StagingError(place: place, reason: "a secret mount needs an id or a target")
         }
-        guard !mount.isRequired || recipe.image.secrets.contains(where: { $0.id == id }) else {
+        guard !mount.isRequired || recipe.hasSecret(id) else {
             throw StagingError(
                 place: place,
                 reason: "RUN requires the secret \"\(id)\", which is not defined in `secrets` of werf.yaml")
@@ -75,6 +74,11 @@ extension DockerfileLowering {
         return .secret(
             id: id, target: path, environment: mount.environmentVariable, required: mount.isRequired,
             mode: mount.mode ?? 0o400, uid: mount.uid ?? 0, gid: mount.gid ?? 0)
+    }
+
+    static func secretID(_ mount: Dockerfiles.RunMount, target: String) -> String {
+        let named = mount.source.isEmpty ? mount.id : mount.source
+        return named.isEmpty ? lastElement(target) : named
     }
 
     private static func lastElement(_ path: String) -> String { String(path.split(separator: "/").last ?? "") }

@@ -181,7 +181,7 @@ extension DockerfileLowering {
 
     private mutating func lower(_ located: LocatedInstruction, _ walk: inout Walk) throws {
         let names = recipe.image.staged ? try walk.names.inputs(of: located, self) : []
-        if case .arg(let arg) = located.instruction { return try declare(arg, located.location, &walk) }
+        if case .arg(let arg) = located.instruction { return try declare(arg, located.location, &walk.scope) }
         let expanded: Instruction
         do {
             expanded = try located.expanded(with: walk.scope.expander, walk.scope.environment).instruction
@@ -193,18 +193,18 @@ extension DockerfileLowering {
         try append(made, located, names, &walk)
     }
 
-    private func declare(
-        _ arg: ArgInstruction, _ location: SourceLocation, _ walk: inout Walk
+    func declare(
+        _ arg: ArgInstruction, _ location: SourceLocation, _ scope: inout InstructionScope
     ) throws(StagingError) {
         let given = recipe.givenArguments
         for argument in arg.arguments {
             if let value = given[argument.key] {
-                walk.scope.declare(argument.key, value)
+                scope.declare(argument.key, value)
             } else if let value = argument.value {
-                let expanded = try walk.scope.expander.expand(value, walk.scope.environment, at: location)
-                walk.scope.declare(argument.key, expanded)
+                let expanded = try scope.expander.expand(value, scope.environment, at: location)
+                scope.declare(argument.key, expanded)
             } else if let value = globals.values[argument.key] {
-                walk.scope.declare(argument.key, value)
+                scope.declare(argument.key, value)
             }
         }
     }

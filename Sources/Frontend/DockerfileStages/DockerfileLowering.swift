@@ -82,6 +82,7 @@ package struct DockerfileLowering {
             recipe, bases: bases, remotes: remotes, names: names, imageNumber: imageNumber)
         let needed = try lowering.needed()
         for index in needed { try lowering.lower(stage: index) }
+        if recipe.image.staged { try StagedRecords.fill(&lowering.stages, recipe, names: names) }
         return try lowering.result(needed)
     }
 
@@ -102,7 +103,7 @@ package struct DockerfileLowering {
     }
 
     /// What is done in the stage: the triggers that its base leaves it, and its own instructions.
-    private func instructions(of index: Int) throws(StagingError) -> [LocatedInstruction] {
+    func instructions(of index: Int) throws(StagingError) -> [LocatedInstruction] {
         try triggers(of: index) + recipe.dockerfile.stages[index].instructions
     }
 

@@ -2,6 +2,7 @@
 package import Dockerfiles
 package import Images
 package import Projects
+package import Stages
 
 package struct ImageRecipe: Sendable {
     package let image: DockerfileImage
@@ -11,16 +12,18 @@ package struct ImageRecipe: Sendable {
     package let dependencyArguments: [String: String]
     /// Whether a staged image begins with a FROM stage (werf's `v2`).
     package let hasFromStage: Bool
+    package let noCache: NoCache
 
     package init(
         image: DockerfileImage, dockerfile: Dockerfile, platform: Images.Platform,
-        dependencyArguments: [String: String] = [:], hasFromStage: Bool = false
+        dependencyArguments: [String: String] = [:], hasFromStage: Bool = false, noCache: NoCache = .nothing
     ) {
         self.image = image
         self.dockerfile = dockerfile
         self.platform = platform
         self.dependencyArguments = dependencyArguments
         self.hasFromStage = hasFromStage
+        self.noCache = noCache
     }
 
     /// `args` of werf.yaml by name.
@@ -29,9 +32,11 @@ package struct ImageRecipe: Sendable {
     }
 
     /// All values given from outside.
-    var givenArguments: [String: String] {
+    package var givenArguments: [String: String] {
         buildArguments.merging(dependencyArguments) { $1 }
     }
+
+    func hasSecret(_ id: String) -> Bool { image.secrets.contains { $0.id == id } }
 
     /// The platform as digests have it: linux/amd64 stays out.
     var platformInDigests: String? {
@@ -50,6 +55,14 @@ package protocol ContextNames: Sendable {
     func stagedChecksum(paths: [String]) throws -> String
     /// Names every file that the patterns take by path, mode and content, for the steps' own cache.
     func contentName(patterns: [String]) throws -> String
+    /// Adds the same files to the hash of an input record.
+    func addFiles(_ patterns: [String], to hasher: inout InputHasher) throws
+}
+
+extension ContextNames {
+    package func addFiles(_ patterns: [String], to hasher: inout InputHasher) throws {
+        hasher.add(try contentName(patterns: patterns))
+    }
 }
 
 /// Gives what goes wrong in `body` its place in the Dockerfile, unless it has one.

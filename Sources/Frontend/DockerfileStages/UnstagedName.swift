@@ -15,9 +15,9 @@ package struct UnstagedName {
     /// chain of stages that take from each other several times doubles them at each link.
     package static let inputsMax = 1_000_000
 
-    private init(_ recipe: ImageRecipe, names: any ContextNames) throws {
+    private init(_ recipe: ImageRecipe, _ references: StageReferences, names: any ContextNames) throws {
         stages = recipe.dockerfile.stages
-        references = try StageReferences(recipe, arguments: GlobalArguments(recipe))
+        self.references = references
         let globals = try Self.globals(recipe)
         for stage in stages {
             var reader = UnstagedInputs(recipe, globals: globals, names: names)
@@ -29,7 +29,11 @@ package struct UnstagedName {
 
     /// The rule of the `dockerfile` stage of `recipe`.
     package static func rule(_ recipe: ImageRecipe, names: any ContextNames) throws -> NameRule {
-        var name = try UnstagedName(recipe, names: names)
+        try rule(recipe, StageReferences(recipe, arguments: GlobalArguments(recipe)), names: names)
+    }
+
+    static func rule(_ recipe: ImageRecipe, _ references: StageReferences, names: any ContextNames) throws -> NameRule {
+        var name = try UnstagedName(recipe, references, names: names)
         for stage in name.stages { try name.merge(into: stage) }
         var inputs = name.items[name.references.target]
         if !recipe.image.cacheVersion.isEmpty {

@@ -1,5 +1,6 @@
 // How a build runs: the values of the flags of the same names.
 import CommandSupport
+import DockerfileStages
 import Settings
 
 package struct BuildOptions: Sendable {
@@ -9,10 +10,11 @@ package struct BuildOptions: Sendable {
     package var checkBuiltImages: Bool
     package var finalImagesOnly: Bool
     package var publishTimeout: String
+    let noCache: NoCache
 
     package init(
         parallel: Bool, parallelTasksLimit: Int, keepGoing: Bool, checkBuiltImages: Bool, finalImagesOnly: Bool,
-        publishTimeout: String
+        publishTimeout: String, noCache: Bool = false, noCacheFilter: [String] = []
     ) {
         self.parallel = parallel
         self.parallelTasksLimit = parallelTasksLimit
@@ -20,6 +22,7 @@ package struct BuildOptions: Sendable {
         self.checkBuiltImages = checkBuiltImages
         self.finalImagesOnly = finalImagesOnly
         self.publishTimeout = publishTimeout
+        self.noCache = NoCache(all: noCache, filters: noCacheFilter)
     }
 
     /// For a dry run, in which only the choice of images matters.

@@ -65,6 +65,7 @@ package struct BuildSession {
         let reading = try read(patterns)
         try refuseDigestsOfLocalImages(reading.images.map(\.image))
         try reading.table.checkSecrets()
+        try reading.table.checkNoCache()
         parts.report(.planned(sets: reading.sets, limit: limit))
         for warning in reading.table.warnings + reading.specs.warnings { parts.report(.warning(warning)) }
         let mode: BuildRequest.Mode = flags.checkBuiltImages ? .check : .build
@@ -86,7 +87,7 @@ package struct BuildSession {
         let reading = try opened.changes.reading {
             let selection = try opened.project.select(patterns, finalOnly: flags.finalImagesOnly)
             let images = try opened.requests(selection.needed)
-            let table = try parts.table(opened, images.map(\.image))
+            let table = try parts.table(opened, images.map(\.image), noCache: flags.noCache)
             let source = try parts.source(opened, table)
             let sets = BuildPlan(opened.project, images, source).sets(selection.needed)
             // git needs one of the processors only: the other would be idle.

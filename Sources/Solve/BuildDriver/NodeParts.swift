@@ -3,6 +3,7 @@ package import BlobStore
 package import CommandSupport
 import Digests
 package import DockerfileFrontend
+package import DockerfileStages
 package import Executor
 package import Fetching
 import FileTrees
@@ -242,14 +243,21 @@ package struct NodeParts {
         let publisher = PublisherInfo(
             project: opened.project.name, builder: "weft-" + Program.version, commit: opened.commit,
             repo: repoName(opened.project))
+        let recordless = RecordlessCheck(
+            images: opened.project.images, history: opened.history,
+            stored: StoredKeys(path: Self.hashesFolder(store.root).appending("current-stages")),
+            network: backendNetwork?.rawValue)
         return ProjectSource(
-            images: table, bases: bases, platform: Self.platform, hasFromStage: hasFromStage, publisher: publisher)
+            images: table, bases: bases, platform: Self.platform, hasFromStage: hasFromStage, publisher: publisher,
+            recordless: recordless)
     }
 
     /// Where names of contents that were computed before are kept.
     static func hashesFolder(_ store: FilePath) -> FilePath { store.appending("hashes") }
 
-    package func table(_ opened: OpenedProject, _ images: [DockerfileImage]) throws -> ImageTable {
+    package func table(_ opened: OpenedProject, _ images: [DockerfileImage], noCache: NoCache = .nothing) throws
+        -> ImageTable
+    {
         let folder = Self.hashesFolder(store.root)
         try FileManager.default.createDirectory(atPath: folder.string, withIntermediateDirectories: true)
         let hashes = try BlobHashes(cacheDirectory: folder)
@@ -257,7 +265,8 @@ package struct NodeParts {
             threadCount: ProcessInfo.processInfo.activeProcessorCount, index: FileIndex(cacheDirectory: folder))
         return ImageTable(
             images: images.map { backendNetwork?.given(to: $0) ?? $0 }, tree: opened.tree, files: opened.files,
-            hashes: hashes, hasher: hasher, environment: ProcessInfo.processInfo.environment, remotes: remotes)
+            hashes: hashes, hasher: hasher, environment: ProcessInfo.processInfo.environment, remotes: remotes,
+            noCache: noCache)
     }
 
     package func runner(_ table: ImageTable, _ supply: LayerSupply) -> NodeRunner {

@@ -19,6 +19,7 @@ package struct OpenedProject {
     /// The commit that contexts come from.
     package let commit: String
     let isDevelopment: Bool
+    let history: ProjectHistory
 
     static let hostPlatform: Platform = {
         #if arch(arm64)
@@ -61,9 +62,12 @@ package struct OpenedProject {
             return (files, project)
         }
         let tree = ProjectTree.commit(committed, in: repository, changes: isChecked ? changes : nil)
+        let history = ProjectHistory(
+            repository, head: committed, files: files, changes: changes, configPath: project.configPath,
+            options: options, environment: environment, cache: cache)
         return OpenedProject(
             project: project, repository: repository, files: files, tree: tree, changes: changes,
-            commit: commit.id.hex, isDevelopment: flags.dev)
+            commit: commit.id.hex, isDevelopment: flags.dev, history: history)
     }
 
     private static func options(

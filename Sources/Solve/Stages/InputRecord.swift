@@ -5,7 +5,7 @@ package import Digests
 package struct InputRecord: Hashable, Sendable {
     package static let label = "weft.input-record"
     /// Raise it when the same inputs get another hash. A record of another version counts as none.
-    static let version = "1"
+    package static let version = "1"
 
     /// Labels are inherited, so a record says which stage it is about.
     package let digest: StageDigest

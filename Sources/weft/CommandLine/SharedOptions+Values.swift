@@ -27,6 +27,7 @@ extension BuildFlags {
     var options: BuildOptions {
         BuildOptions(
             parallel: parallel, parallelTasksLimit: parallelTasksLimit, keepGoing: keepGoing,
-            checkBuiltImages: checkBuiltImages, finalImagesOnly: finalImagesOnly, publishTimeout: publishTimeout)
+            checkBuiltImages: checkBuiltImages, finalImagesOnly: finalImagesOnly, publishTimeout: publishTimeout,
+            noCache: noCache, noCacheFilter: noCacheFilter)
     }
 }

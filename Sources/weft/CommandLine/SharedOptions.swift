@@ -207,6 +207,15 @@ struct BuildFlags: ParsableArguments {
         help: "Do not build; fail if any image is missing from the repo.")
     var checkBuiltImages = false
 
+    @Flag(help: "Run all steps again, and publish new tags that later builds prefer.")
+    var noCache = false
+
+    @Option(
+        help: ArgumentHelp(
+            "Like --no-cache, for this Dockerfile stage and what is built on it; may be repeated, or a "
+                + "comma-separated list.", valueName: "stage"))
+    var noCacheFilter: [String] = []
+
     @Flag(help: "Select only final images.")
     var finalImagesOnly = false
 
@@ -215,11 +224,19 @@ struct BuildFlags: ParsableArguments {
             "How long publishing waits while the ledger is unavailable, such as 30s, 5m or 1h.", valueName: "time"))
     var publishTimeout = "5m"
 
+    func validate() throws {
+        guard checkBuiltImages, noCache || !noCacheFilter.isEmpty else { return }
+        throw ValidationError(
+            "\(noCache ? "--no-cache" : "--no-cache-filter") builds stages again, and --check-built-images builds "
+                + "nothing: use one of them")
+    }
+
     static let environment: [EnvironmentFlag] = [
         EnvironmentFlag("--parallel", .isNotCleared), EnvironmentFlag("--parallel-tasks-limit", .text),
         EnvironmentFlag("--keep-going", .isSet), EnvironmentFlag("--publish-timeout", .text),
         EnvironmentFlag("--save-build-report", .isSet), EnvironmentFlag("--build-report-path", .text),
         EnvironmentFlag("--check-built-images", .isSet, "WERF_CHECK_BUILT_IMAGES", "WERF_REQUIRE_BUILT_IMAGES"),
-        EnvironmentFlag("--final-images-only", .isSet),
+        EnvironmentFlag("--final-images-only", .isSet), EnvironmentFlag("--no-cache", .isSet),
+        EnvironmentFlag("--no-cache-filter", .list),
     ]
 }

@@ -1,0 +1,124 @@
+// The input hash of each stage of a staged image, from its lowered work (Digests.md#input-records).
+import Digests
+import Images
+import Projects
+import Stages
+
+/// A change of what is hashed needs a new `InputRecord.version`.
+struct StagedRecords {
+    private let recipe: ImageRecipe
+    private let names: any ContextNames
+    private let platform: String
+    /// By stage number, those of bases too.
+    private var hashes: [BlobDigest] = []
+
+    /// Sets `selection` of the published ones among `stages`, which are in the order of their numbers.
+    static func fill(_ stages: inout [Stage], _ recipe: ImageRecipe, names: any ContextNames) throws {
+        var records = StagedRecords(recipe: recipe, names: names, platform: recipe.platform.description)
+        var bases: [BlobDigest?] = []
+        for number in stages.indices {
+            let inputs = try placed(stages[number].title.place) { try records.hash(of: stages[number]) }
+            records.hashes.append(inputs)
+            if case .base(let base) = stages[number].work {
+                bases.append(base.manifestDigest)
+                continue
+            }
+            bases.append(stages[number].parent.flatMap { bases[$0.number] })
+            stages[number].selection = Selection(inputs: inputs, base: bases[number])
+        }
+    }
+
+    private func hash(of stage: Stage) throws -> BlobDigest {
+        var hasher = InputHasher("instruction")
+        hasher.add(platform)
+        hasher.add(recipe.image.cacheVersion)
+        hasher.add(stage.parent.map { hashes[$0.number] })
+        hasher.add(stage.changes)
+        hasher.add(optional: stage.history)
+        switch stage.work {
+        case .config, .collect: hasher.add("config")
+        case .base(let base):
+            hasher.add("base")
+            hasher.add(base.reference.description)
+        case .makeDirectory(let path, let owner):
+            hasher.add("directory")
+            hasher.add([path, owner])
+        case .run(let run): try add(run, to: &hasher)
+        case .copy(let copy): try add(copy, to: &hasher)
+        }
+        return hasher.finish()
+    }
+
+    /// Undeclared proxies stay out, and so does the choice between the host's network and an isolated one.
+    private func add(_ run: RunWork, to hasher: inout InputHasher) throws {
+        hasher.add("run")
+        hasher.add(run.arguments)
+        hasher.add(run.environment)
+        hasher.add([run.workingDirectory, run.user])
+        hasher.add(run.network == .none)
+        hasher.add(run.hosts)
+        hasher.add(optional: run.scriptName)
+        hasher.add(bytes: run.script ?? [])
+        hasher.add(run.mounts.count)
+        for mount in run.mounts { try add(mount, to: &hasher) }
+    }
+
+    private func add(_ mount: RunMount, to hasher: inout InputHasher) throws {
+        switch mount {
+        case .bind(let from, let source, let target, let writable):
+            hasher.add(["bind", source, target])
+            hasher.add(writable)
+            try add(from, [PathText.relative(source)], to: &hasher)
+        case .cache(let id, let from, let source, let target, _, let readOnly, let mode, let uid, let gid):
+            hasher.add(["cache", id, source, target])
+            hasher.add(readOnly)
+            for number in [mode, uid, gid] { hasher.add(number.map { Int64($0) } ?? -1) }
+            try add(from ?? .scratch, [PathText.relative(source)], to: &hasher)
+        case .tmpfs(let target, let byteCount, let readOnly):
+            hasher.add(["tmpfs", target])
+            hasher.add(byteCount ?? 0)
+            hasher.add(readOnly)
+        case .secret(let id, let target, let environment, _, let mode, let uid, let gid):
+            hasher.add(["secret", id, target ?? "", environment ?? ""])
+            hasher.add(recipe.hasSecret(id))
+            for number in [mode, uid, gid] { hasher.add(number) }
+        }
+    }
+
+    private func add(_ copy: CopyWork, to hasher: inout InputHasher) throws {
+        hasher.add("copy")
+        hasher.add(copy.patterns)
+        try add(copy.source, copy.patterns, to: &hasher)
+        hasher.add(copy.inlineFiles.count)
+        for file in copy.inlineFiles {
+            hasher.add(file.name)
+            hasher.add(bytes: file.bytes)
+        }
+        hasher.add(copy.remoteFiles.count)
+        for file in copy.remoteFiles {
+            hasher.add(file.url)
+            hasher.add(file.checksum)
+        }
+        hasher.add(copy.destination)
+        hasher.add(optional: copy.owner)
+        hasher.add(optional: copy.mode)
+        hasher.add(copy.excludes)
+        hasher.add(copy.destinationIsDirectory)
+        hasher.add(copy.keepsParents)
+        hasher.add(copy.isLinked)
+        hasher.add(copy.unpacksArchives)
+        hasher.add(copy.unpacksRemoteFiles)
+    }
+
+    private func add(_ source: ContentSource, _ patterns: [String], to hasher: inout InputHasher) throws {
+        switch source {
+        case .scratch: hasher.add("scratch")
+        case .stage(let stage):
+            hasher.add("stage")
+            hasher.add(hashes[stage.number])
+        case .context:
+            hasher.add("context")
+            if !patterns.isEmpty { try names.addFiles(patterns, to: &hasher) }
+        }
+    }
+}

@@ -1,0 +1,216 @@
+// The input hash of an unstaged image, from its text: with or without its bases (Digests.md#input-records).
+package import Digests
+import Dockerfiles
+import Images
+import Projects
+package import Stages
+
+/// One function gives both hashes, and an unknown base counts as one without variables and triggers. They are equal
+/// unless a base brings triggers or changes a path that is read, as both are hashed. So the first hash equals a published
+/// one only where it has seen all files of that build.
+///
+/// A change of what is hashed needs a new `InputRecord.version`.
+package struct UnstagedRecord {
+    private let lowering: DockerfileLowering
+    private let given: [String: String]
+    private let expander: Expander
+    /// By Dockerfile stage.
+    private var hashes: [BlobDigest?]
+    /// The same; kept only where some source has a variable.
+    private var scopes: [Int: InstructionScope] = [:]
+
+    private var recipe: ImageRecipe { lowering.recipe }
+
+    /// Stands for a first hash that can't be made. It is never published: lowering fails, or gives another.
+    private static let unknown = InputHasher("unknown").finish()
+
+    /// werf's rule of the `dockerfile` stage, and its input hash as far as it is known without any base.
+    package static func first(
+        _ recipe: ImageRecipe, names: any ContextNames
+    ) throws -> (rule: NameRule, inputs: BlobDigest) {
+        let lowering = try DockerfileLowering(recipe, bases: [:], names: names, imageNumber: 0)
+        let rule = try UnstagedName.rule(recipe, lowering.references, names: names)
+        return (rule, (try? hash(lowering)) ?? unknown)
+    }
+
+    /// The hash that is published. `bases` holds everything that `DockerfileLowering.missingBases` named.
+    package static func inputs(
+        _ recipe: ImageRecipe, bases: [String: BaseImage], names: any ContextNames
+    ) throws -> BlobDigest {
+        try hash(DockerfileLowering(recipe, bases: bases, names: names, imageNumber: 0))
+    }
+
+    private static func hash(_ lowering: DockerfileLowering) throws -> BlobDigest {
+        let recipe = lowering.recipe
+        var record = UnstagedRecord(
+            lowering: lowering, given: recipe.givenArguments,
+            expander: Expander(escape: recipe.dockerfile.directives.escape),
+            hashes: Array(repeating: nil, count: recipe.dockerfile.stages.count))
+        let stages = try lowering.needed().map { (index: $0, instructions: try lowering.instructions(of: $0)) }
+        let needsVariables = stages.contains { $0.instructions.contains(where: readsByVariable) }
+        for (index, instructions) in stages {
+            try record.hash(stage: index, instructions, needsVariables ? record.scope(of: index) : nil)
+        }
+        return record.hashes[lowering.references.target] ?? unknown
+    }
+
+    private static func readsByVariable(_ located: LocatedInstruction) -> Bool {
+        let texts: [String] =
+            switch located.instruction {
+            case .copy(let copy) where copy.from == nil: copy.sources.paths
+            case .add(let add): add.sources.paths
+            case .run(let run): run.mountTexts
+            default: []
+            }
+        return texts.contains { $0.utf8.contains(UInt8(ascii: "$")) }
+    }
+
+    /// The variables that a Dockerfile stage starts with, as lowering has them.
+    private func scope(of index: Int) -> InstructionScope {
+        var config = ContainerConfig()
+        var inherited: EnvironmentList = []
+        switch lowering.references.bases[index] {
+        case .scratch: config = InstructionScope.scratch
+        case .image(let name):
+            config = lowering.bases[name]?.config.config ?? config
+            if config.environment["PATH"] == nil { config.environment["PATH"] = InstructionScope.defaultPath }
+        case .stage(let parent):
+            if let scope = scopes[parent] { (config, inherited) = (scope.config, scope.variables) }
+        }
+        return InstructionScope(config: config, inherited: inherited, escape: recipe.dockerfile.directives.escape)
+    }
+
+    private mutating func hash(stage index: Int, _ instructions: [LocatedInstruction], _ start: InstructionScope?)
+        throws
+    {
+        let stage = recipe.dockerfile.stages[index]
+        var scope = start
+        var hasher = InputHasher("dockerfile stage")
+        hasher.add(recipe.platform.description)
+        hasher.add(recipe.image.cacheVersion)
+        hasher.add(recipe.dockerfile.directives.escape == .backslash)
+        let platform = try stage.platform.map { try expander.expand($0, lowering.globals.values, at: stage.location) }
+        hasher.add(optional: platform)
+        add(lowering.references.bases[index], to: &hasher)
+        // The triggers of the base come first.
+        hasher.add(instructions.count - stage.instructions.count)
+        hasher.add(stage.instructions.count)
+        for located in instructions {
+            try add(located, scope?.environment ?? [:], to: &hasher)
+            if scope != nil { try apply(located, to: &scope) }
+        }
+        hashes[index] = hasher.finish()
+        scopes[index] = scope
+    }
+
+    private func apply(_ located: LocatedInstruction, to scope: inout InstructionScope?) throws {
+        guard var changed = scope.take() else { return }
+        if case .arg(let arg) = located.instruction {
+            try lowering.declare(arg, located.location, &changed)
+        } else if case .env = located.instruction,
+            case .env(let pairs) = try located.expanded(with: expander, changed.environment).instruction
+        {
+            for pair in pairs { changed.set(pair.key, pair.value) }
+        }
+        scope = changed
+    }
+
+    private func add(_ reference: StageReference, to hasher: inout InputHasher) {
+        switch reference {
+        case .scratch: hasher.add("scratch")
+        case .image(let name):
+            hasher.add("image")
+            hasher.add(name)
+        case .stage(let index):
+            hasher.add("stage")
+            hasher.add(hashes[index])
+        }
+    }
+
+    // MARK: Instructions
+
+    private func add(_ located: LocatedInstruction, _ values: [String: String], to hasher: inout InputHasher) throws {
+        let instruction = located.instruction
+        if case .arg(let arg) = instruction { return add(arg, to: &hasher) }
+        hasher.add(located.original)
+        hasher.add(located.heredocs.count)
+        for heredoc in located.heredocs { hasher.add(heredoc.content) }
+        switch instruction {
+        case .onbuild(let onbuild): hasher.add(onbuild.expression)
+        case .copy(let copy):
+            guard let from = copy.from else {
+                return try add(sources: copy.sources.paths, located, values, to: &hasher)
+            }
+            add(lowering.references.source(.copy(from, located.location)), to: &hasher)
+        case .add(let add): try self.add(sources: add.sources.paths, located, values, to: &hasher)
+        case .run(let run): try add(run, located, values, to: &hasher)
+        default: break
+        }
+    }
+
+    /// By where each value comes from: a default that a given value hides is no input.
+    private func add(_ arg: ArgInstruction, to hasher: inout InputHasher) {
+        hasher.add("ARG")
+        hasher.add(arg.arguments.count)
+        for argument in arg.arguments {
+            hasher.add(argument.key)
+            let written = given[argument.key] == nil ? argument.value : nil
+            let value = written ?? given[argument.key] ?? lowering.globals.values[argument.key]
+            // Whether it is still to be expanded.
+            hasher.add(written.map { !Self.isPlain($0) } ?? false)
+            hasher.add(optional: value)
+        }
+    }
+
+    private func add(
+        sources: [String], _ located: LocatedInstruction, _ values: [String: String], to hasher: inout InputHasher
+    ) throws {
+        var patterns: [String] = []
+        patterns.reserveCapacity(sources.count)
+        for source in sources {
+            let path = Self.isPlain(source) ? source : try expander.expand(source, values, at: located.location)
+            if !RemoteText.isFile(path) { patterns.append(DockerfileLowering.pattern(path)) }
+        }
+        try add(patterns: patterns, located, to: &hasher)
+    }
+
+    private func add(patterns: [String], _ located: LocatedInstruction, to hasher: inout InputHasher) throws {
+        hasher.add(patterns)
+        guard !patterns.isEmpty else { return }
+        try placed(located.location.description) { try lowering.names.addFiles(patterns, to: &hasher) }
+    }
+
+    private func add(
+        _ run: RunInstruction, _ located: LocatedInstruction, _ values: [String: String], to hasher: inout InputHasher
+    ) throws {
+        hasher.add(recipe.image.addHost)
+        hasher.add(run.network == .standard && recipe.image.network == "none")
+        guard !run.mountTexts.isEmpty else { return }
+        // An option such as `uid=$UID` may be valid only with a variable of the base.
+        let lenient = Expander(escape: recipe.dockerfile.directives.escape, unset: .keep)
+        let expanded = try (try? located.expanded(with: expander, values)) ?? located.expanded(with: lenient, values)
+        guard case .run(let run) = expanded.instruction else { return }
+        for mount in run.mounts {
+            hasher.add(mount.kind.rawValue)
+            if mount.kind == .secret {
+                let id = DockerfileLowering.secretID(mount, target: PathText.absolute(mount.target, from: "/"))
+                hasher.add(id)
+                hasher.add(recipe.hasSecret(id))
+            } else if !mount.from.isEmpty {
+                add(lowering.references.source(.mount(mount.from, located.location)), to: &hasher)
+            } else if mount.kind == .bind {
+                try add(patterns: [PathText.relative(mount.source)], located, to: &hasher)
+            }
+        }
+    }
+
+    /// Whether expansion leaves the text as it is.
+    private static func isPlain(_ text: String) -> Bool {
+        text.utf8.allSatisfy { byte in
+            switch Unicode.Scalar(byte) {
+            case "$", "'", "\"", "\\", "`": false
+            default: true
+            }
+        }
+    }
+}
