@@ -122,7 +122,6 @@ def test_steps_after_a_copy_of_unchanged_files_are_cache_hits_on_another_node(wo
 
 
 def check_cache_versions(world, flags):
-    world.variables['WERF_STAGED_DOCKERFILE_VERSION'] = 'v2'
     project = project_of(world, lambda kind: SHELL + says(f'top-{kind}'))
     assert ran(world.build(project, *flags(0))) == both('top')
     for number, (version, expected) in enumerate([('1', both('top')), ('2', both('top')), ('1', [])], 1):
@@ -139,3 +138,24 @@ def test_a_new_cache_version_runs_the_steps_again(world):
 def test_a_new_cache_version_runs_the_steps_again_on_nodes(world):
     mesh = Mesh(world, 'a')
     check_cache_versions(world, lambda _: mesh.flags(work={'here': 'never'}))
+
+
+def check_no_cache(world, flags):
+    """Each build has a repo of its own, so that only the step caches can give it a layer."""
+    project = project_of(world, lambda kind: SHELL + says(f'top-{kind}'))
+    seen = []
+    for number, (more, expected) in enumerate([([], both('top')), (['--no-cache'], both('top')), ([], [])]):
+        project.write({'werf.yaml': config().replace('project: shop', f'project: shop-{number}')})
+        project.commit()
+        assert ran(run := world.build(project, *flags(number), *more)) == expected, run
+        seen.append([content(world, project, kind, f'/top-{kind}') for kind in KINDS])
+    assert not set(seen[0]) & set(seen[1]) and seen[2] == seen[1], seen
+
+
+def test_a_step_that_ignores_the_cache_replaces_its_entry(world):
+    check_no_cache(world, lambda _: [])
+
+
+def test_the_newest_result_wins_over_that_of_another_node(world):
+    mesh = Mesh(world, 'ab')
+    check_no_cache(world, lambda number: only_on(mesh, 'ab'[number % 2]))
