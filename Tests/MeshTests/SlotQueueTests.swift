@@ -94,6 +94,8 @@ import Testing
                 group.addTask {
                     _ = try await admission.run("b\(number % 3)") {
                         await counter.enter()
+                        // On a busy host the first tasks could end before the others are started.
+                        try await waitUntil("all slots were in use") { await counter.peak >= 3 }
                         for _ in 0..<5 { await Task.yield() }
                         await counter.leave()
                     }
