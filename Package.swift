@@ -31,27 +31,26 @@ let modules: [Target] = [
 
     // Machines: decisions, as `step(event) -> [effect]`.
     module("Scheduling", in: .solve),
-    module("Membership", in: .mesh, uses: ["Wire"]),
-    module("Availability", in: .mesh, uses: ["Membership"]),
-    module("Cleaning", in: .content),
+    module("Gossip", in: .mesh, uses: ["Wire"]),
 
     // Actors: the machines, running. They ask for the world through protocols.
     module("Tasks", in: .base),
+    module("Solver", in: .solve, uses: ["Digests", "Gossip", "Images", "Reports", "Scheduling", "Stages", "Tasks"]),
+    module("RPC", in: .network, uses: ["Stages", "Tasks", "Wire"]),
     module(
-        "Solver", in: .solve, uses: ["Digests", "Images", "Membership", "Reports", "Scheduling", "Stages", "Tasks"]),
+        "MeshProtocol", in: .mesh,
+        uses: ["Digests", "Gossip", "Images", "RPC", "Reports", "Scheduling", "Solver", "Stages", "Tasks"]),
+    module("Claims", in: .mesh, uses: ["Digests", "Gossip", "MeshProtocol", "RPC", "Solver", "Stages"]),
     module(
-        "Mesh", in: .mesh,
-        uses: [
-            "Availability", "Digests", "Images", "Membership", "Reports", "Scheduling", "Solver", "Stages", "Tasks",
-            "Wire",
-        ]),
+        "NodeState", in: .mesh,
+        uses: ["Claims", "Gossip", "MeshProtocol", "RPC", "Reports", "Scheduling", "Solver", "Stages", "Tasks"]),
 
     // World: disks, processes and sockets.
     module("Linux", in: .base, uses: ["CLinux", .system]),
     module("FileTrees", in: .content, uses: ["CLinux", "Digests", "GoCompat", "Linux", .system]),
     module("Git", in: .content, uses: ["FileTrees", "GoCompat", "Linux", .system]),
     module("Layers", in: .content, uses: ["CArchive", "CISAL", "CLinux", "Digests", "GoCompat", "Linux", .system]),
-    module("BlobStore", in: .content, uses: ["CLinux", "Cleaning", "Digests", "Layers", "Linux", .system]),
+    module("BlobStore", in: .content, uses: ["CLinux", "Digests", "Layers", "Linux", .system]),
     module("Sandbox", in: .execute, uses: ["CLinux", "Digests", "GoCompat", "Linux", .system]),
     module("TLS", in: .network, uses: ["COpenSSL"]),
     module("HTTPClient", in: .network, uses: ["CCurl", "HTTPMessages", "Linux", "TLS", .httpTypes]),
@@ -63,9 +62,8 @@ let modules: [Target] = [
     module("Etcd", in: .publish, uses: ["HTTP2", "Linux", "TLS", "Wire", .httpTypes, .nioCore, .nioPosix, .system]),
     // Before Publishing: voters keep the records of repos that they publish nothing to.
     module("Ledgers", in: .publish, uses: ["Digests", "Etcd", "Linux", "Settings", .system]),
-    module(
-        "Locks", in: .publish,
-        uses: ["Digests", "HTTPClient", "Linux", "TLS", "YAML", .httpTypes, .system]),
+    module("Kubernetes", in: .publish, uses: ["Linux", "TLS", "YAML"]),
+    module("Locks", in: .publish, uses: ["Digests", "HTTPClient", "Kubernetes", "Linux", "TLS", .httpTypes, .system]),
     module(
         "Fetching", in: .content,
         uses: [
@@ -85,36 +83,47 @@ let modules: [Target] = [
     module(
         "Executor", in: .execute,
         uses: [
-            "BlobStore", "Digests", "DockerfileStages", "Dockerfiles", "Fetching", "GoCompat", "Images", "Layers",
-            "Linux",
-            "Registry", "Reports", "Sandbox", "Solver", "Stages", "Tasks", .system,
+            "BlobStore", "Digests", "Fetching", "GoCompat", "Images", "Layers", "Linux", "Registry", "Reports",
+            "Sandbox", "Solver", "Stages", "Tasks", .system,
         ]),
     module(
         "Publishing", in: .publish,
         uses: [
-            "BlobStore", "Cleaning", "Digests", "DockerfileStages", "Fetching", "Images", "Layers", "Ledgers", "Linux",
-            "Locks", "Registry", "Reports", "Solver", "Stages", "Tasks", .system,
+            "BlobStore", "Digests", "Fetching", "Images", "Layers", "Ledgers", "Linux", "Locks", "Registry", "Reports",
+            "Solver", "Stages", "Tasks", .system,
         ]),
 
     module(
         "RegistryServer", in: .mesh,
-        uses: [
-            "BlobStore", "Cleaning", "Digests", "HTTPMessages", "Images", "Layers", "Linux", "Settings", .httpTypes,
-            .system,
-        ]),
+        uses: ["BlobStore", "Digests", "HTTPMessages", "Images", "Layers", "Linux", "Settings", .httpTypes, .system]),
     module(
         "LockServer", in: .publish, uses: ["Digests", "Etcd", "HTTPMessages", "Linux", "Locks", .httpTypes, .system]),
-    module("Authority", in: .mesh, uses: ["COpenSSL", "Digests", "Linux", .system]),
+    module("PKI", in: .mesh, uses: ["COpenSSL", "Digests", "Linux", .system]),
     module(
         "Transport", in: .network,
-        uses: ["HTTP2", "HTTPMessages", "Mesh", "TLS", .httpTypes, .logging, .nioCore, .nioHTTP1, .nioPosix]),
+        uses: ["HTTP2", "HTTPMessages", "RPC", "TLS", .httpTypes, .logging, .nioCore, .nioHTTP1, .nioPosix]),
     module(
-        "Peering", in: .mesh,
+        "PeerConnections", in: .mesh,
         uses: [
-            "Authority", "Availability", "BlobStore", "Digests", "DockerfileFrontend", "Executor", "Fetching",
-            "FileTrees", "Git", "GoCompat", "HTTPMessages", "Images", "Ledgers", "Linux", "Membership", "Mesh",
-            "Registry",
-            "RegistryServer", "Reports", "Scheduling", "Settings", "Solver", "Stages", "TLS", "Tasks", "Transport",
+            "Digests", "Gossip", "HTTPMessages", "MeshProtocol", "NodeState", "PKI", "RPC", "Registry", "Settings",
+            "TLS", "Tasks", "Transport", .httpTypes, .logging, .system,
+        ]),
+    module(
+        "BlobExchange", in: .mesh,
+        uses: [
+            "BlobStore", "Digests", "Fetching", "FileTrees", "Gossip", "HTTPMessages", "Images", "Linux",
+            "MeshProtocol", "NodeState", "PeerConnections", "RPC", "Registry", "RegistryServer", "Reports", "Settings",
+            "Stages", "Tasks", "Transport", .httpTypes, .logging, .system,
+        ]),
+    module(
+        "LedgerRPC", in: .mesh,
+        uses: ["Digests", "Ledgers", "MeshProtocol", "NodeState", "PeerConnections", "RPC", "Tasks", "Transport"]),
+    module(
+        "RemoteExecution", in: .mesh,
+        uses: [
+            "BlobExchange", "BlobStore", "Claims", "Digests", "DockerfileFrontend", "Executor", "Fetching", "FileTrees",
+            "Git", "GoCompat", "Gossip", "HTTPMessages", "Images", "LedgerRPC", "Linux", "MeshProtocol", "NodeState",
+            "PKI", "PeerConnections", "RPC", "Reports", "Scheduling", "Solver", "Stages", "Tasks", "Transport",
             .httpTypes, .logging, .system,
         ]),
 
@@ -127,29 +136,49 @@ let modules: [Target] = [
     module(
         "MeshAccess", in: .mesh,
         uses: [
-            "Authority", "CommandSupport", "Ledgers", "Linux", "Mesh", "Peering", "Settings", "TLS", .logging, .system,
+            "CommandSupport", "Ledgers", "Linux", "MeshProtocol", "NodeState", "PKI", "PeerConnections", "RPC",
+            "RemoteExecution", "Settings", "TLS", "Tasks", .logging, .system,
         ]),
     module(
         "BuildDriver", in: .solve,
         uses: [
-            "BlobStore", "CommandSupport", "Digests", "DockerfileFrontend", "DockerfileStages", "Executor", "Fetching",
-            "FileTrees", "Git", "GoCompat", "ImageSpecFrontend", "Images", "Ledgers", "Linux", "Locks", "Mesh",
-            "MeshAccess", "Peering",
-            "Projects",
-            "Publishing", "Registry", "Reports", "Sandbox", "Scheduling", "Settings", "Solver", "Stages", "TLS",
-            "Tasks", .logging, .system,
+            "BlobExchange", "BlobStore", "CommandSupport", "Digests", "DockerfileFrontend", "DockerfileStages",
+            "Executor", "Fetching", "FileTrees", "Git", "GoCompat", "ImageSpecFrontend", "Images", "Kubernetes",
+            "LedgerRPC", "Ledgers", "Linux", "Locks", "MeshAccess", "MeshProtocol", "NodeState", "PeerConnections",
+            "Projects", "Publishing", "Registry", "RemoteExecution", "Reports", "Sandbox", "Scheduling", "Settings",
+            "Solver", "Stages", "TLS", "Tasks", .logging, .system,
+        ]),
+    module(
+        "MeshAdmin", in: .mesh,
+        uses: [
+            "CommandSupport", "Digests", "LedgerRPC", "Ledgers", "Linux", "MeshAccess", "MeshProtocol", "NodeState",
+            "PKI", "PeerConnections", "RPC", "Settings", "TLS", "Tasks", .logging, .system,
+        ]),
+    module(
+        "VoterSupervisor", in: .mesh,
+        uses: [
+            "CommandSupport", "Etcd", "Gossip", "LedgerRPC", "Ledgers", "MeshAccess", "MeshProtocol", "NodeState",
+            "PKI", "PeerConnections", "Settings", "Transport", .logging, .system,
+        ]),
+    module(
+        "NodeDaemon", in: .mesh,
+        uses: [
+            "BlobExchange", "BlobStore", "BuildDriver", "Claims", "CommandSupport", "Digests", "Etcd", "Executor",
+            "Fetching", "Gossip", "HTTPMessages", "Images", "LedgerRPC", "Ledgers", "Linux", "LockServer", "MeshAccess",
+            "MeshProtocol", "NodeState", "PKI", "PeerConnections", "Publishing", "RPC", "Registry", "RegistryServer",
+            "RemoteExecution", "Reports", "Sandbox", "Settings", "Stages", "TLS", "Tasks", "Transport",
+            "VoterSupervisor", .httpTypes, .logging, .system,
         ]),
 
     // The command line, and the one place that joins the parts.
     .executableTarget(
         name: "weft",
         dependencies: [
-            "Authority", "Availability", "BlobStore", "BuildDriver", "Cleaning", "CommandSupport", "Commit", "Digests",
-            "Etcd", "Executor", "Fetching", "FileTrees", "HTTPMessages", "ImageSpecFrontend", "Images", "Ledgers",
-            "Linux", "LockServer",
-            "Membership", "Mesh", "MeshAccess", "Peering", "Projects", "Publishing", "Registry", "RegistryServer",
-            "Reports", "Sandbox", "Settings", "Solver", "Stages", "TLS", "Tasks", "Templates", "Transport", .arguments,
-            .httpTypes, .logging, .system,
+            "BlobStore", "BuildDriver", "CommandSupport", "Commit", "Digests", "Executor", "Fetching", "FileTrees",
+            "Gossip", "ImageSpecFrontend", "Images", "LedgerRPC", "Ledgers", "Linux", "LockServer", "MeshAccess",
+            "MeshAdmin", "MeshProtocol", "NodeDaemon", "NodeState", "PKI", "PeerConnections", "Projects", "Publishing",
+            "Reports", "Sandbox", "Settings", "Solver", "Stages", "TLS", "Tasks", "Templates", "Transport",
+            "VoterSupervisor", .arguments, .logging, .system,
         ],
         swiftSettings: .house, linkerSettings: .program
     ),
@@ -168,23 +197,22 @@ let modules: [Target] = [
     tests(of: "DockerfileStages", with: ["Digests", "Dockerfiles", "Images", "Projects", "Stages"]),
     tests(of: "Stages", with: ["Digests"]),
     tests(of: "Scheduling"),
-    tests(of: "Cleaning"),
     .target(
-        name: "MembershipSimulation", dependencies: ["Membership"], path: "Tests/MembershipSimulation",
+        name: "MembershipSimulation", dependencies: ["Gossip"], path: "Tests/MembershipSimulation",
         swiftSettings: .house),
     .target(
         name: "MeshSimulation",
         dependencies: [
-            "Availability", "Digests", "Images", "Membership", "MembershipSimulation", "Mesh", "Projects", "Reports",
-            "Scheduling", "Solver", "Stages",
+            "Claims", "Digests", "Gossip", "Images", "MembershipSimulation", "MeshProtocol", "NodeState", "Projects",
+            "RPC", "Reports", "Scheduling", "Solver", "Stages",
         ],
         path: "Tests/MeshSimulation", swiftSettings: .house),
     .testTarget(name: "HouseTests", swiftSettings: .house),
     .testTarget(
         name: "WeftTests",
         dependencies: [
-            "Authority", "BuildDriver", "CommandSupport", "Digests", "Fetching", "FileTrees", "Images", "Ledgers",
-            "Mesh", "MeshAccess", "Peering", "Projects", "Registry", "Reports", "Scheduling", "Settings", "Solver",
+            "BuildDriver", "CommandSupport", "Fetching", "FileTrees", "Images", "Ledgers", "MeshAccess", "MeshAdmin",
+            "MeshProtocol", "NodeState", "PKI", "PeerConnections", "Projects", "RPC", "Registry", "Reports", "Settings",
             "TLS", "TestSupport", "weft", .arguments, .logging, .system,
         ],
         swiftSettings: .house),
@@ -192,15 +220,15 @@ let modules: [Target] = [
     tests(
         of: "Solver",
         with: [
-            "Digests", "DockerfileStages", "Dockerfiles", "Images", "Mesh", "MeshSimulation", "Projects", "Reports",
-            "Scheduling", "Stages",
+            "Digests", "DockerfileStages", "Dockerfiles", "Images", "MeshSimulation", "NodeState", "Projects",
+            "Reports", "Scheduling", "Stages",
         ]),
     tests(of: "ImageSpecFrontend", with: ["Digests", "Images", "Projects", "Reports", "Solver", "Stages"]),
     tests(of: "Linux", with: ["CLinux", .system]),
     tests(of: "FileTrees", with: ["Digests", "GoCompat", .system]),
     tests(of: "Git", with: ["FileTrees", "GoCompat", .system]),
     tests(of: "Layers", with: ["CISAL", "CLinux", "Digests", "Linux", .system], inputs: true),
-    tests(of: "BlobStore", with: ["CLinux", "Cleaning", "Digests", "Layers", "Linux", .system]),
+    tests(of: "BlobStore", with: ["CLinux", "Digests", "Layers", "Linux", .system]),
     tests(of: "Sandbox", with: ["CLinux", "Digests", "GoCompat", "Layers", "Linux", .system]),
     tests(of: "HTTPClient", with: ["LinkTesting", "TLS", .httpTypes], inputs: true),
     tests(
@@ -216,7 +244,8 @@ let modules: [Target] = [
     .executableTarget(
         name: "LedgerProposers",
         dependencies: [
-            "Authority", "Digests", "LedgerTesting", "Ledgers", "Mesh", "Peering", "TLS", .arguments, .logging, .system,
+            "Digests", "LedgerRPC", "LedgerTesting", "Ledgers", "MeshProtocol", "NodeState", "PKI", "PeerConnections",
+            "RPC", "TLS", .arguments, .logging, .system,
         ],
         path: "Tests/LedgerProposers", swiftSettings: .house),
     tests(
@@ -228,7 +257,7 @@ let modules: [Target] = [
     tests(of: "Executor", with: ["Linux", "Sandbox", "Stages"]),
     tests(
         of: "Locks",
-        with: ["Digests", "HTTPMessages", "LinkTesting", "TLS", "Transport", .httpTypes, .logging]),
+        with: ["Digests", "HTTPMessages", "Kubernetes", "LinkTesting", "TLS", "Transport", .httpTypes, .logging]),
     tests(of: "LockServer", with: ["Etcd", "EtcdTesting", "HTTPMessages", "Locks", .httpTypes, .system]),
     tests(
         of: "Publishing",
@@ -236,13 +265,24 @@ let modules: [Target] = [
             "Digests", "Images", "LedgerTesting", "Ledgers", "Locks", "MeshSimulation", "Reports", "Solver", "Stages",
         ], except: ["Simulation/StoryTeller.swift"]),
     tests(
-        of: "Peering",
+        of: "LedgerRPC",
+        with: ["Digests", "Etcd", "EtcdTesting", "Ledgers", "MeshProtocol", "RPC", "Settings", "Transport", .logging]),
+    tests(
+        of: "BuildDriver",
         with: [
-            "Authority", "Availability", "BlobStore", "Digests", "DockerfileFrontend", "Etcd", "EtcdTesting",
-            "Executor", "Fetching", "HTTPMessages", "Images", "Ledgers", "Linux", "Membership", "Mesh", "Registry",
-            "RegistryServer", "Reports", "Settings", "Solver", "Stages", "TLS", "Transport", .httpTypes, .logging,
-            .system,
+            "CommandSupport", "Digests", "Images", "Ledgers", "MeshProtocol", "Projects", "Reports", "Scheduling",
+            "Solver", .system,
         ]),
+    tests(of: "VoterSupervisor", with: ["MeshProtocol", .system]),
+    // Blob exchange and remote execution between nodes in one process.
+    .testTarget(
+        name: "PeeringTests",
+        dependencies: [
+            "BlobExchange", "BlobStore", "Claims", "Digests", "DockerfileFrontend", "Executor", "Fetching", "Gossip",
+            "HTTPMessages", "Images", "Linux", "MeshProtocol", "NodeState", "PKI", "PeerConnections", "RPC", "Registry",
+            "RegistryServer", "RemoteExecution", "Reports", "Settings", "Solver", "Stages", "TLS", "Tasks",
+            "TestSupport", "Transport", .httpTypes, .logging, .system,
+        ], swiftSettings: .house),
     tests(of: "Settings", inputs: true),
     tests(of: "HTTPMessages"),
     .target(name: "LinkTesting", dependencies: ["TLS"], path: "Tests/LinkTesting", swiftSettings: .house),
@@ -250,16 +290,13 @@ let modules: [Target] = [
     tests(of: "HTTP2", with: ["LinkTesting", .httpTypes]),
     tests(
         of: "Transport",
-        with: [
-            "HTTP2", "HTTPMessages", "LinkTesting", "Mesh", "TLS", .httpTypes, .logging, .nioCore, .nioPosix,
-        ]),
-    tests(of: "Membership", with: ["MembershipSimulation"]),
-    tests(of: "Availability", with: ["Membership", "MembershipSimulation"]),
+        with: ["HTTP2", "HTTPMessages", "LinkTesting", "RPC", "TLS", .httpTypes, .logging, .nioCore, .nioPosix]),
+    tests(of: "Gossip", with: ["MembershipSimulation"]),
     tests(
         of: "RegistryServer",
         with: [
-            "BlobStore", "CLinux", "Cleaning", "Digests", "HTTPMessages", "Images", "Layers", "Linux", "Settings",
-            .httpTypes, .system,
+            "BlobStore", "CLinux", "Digests", "HTTPMessages", "Images", "Layers", "Linux", "Settings", .httpTypes,
+            .system,
         ]),
     .testTarget(
         name: "RegistryClientsTests",
@@ -267,25 +304,25 @@ let modules: [Target] = [
             "BlobStore", "Digests", "HTTPMessages", "Images", "Layers", "RegistryServer", "Settings", "TestSupport",
             "Transport", .logging, .system,
         ], swiftSettings: .house),
-    tests(of: "Authority", with: ["COpenSSL", "Digests", .system], inputs: true),
+    tests(of: "PKI", with: ["COpenSSL", "Digests", .system], inputs: true),
 
     // Readers of strangers' bytes, and the tests that compare with them.
     .target(
         name: "FuzzTargets",
         dependencies: [
-            "Availability", "BlobStore", "Digests", "DockerfileStages", "Dockerfiles", "GoCompat", "HTTP2",
-            "HTTPMessages",
-            "Images", "Layers", "LinkTesting", "Linux", "Membership", "Mesh", "MeshSimulation", "Projects",
+            "BlobStore", "Digests", "DockerfileStages", "Dockerfiles", "GoCompat", "Gossip", "HTTP2", "HTTPMessages",
+            "Images", "Layers", "LinkTesting", "Linux", "MeshProtocol", "MeshSimulation", "Projects", "RPC",
             "RegistryServer", "Reports", "Settings", "Solver", "Stages", "TLS", "Templates", .httpTypes, .system,
         ],
         path: "Tests/FuzzTargets", swiftSettings: .house),
     tests(of: "FuzzTargets"),
-    tests(
-        of: "Mesh",
-        with: [
-            "Availability", "Digests", "FuzzTargets", "Images", "Membership", "MembershipSimulation", "MeshSimulation",
-            "Reports", "Scheduling", "Solver", "Stages",
-        ], inputs: true),
+    // RPC, the protocol, claims and node state, which share their simulated links and messages.
+    .testTarget(
+        name: "MeshTests",
+        dependencies: [
+            "Claims", "Digests", "FuzzTargets", "Gossip", "Images", "MembershipSimulation", "MeshProtocol",
+            "MeshSimulation", "NodeState", "RPC", "Reports", "Scheduling", "Solver", "Stages", "TestSupport",
+        ], exclude: ["Inputs"], swiftSettings: .house),
 ]
 
 /// Only Tests/Fuzzing/run asks for it: its `main` is libFuzzer's, and everything is compiled to count what runs.
@@ -334,13 +371,13 @@ let benchmarks: [Target] =
         .executableTarget(
             name: "MeshLoad",
             dependencies: [
-                "Authority", "BlobStore", "Digests", "Images", "Linux", "LoadMeasuring", "Mesh", "Peering", "Registry",
-                "Settings", "TLS", .arguments, .logging, .system,
+                "BlobExchange", "BlobStore", "Digests", "Images", "Linux", "LoadMeasuring", "NodeState", "PKI",
+                "PeerConnections", "RPC", "Registry", "Settings", "TLS", .arguments, .logging, .system,
             ],
             path: "benchmarks/MeshLoad", swiftSettings: .house),
         .target(name: "GrowthTables", path: "benchmarks/GrowthTables", swiftSettings: .house),
         .executableTarget(
-            name: "MembershipTable", dependencies: ["GrowthTables", "Membership", "MembershipSimulation"],
+            name: "MembershipTable", dependencies: ["Gossip", "GrowthTables", "MembershipSimulation"],
             path: "benchmarks/MembershipTable", swiftSettings: .house),
         .target(
             name: "BenchmarkBodies", dependencies: ["Digests", "FileTrees", "Layers", "ScheduleShapes", .system],
@@ -363,13 +400,13 @@ let gossip: [Target] =
     : [
         .executableTarget(
             name: "AvailabilityTable",
-            dependencies: ["Availability", "GrowthTables", "Membership", "MembershipSimulation"],
+            dependencies: ["Gossip", "GrowthTables", "MembershipSimulation"],
             path: "benchmarks/AvailabilityTable", swiftSettings: .house)
     ]
 
 /// What StoryTeller and AvailabilityTable look into, like tests: a release build shows it only when it is told to. All others
 /// stay as they are, so that what is compiled is used.
-let opened: [String] = (stories.isEmpty ? [] : ["Publishing"]) + (gossip.isEmpty ? [] : ["Availability"])
+let opened: [String] = (stories.isEmpty ? [] : ["Publishing"]) + (gossip.isEmpty ? [] : ["Gossip"])
 for target in modules where opened.contains(target.name) {
     target.swiftSettings?.append(.unsafeFlags(["-enable-testing"]))
 }

@@ -1,6 +1,5 @@
 // Cleaning of real stores: what goes, what stays, and who may be about meanwhile.
 import CLinux
-import Cleaning
 import Digests
 import Foundation
 import Glibc

@@ -1,5 +1,4 @@
 // Pins: what a process counts on stays, whoever cleans, until it lets go or dies.
-import Cleaning
 import Digests
 import Foundation
 import Glibc

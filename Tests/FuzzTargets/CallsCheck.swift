@@ -1,6 +1,7 @@
 // A link of the mesh whose peer says anything: it ends, nothing of it goes on, and calls over it come back.
-import Mesh
+import MeshProtocol
 import MeshSimulation
+import RPC
 import Reports
 import Solver
 import Synchronization

@@ -1,6 +1,5 @@
 // Gossip of membership and availability: packets in a row to machines that believe every signature.
-import Availability
-import Membership
+import Gossip
 
 /// Two peers take turns; time goes on between packets, and with it what the machines say themselves.
 func checkGossip(_ bytes: [UInt8]) throws(BrokenProperty) {

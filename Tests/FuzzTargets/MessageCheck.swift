@@ -1,6 +1,7 @@
 // Messages between nodes: whatever one of their readers takes is written again, and read as the same.
-import Availability
-package import Mesh
+import Gossip
+import MeshProtocol
+package import RPC
 import Reports
 import Stages
 

@@ -66,7 +66,7 @@ import Testing
     }
 
     /// They leave the simulation: nobody waits for them, and no seed orders them.
-    @Test func `starts no task without a parent in values, machines and Mesh`() {
+    @Test func `starts no task without a parent in values, machines and actors`() {
         let words = ["Task {", "Task(", "Task.detached", "Task.immediate"]
         #expect(Self.places(of: words, in: Self.simulated) == [])
     }

@@ -1,4 +1,4 @@
-// Which module may use what: the direction values ← machines ← Mesh ← world ← weft, and the borders to the outside.
+// Which module may use what: the direction values ← machines ← actors ← world ← weft, and the borders to the outside.
 import Foundation
 import Testing
 
@@ -14,10 +14,10 @@ import Testing
         "Settings", "Wire", "YAML",
     ]
     static let machines: Set = [
-        "Solver/Naming", "Solver/Planning", "Scheduling", "Membership", "Availability", "Cleaning",
+        "Solver/Naming", "Solver/Planning", "Scheduling", "Gossip", "BlobStore/Cleaning",
     ]
     /// What runs in the simulation, beside values and machines.
-    static let actors: Set = ["Solver", "Mesh", "Tasks/JobStopper.swift"]
+    static let actors: Set = ["Solver", "RPC", "MeshProtocol", "Claims", "NodeState", "Tasks/JobStopper.swift"]
 
     /// The executable and the modules that carry out its commands: they may use FoundationEssentials anywhere.
     static let commands: Set = [
@@ -31,9 +31,9 @@ import Testing
         "Locks/LockServer.swift": "JSONDecoder, JSONEncoder",
         "Locks/Kubernetes/ConfigMapLocks.swift": "JSONDecoder, JSONEncoder",
         "Locks/Kubernetes/ConfigMaps.swift": "JSONDecoder, JSONEncoder",
-        "Locks/Kubernetes/CredentialCommand.swift": "JSONDecoder",
-        "Locks/Kubernetes/KubernetesAccess.swift": "base64",
-        "Locks/Kubernetes/KubernetesConfigs.swift": "base64",
+        "Kubernetes/CredentialCommand.swift": "JSONDecoder",
+        "Kubernetes/KubernetesAccess.swift": "base64",
+        "Kubernetes/KubernetesConfigs.swift": "base64",
         "Registry/CredentialHelper.swift": "JSONDecoder",
         "Registry/DockerCredentials.swift": "JSONDecoder, base64",
         "Registry/Refusal.swift": "JSONDecoder",
@@ -52,6 +52,35 @@ import Testing
         // The fuzzer is there only for those who ask for it.
         let missing = folders.subtracting(named).filter { !$0.hasPrefix("Conformance") && $0 != "Fuzzing" }.sorted()
         #expect(missing == [])
+    }
+
+    @Test func `lie in eight groups beside the executable`() throws {
+        let entries = try FileManager.default.contentsOfDirectory(atPath: SourceTree.root.appending(path: "Sources").path)
+        #expect(
+            entries.sorted() == ["Base", "Content", "Execute", "Frontend", "Mesh", "Network", "Publish", "Solve", "weft"])
+    }
+
+    @Test func `leave only flags and printing to the executable`() {
+        let places = ["weft/CommandLine/", "weft/Explaining/", "weft/Printing/"]
+        let others = `Code`.files(of: ["weft"]).filter { file in
+            !file.imports.contains("ArgumentParser") && !places.contains(where: file.pathInGroup.hasPrefix)
+        }
+        #expect(others.map(\.path) == [])
+    }
+
+    /// A machine may share its module with actors or with I/O, so the module's row does not show this.
+    @Test func `of machines import only values and machines`() {
+        let allowed = Self.values.union(Self.machines)
+        for file in `Code`.files(of: Self.machines) {
+            #expect(Set(file.imports).subtracting(allowed).sorted() == [], "\(file)")
+        }
+    }
+
+    @Test func `keep the solver apart from the mesh protocol and from I/O`() {
+        let allowed = Self.values.union(Self.machines).union(["Synchronization", "Tasks"])
+        for file in `Code`.files(of: ["Solver"]) {
+            #expect(Set(file.imports).subtracting(allowed).sorted() == [], "\(file)")
+        }
     }
 
     @Test func `import what their row says, all of it and nothing else`() {
@@ -86,7 +115,7 @@ import Testing
 
     @Test func `keep libraries behind one door`() {
         let doors: [String: Set<String>] = [
-            "CKeccak": ["Digests"], "COpenSSL": ["Authority", "Digests", "TLS"], "CArchive": ["Layers"],
+            "CKeccak": ["Digests"], "COpenSSL": ["PKI", "Digests", "TLS"], "CArchive": ["Layers"],
             "CISAL": ["Layers"], "CNghttp2": ["HTTP2"], "CYAML": ["YAML"], "ArgumentParser": ["weft"],
             "CCurl": ["HTTPClient"],
             "NIOCore": ["Etcd", "Transport"], "NIOHTTP1": ["Transport"], "NIOPosix": ["Etcd", "Transport"],

@@ -1,14 +1,17 @@
 // One client of a mesh that publishes the same stages as others do, with bytes of its own, until it is told to end.
 import ArgumentParser
-import Authority
 import Digests
 import Dispatch
 import Foundation
+import LedgerRPC
 import LedgerTesting
 import Ledgers
 import Logging
-import Mesh
-import Peering
+import MeshProtocol
+import NodeState
+import PKI
+import PeerConnections
+import RPC
 import SystemPackage
 import TLS
 

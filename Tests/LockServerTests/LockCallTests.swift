@@ -1,6 +1,5 @@
 // Paths and bodies as werf sends them, and what is none of the API's.
 import HTTPTypes
-import Locks
 import Testing
 
 @testable import LockServer

@@ -6,7 +6,7 @@ import LinkTesting
 import Synchronization
 import TLS
 
-@testable import Locks
+@testable import Kubernetes
 
 final class ClusterAPI: Sendable {
     struct State {

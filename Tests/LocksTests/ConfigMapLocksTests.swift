@@ -5,6 +5,7 @@ import Synchronization
 import TestSupport
 import Testing
 
+@testable import Kubernetes
 @testable import Locks
 
 @Suite(.tags(.io)) struct `Locks in Kubernetes` {

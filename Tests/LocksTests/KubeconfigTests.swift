@@ -2,6 +2,7 @@
 import Foundation
 import Testing
 
+@testable import Kubernetes
 @testable import Locks
 
 @Suite struct `A kubeconfig` {
@@ -34,14 +35,14 @@ import Testing
     @Test func `says what is missing`() throws {
         let config = try Kubeconfig(Self.text, folder: ".")
         for (context, said) in [("three", "two@c"), ("lost", "gone")] {
-            let error = #expect(throws: LockError.self) { try config.choice(context) }
+            let error = #expect(throws: KubernetesError.self) { try config.choice(context) }
             #expect(error?.description.contains(said) == true)
         }
         for text in ["", "- a", "a: [", "just text"] {
-            #expect(throws: LockError.self) { try Kubeconfig(text, folder: ".") }
+            #expect(throws: KubernetesError.self) { try Kubeconfig(text, folder: ".") }
         }
-        #expect(throws: LockError.self) { try Kubeconfig("contexts: []", folder: ".").choice(nil) }
-        let error = #expect(throws: LockError.self) { try KubernetesAccess(config, context: "far") { _ in [] } }
+        #expect(throws: KubernetesError.self) { try Kubeconfig("contexts: []", folder: ".").choice(nil) }
+        let error = #expect(throws: KubernetesError.self) { try KubernetesAccess(config, context: "far") { _ in [] } }
         #expect(error?.description.contains("proxy-url") == true)
     }
 
@@ -49,7 +50,7 @@ import Testing
         var configs = KubernetesConfigs(
             base64: nil, paths: nil, context: nil, usual: "/usual", environment: [:],
             read: { path in
-                guard let text = files[path] else { throw LockError("\(path) can't be read") }
+                guard let text = files[path] else { throw KubernetesError("\(path) can't be read") }
                 return Array(text.utf8)
             }, isFile: { files[$0] != nil })
         change(&configs)
@@ -90,7 +91,7 @@ import Testing
             $0.environment = ["KUBERNETES_SERVICE_HOST": "fd00::1", "KUBERNETES_SERVICE_PORT": "443"]
         }
         #expect(try server("kubernetes://ns", pod) == "https://[fd00::1]:443")
-        let error = #expect(throws: LockError.self) { try server("kubernetes://ns", configs([:]) { _ in }) }
+        let error = #expect(throws: KubernetesError.self) { try server("kubernetes://ns", configs([:]) { _ in }) }
         #expect(error?.description.contains("--kube-config") == true)
     }
 }

@@ -1,6 +1,7 @@
 // Values of --synchronization.
 import Testing
 
+@testable import Kubernetes
 @testable import Locks
 
 @Suite struct `An address of locks` {

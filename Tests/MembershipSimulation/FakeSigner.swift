@@ -1,5 +1,5 @@
 // Signatures that cost nothing: a hash that everybody can make, bound to the name.
-package import Membership
+package import Gossip
 
 package struct FakeSigner: RecordSigner {
     package let name: NodeName

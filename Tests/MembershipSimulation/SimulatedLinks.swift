@@ -1,5 +1,5 @@
 // How packets travel between simulated nodes: late, lost, twice, or not at all.
-package import Membership
+package import Gossip
 
 package struct SimulatedLinks: Sendable {
     /// Nanoseconds of one way: at least this, and up to as much again.

@@ -1,5 +1,5 @@
 // What can happen to a simulated mesh, and what its nodes see of it.
-package import Membership
+package import Gossip
 
 extension SimulatedMesh {
     // MARK: Faults

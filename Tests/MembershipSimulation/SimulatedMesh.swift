@@ -1,5 +1,5 @@
 // Thousands of membership machines on one thread, with simulated links and virtual time: all from one seed.
-package import Membership
+package import Gossip
 
 package struct SimulatedMesh {
     package struct Node {

@@ -1,5 +1,5 @@
 // A link between two parts of a simulation, which can be slow, stall, be cut, or go dead in one direction.
-package import Mesh
+package import RPC
 
 /// One end. As on a stream, frames are neither doubled nor reordered: they arrive, or the link ends, or it is silent.
 package final class SimulatedLink: PeerLink {

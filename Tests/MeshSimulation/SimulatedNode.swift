@@ -1,6 +1,6 @@
 // A node that makes layers: each says what it was made by and on, so that a wrong parent is seen at once.
+import Claims
 package import Digests
-import Mesh
 package import Reports
 package import Scheduling
 package import Solver

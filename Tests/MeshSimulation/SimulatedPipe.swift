@@ -1,5 +1,5 @@
 // One direction of a simulated link: frames in their order, late, stalled, lost for good, or cut off.
-import Mesh
+import RPC
 import Synchronization
 
 package enum SimulatedLinkError: Error, Hashable, CustomStringConvertible {

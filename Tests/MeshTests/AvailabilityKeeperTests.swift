@@ -1,10 +1,10 @@
 // Keepers of availability that hear each other over links that lose packets, in virtual time.
-import Availability
 import Digests
-import Membership
+import Gossip
 import MembershipSimulation
-import Mesh
+import MeshProtocol
 import MeshSimulation
+import NodeState
 import Synchronization
 import TestSupport
 import Testing

@@ -1,6 +1,6 @@
 // Orders of a shard are written before their layers are known, and filled in where they run.
 import Digests
-import Mesh
+import RPC
 import Solver
 import Stages
 import Testing

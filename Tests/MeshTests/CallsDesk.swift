@@ -1,7 +1,9 @@
 // A node for tests of calls: services that take time on the simulated clock, and say what they did.
 import Digests
-import Mesh
+import MeshProtocol
 import MeshSimulation
+import NodeState
+import RPC
 import Reports
 import Solver
 import Synchronization

@@ -1,6 +1,7 @@
 // The first and the last words on a link: versions, names, nonsense.
-import Mesh
+import MeshProtocol
 import MeshSimulation
+import RPC
 import Reports
 import TestSupport
 import Testing

@@ -1,6 +1,7 @@
 // A drawn story of calls in both directions over one link, on which something goes wrong; and the rules that hold.
-import Mesh
+import MeshProtocol
 import MeshSimulation
+import RPC
 import Reports
 import Synchronization
 

@@ -1,7 +1,8 @@
 // Calls between two nodes, each told as a story on a simulated link.
 import Distributed
-import Mesh
+import MeshProtocol
 import MeshSimulation
+import RPC
 import Reports
 import TestSupport
 import Testing

@@ -1,6 +1,7 @@
 // Calls on real threads, where the order is nobody's choice: many at once, some of them cancelled, and a link that ends.
-import Mesh
+import MeshProtocol
 import MeshSimulation
+import RPC
 import Reports
 import TestSupport
 import Testing

@@ -1,6 +1,7 @@
 // What a stage says reaches its watcher in order, and a flood does no harm.
-import Mesh
+import MeshProtocol
 import MeshSimulation
+import RPC
 import Reports
 import Synchronization
 import TestSupport

@@ -1,7 +1,7 @@
 // Whether what another made can stand for what an order asks for.
 import Digests
 import Images
-import Mesh
+import MeshProtocol
 import Solver
 import Stages
 import Testing

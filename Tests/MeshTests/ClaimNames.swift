@@ -1,7 +1,7 @@
 // Nodes, homes and keys for tests of claims.
 import Digests
-import Membership
-import Mesh
+import Gossip
+import MeshProtocol
 
 enum ClaimNames {
     static func node(_ number: Int) -> NodeName {

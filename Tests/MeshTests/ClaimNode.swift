@@ -1,8 +1,10 @@
 // A node of a simulated mesh that shares its builds: a keeper of claims behind a desk, and links that can fail.
+import Claims
 import Digests
-import Membership
-import Mesh
+import Gossip
+import MeshProtocol
 import MeshSimulation
+import RPC
 import Reports
 import Stages
 import Synchronization

@@ -1,7 +1,9 @@
 // Stories of claims between nodes, as people would tell them.
-import Membership
-import Mesh
+import Claims
+import Gossip
+import MeshProtocol
 import MeshSimulation
+import RPC
 import Synchronization
 import Testing
 

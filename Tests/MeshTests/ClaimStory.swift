@@ -1,7 +1,9 @@
 // A drawn story of several builds that want the same stages on several nodes; and the rules that hold.
-import Membership
-import Mesh
+import Claims
+import Gossip
+import MeshProtocol
 import MeshSimulation
+import RPC
 import Synchronization
 
 final class ClaimStory: Sendable {

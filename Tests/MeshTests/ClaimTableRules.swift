@@ -1,6 +1,7 @@
 // The rules that a home keeps, whatever happens: a table under watch.
-import Membership
-import Mesh
+import Claims
+import Gossip
+import MeshProtocol
 
 /// Two or three orders that want one claim, told to a table; after every step the rules are looked at.
 struct WatchedTable {

@@ -1,7 +1,8 @@
 // What a home does with claims, rule by rule.
+import Claims
 import Digests
-import Membership
-import Mesh
+import Gossip
+import MeshProtocol
 import Testing
 
 @Suite struct `A home` {

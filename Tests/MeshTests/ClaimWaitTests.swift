@@ -1,5 +1,6 @@
 // One order on its way to its claim, or to another's result.
-import Mesh
+import Claims
+import MeshProtocol
 import MeshSimulation
 import TestSupport
 import Testing

@@ -1,6 +1,6 @@
 // Values for tests of messages and calls.
 import Digests
-import Mesh
+import MeshProtocol
 import Reports
 import Solver
 import Stages

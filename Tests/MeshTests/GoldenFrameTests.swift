@@ -1,7 +1,8 @@
 // The frames of a link, byte by byte, as a peer that was written by hand says and hears them.
 import Digests
-import Mesh
+import MeshProtocol
 import MeshSimulation
+import RPC
 import Synchronization
 import Testing
 

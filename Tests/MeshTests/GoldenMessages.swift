@@ -1,11 +1,12 @@
 // One value of every message, with something in every field: their bytes stand in Inputs/messages-1.txt.
-import Availability
 import Digests
+import Gossip
 import Images
 import Reports
 import Stages
 
-@testable import Mesh
+@testable import MeshProtocol
+@testable import RPC
 @testable import Solver
 
 enum GoldenMessages {

@@ -2,7 +2,7 @@
 import Digests
 import Foundation
 import FuzzTargets
-import Mesh
+import RPC
 import Testing
 
 @Suite struct `Golden messages` {

@@ -1,6 +1,7 @@
 // What a node says of the claims that it holds, and when.
-import Membership
-import Mesh
+import Claims
+import Gossip
+import MeshProtocol
 import Testing
 
 @Suite struct `Claims that a node holds` {

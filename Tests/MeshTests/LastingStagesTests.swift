@@ -1,6 +1,8 @@
 // Stages whose caller loses its link, comes back, or wants them to end: each told as a story on simulated links.
-import Mesh
+import MeshProtocol
 import MeshSimulation
+import NodeState
+import RPC
 import Reports
 import Synchronization
 import Testing

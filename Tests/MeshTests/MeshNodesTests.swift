@@ -1,6 +1,8 @@
 // Who is there for a client's build: nobody counts to whom there is no link any more, and nobody is left out.
-import Mesh
+import MeshProtocol
 import MeshSimulation
+import NodeState
+import RPC
 import Scheduling
 import Solver
 import Synchronization

@@ -1,9 +1,9 @@
 // Whom a node asks first: those of its zone, and among them who answers soonest.
 import MembershipSimulation
-import Mesh
+import NodeState
 import Testing
 
-@testable import Membership
+@testable import Gossip
 
 @Suite struct `The nearest node` {
     /// As membership knows it; nil: not measured.

@@ -1,8 +1,9 @@
 // Draws the messages that nodes and coordinators say to each other.
-import Availability
 import Digests
-import Mesh
+import Gossip
+import MeshProtocol
 import MeshSimulation
+import RPC
 import Reports
 import Solver
 import Stages

@@ -1,6 +1,7 @@
 // Messages come back as they were sent, take what newer versions add, and refuse everything else with a reason.
-import Mesh
+import MeshProtocol
 import MeshSimulation
+import RPC
 import Stages
 import TestSupport
 import Testing

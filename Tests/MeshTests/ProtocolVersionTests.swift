@@ -1,6 +1,7 @@
 // What version 2 of the mesh protocol adds to messages, and what a peer of version 1 makes of it.
 import Digests
-import Mesh
+import MeshProtocol
+import RPC
 import Solver
 import Stages
 import Testing

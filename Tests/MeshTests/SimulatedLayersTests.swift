@@ -1,6 +1,7 @@
 // The simulation is as strict as the product: who is asked for a layer, and which layers a registry gives.
 import Digests
-import Mesh
+import NodeState
+import RPC
 import Stages
 import Testing
 

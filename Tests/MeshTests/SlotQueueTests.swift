@@ -2,7 +2,7 @@
 import TestSupport
 import Testing
 
-@testable import Mesh
+@testable import NodeState
 
 @Suite struct `Slots of a node` {
     @Test func `go to those who came first`() {

@@ -1,6 +1,7 @@
 // A node finds the digest of a step from the work that it is given: what is called by another's name is refused.
 import Digests
-import Mesh
+import MeshProtocol
+import RPC
 import Solver
 import Stages
 import Testing

@@ -1,5 +1,5 @@
 // The whole mesh in simulated worlds, seed by seed: several builds on several nodes, and whatever can happen to them.
-import Mesh
+import Claims
 import MeshSimulation
 import TestSupport
 import Testing

@@ -1,9 +1,8 @@
 // Whom a config's words mean: a node is no client of the same name, and a class is whoever's certificate has it.
-import Mesh
+import PeerConnections
+import RPC
 import Settings
 import Testing
-
-@testable import Peering
 
 @Suite struct `A principal of a config` {
     @Test(arguments: [

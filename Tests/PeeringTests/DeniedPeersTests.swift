@@ -1,18 +1,21 @@
 // Who is denied falls out of the mesh: links to and from it end, nobody calls it, and everybody hears of it.
-import Authority
-import Availability
+import Claims
 import Foundation
+import Gossip
 import HTTPMessages
 import HTTPTypes
-import Membership
-import Mesh
+import NodeState
+import PKI
+import RPC
+import RemoteExecution
 import Synchronization
 import SystemPackage
 import TestSupport
 import Testing
 import Transport
 
-@testable import Peering
+@testable import PeerConnections
+@testable import Tasks
 
 @Suite(.tags(.io)) struct `Deny lists` {
     private let makers: Makers

@@ -3,7 +3,7 @@ import BlobStore
 import Digests
 import Testing
 
-@testable import Peering
+@testable import BlobExchange
 
 @Suite struct `Fetchers of a blob` {
     private let blob = BlobDigest(of: [1])

@@ -3,13 +3,13 @@ import BlobStore
 import Digests
 import Foundation
 import HTTPMessages
-import Mesh
+import NodeState
 import Registry
 import SystemPackage
 import TestSupport
 import Testing
 
-@testable import Peering
+@testable import BlobExchange
 
 /// A store of its own, gone with the value.
 final class TemporaryStore {

@@ -2,7 +2,7 @@
 import TestSupport
 import Testing
 
-@testable import Peering
+@testable import Tasks
 
 @Suite(.tags(.io)) struct `The first answer` {
     private struct Failure: Error, Equatable {

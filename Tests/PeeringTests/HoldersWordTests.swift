@@ -1,12 +1,12 @@
 // What a node says to have, and what is thought of its word when its bytes have come, or don't.
-import Availability
+import BlobExchange
 import Digests
-import Mesh
+import Gossip
+import MeshProtocol
+import PeerConnections
 import Stages
 import TestSupport
 import Testing
-
-@testable import Peering
 
 @Suite(.tags(.io)) struct `The word of a holder` {
     private static let blob = TestBlob(parts: 1)

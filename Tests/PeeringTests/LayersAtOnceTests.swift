@@ -1,12 +1,11 @@
 // How many layers a node fetches side by side.
+import BlobExchange
 import BlobStore
 import HTTPMessages
-import Mesh
+import NodeState
 import Synchronization
 import TestSupport
 import Testing
-
-@testable import Peering
 
 /// Counts transfers, and holds them until it is opened.
 private final class Gate: Sendable {

@@ -1,13 +1,14 @@
 // Nodes and others that sign results, honest and not, and a log that is read.
-import Authority
 import Digests
 import Foundation
+import Gossip
 import Logging
-import Membership
+import PKI
 import Synchronization
 import Testing
 
-@testable import Peering
+@testable import PeerConnections
+@testable import RemoteExecution
 
 /// A mesh's authority and what it thinks of its peers; its time is a number.
 final class Makers: Sendable {

@@ -1,11 +1,11 @@
 // In which blob other nodes have a layer: asked by who publishes it, before anything is fetched.
+import BlobExchange
 import Digests
 import Images
-import Mesh
+import MeshProtocol
+import PeerConnections
 import TestSupport
 import Testing
-
-@testable import Peering
 
 @Suite(.tags(.io)) struct `The blob of a layer` {
     @Test func `is named by who has it for this build, and not sent`() async throws {

@@ -1,15 +1,17 @@
 // Several nodes in one process: stores, listeners over loopback, and links between them; what each sends is counted.
-import Authority
-import Availability
 import BlobStore
 import Digests
 import Foundation
+import Gossip
 import HTTPMessages
 import HTTPTypes
 import Images
 import Linux
 import Logging
-import Mesh
+import MeshProtocol
+import NodeState
+import PKI
+import RPC
 import Reports
 import Synchronization
 import SystemPackage
@@ -17,7 +19,8 @@ import TLS
 import Testing
 import Transport
 
-@testable import Peering
+@testable import BlobExchange
+@testable import PeerConnections
 
 /// Whom everybody believes to have everything; what a fetch finds out is written down, and changes nothing.
 final class SameBeliefs: Beliefs {

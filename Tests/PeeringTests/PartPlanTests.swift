@@ -3,7 +3,7 @@ import BlobStore
 import TestSupport
 import Testing
 
-@testable import Peering
+@testable import BlobExchange
 
 /// Nodes that fetch a blob from sources who have it, and from each other, in steps of five milliseconds.
 private struct Played {

@@ -4,7 +4,7 @@ import Digests
 import Foundation
 import HTTPMessages
 import HTTPTypes
-import Mesh
+import NodeState
 import Reports
 import Synchronization
 import SystemPackage
@@ -12,7 +12,8 @@ import TestSupport
 import Testing
 import Transport
 
-@testable import Peering
+@testable import BlobExchange
+@testable import PeerConnections
 
 @Suite(.tags(.io)) struct `A big blob between nodes` {
     private static let blob = TestBlob(parts: 12)

@@ -2,10 +2,9 @@
 import Foundation
 import HTTPMessages
 import HTTPTypes
+import PeerConnections
 import TestSupport
 import Testing
-
-@testable import Peering
 
 @Suite(.tags(.io)) struct `Clocks of linked nodes` {
     private static var now: Int64 { Int64(Date().timeIntervalSince1970 * 1_000) }

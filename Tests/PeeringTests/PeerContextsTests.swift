@@ -1,11 +1,13 @@
 // Files of a context that another node has: found in a large mesh, too.
 import BlobStore
 import Digests
-import Mesh
+import MeshProtocol
+import NodeState
+import PeerConnections
 import TestSupport
 import Testing
 
-@testable import Peering
+@testable import BlobExchange
 
 @Suite(.tags(.io)) struct `Files of a context` {
     private static let blob = TestBlob(parts: 1)

@@ -1,15 +1,16 @@
 // How a client gets stages made by a node that lacks something, or can't reach who has it.
 import Digests
 import Fetching
-import Mesh
+import MeshProtocol
+import NodeState
+import PeerConnections
+import RemoteExecution
 import Solver
 import Stages
 import Synchronization
 import TestSupport
 import Testing
 import Transport
-
-@testable import Peering
 
 @Suite(.tags(.io)) struct `A node's worker` {
     /// The node may be cut off from a holder that the client reaches.

@@ -1,7 +1,9 @@
 // A client and one node, which answers calls as the test says: what a build's way to a worker does with the answers.
 import Digests
 import Images
-import Mesh
+import MeshProtocol
+import PeerConnections
+import RPC
 import Registry
 import Reports
 import Solver
@@ -11,7 +13,7 @@ import Synchronization
 @testable import DockerfileFrontend
 @testable import Fetching
 @testable import Linux
-@testable import Peering
+@testable import RemoteExecution
 
 struct ScriptedNode: NodeServices {
     var lacks: @Sendable (NeedsQuery) async -> Lacking = { _ in Lacking(objects: [], layers: []) }

@@ -2,7 +2,7 @@
 import Digests
 import Testing
 
-@testable import Peering
+@testable import RemoteExecution
 
 @Suite struct `Claims of what is sent` {
     private let digests = ["a", "b", "c"].map { BlobDigest(of: Array($0.utf8)) }

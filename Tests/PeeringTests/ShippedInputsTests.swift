@@ -3,8 +3,8 @@ import BlobStore
 import Digests
 import Fetching
 import Foundation
-import Mesh
-import Peering
+import MeshProtocol
+import RemoteExecution
 import Solver
 import Stages
 import SystemPackage

@@ -3,14 +3,14 @@ import BlobStore
 import Digests
 import HTTPMessages
 import HTTPTypes
-import Mesh
+import NodeState
 import RegistryServer
 import Synchronization
 import TestSupport
 import Testing
 import Transport
 
-@testable import Peering
+@testable import BlobExchange
 
 /// Answers for one blob as a registry of the distribution-spec does.
 private struct BlobRegistry: HTTPService {

@@ -4,7 +4,7 @@ import Logging
 import TestSupport
 import Testing
 
-@testable import Peering
+@testable import BlobExchange
 @testable import RegistryServer
 
 let quiet = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }

@@ -2,12 +2,13 @@
 import BlobStore
 import Digests
 import Executor
-import Mesh
+import MeshProtocol
+import RPC
 import Stages
 import TestSupport
 import Testing
 
-@testable import Peering
+@testable import RemoteExecution
 
 @Suite(.tags(.io)) struct `Results in a node's store` {
     private static let step = RememberedStep(layer: nil, on: .anything, reading: [nil, BlobDigest(of: [3])])

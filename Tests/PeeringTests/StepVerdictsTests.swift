@@ -1,11 +1,11 @@
 // Results of steps are taken on their maker's word only: who signs what, and what is believed of it when.
-import Authority
 import Digests
+import PKI
 import Stages
 import TestSupport
 import Testing
 
-@testable import Peering
+@testable import RemoteExecution
 
 @Suite(.tags(.io)) struct `A result of a step` {
     static let step = RememberedStep(

@@ -2,7 +2,7 @@
 import Synchronization
 import Testing
 
-@testable import Peering
+@testable import BlobExchange
 
 @Suite struct `Lists of an upstream` {
     private final class Clock: Sendable {

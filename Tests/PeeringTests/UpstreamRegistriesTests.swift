@@ -2,7 +2,7 @@
 import Images
 import Testing
 
-@testable import Peering
+@testable import BlobExchange
 @testable import Settings
 
 @Suite struct `Upstreams of a node` {

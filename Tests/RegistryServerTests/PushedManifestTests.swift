@@ -1,6 +1,5 @@
 // Manifests that are pushed, moved and deleted, and those that are refused.
 import BlobStore
-import Cleaning
 import Digests
 import Foundation
 import HTTPMessages

@@ -1,6 +1,5 @@
 // Which pushed images stay when the disk needs room, for how long, and how the others go.
 import BlobStore
-import Cleaning
 import Digests
 import Foundation
 import HTTPTypes

@@ -1,7 +1,6 @@
 // Tells the story of one build machine as text: answers its questions one by one, in order, and writes down its effects.
 import Digests
 import Images
-import Mesh
 import MeshSimulation
 import Projects
 import Reports

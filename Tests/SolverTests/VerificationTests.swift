@@ -1,7 +1,7 @@
 // Stages that are made a second time: on nodes that are there, and not on one that is gone again and again.
 import Digests
-import Mesh
 import MeshSimulation
+import NodeState
 import Reports
 import Scheduling
 import Solver

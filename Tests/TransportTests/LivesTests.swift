@@ -3,7 +3,7 @@ import HTTP2
 import HTTPMessages
 import HTTPTypes
 import LinkTesting
-import Mesh
+import RPC
 import Synchronization
 import TLS
 import TestSupport

@@ -1,16 +1,17 @@
 // `weft ca`, from the command line to files that nodes and clients start from.
 import ArgumentParser
-import Authority
 import Foundation
 import Logging
-import Mesh
-import Peering
+import PKI
+import PeerConnections
+import RPC
 import Settings
 import SystemPackage
 import Testing
 
 @testable import CommandSupport
 @testable import MeshAccess
+@testable import MeshAdmin
 @testable import weft
 
 /// Runs commands in a folder of its own.

@@ -1,9 +1,11 @@
 // Who gets a new certificate from a node that has the authority's key.
-import Authority
 import Foundation
 import Logging
-import Mesh
-import Peering
+import MeshProtocol
+import NodeState
+import PKI
+import PeerConnections
+import RPC
 import Settings
 import SystemPackage
 import TLS
@@ -12,7 +14,7 @@ import Testing
 
 @testable import CommandSupport
 @testable import MeshAccess
-@testable import weft
+@testable import MeshAdmin
 
 @Suite(.tags(.io)) struct `The next certificate` {
     /// An authority and two nodes in a folder that goes with the test.

@@ -1,6 +1,7 @@
 // Where exported images go, and under which names.
 import Testing
 
+@testable import BuildDriver
 @testable import CommandSupport
 @testable import weft
 

@@ -4,7 +4,7 @@ import SystemPackage
 import Testing
 
 @testable import CommandSupport
-@testable import weft
+@testable import MeshAdmin
 
 @Suite struct `File error texts` {
     @Test(arguments: [

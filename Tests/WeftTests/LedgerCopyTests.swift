@@ -1,12 +1,12 @@
 // A ledger's copy on the disk: read as it was written, and not at all when a byte of it is another one.
 import Foundation
 import Ledgers
-import Mesh
+import MeshProtocol
 import SystemPackage
 import TestSupport
 import Testing
 
-@testable import weft
+@testable import MeshAdmin
 
 @Suite(.tags(.io)) struct `A copy of a ledger` {
     private static let questions = [

@@ -1,5 +1,5 @@
 // Signatures that cost nothing but are as long as real ones, and the count of those that were checked.
-import Membership
+import Gossip
 import MembershipSimulation
 import Synchronization
 

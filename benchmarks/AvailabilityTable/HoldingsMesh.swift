@@ -1,10 +1,9 @@
 // Machines of availability that talk over simulated links in virtual time, on one thread: all from one seed.
 import Foundation
-import Membership
 import MembershipSimulation
 
 // Looks inside: a mesh begins with all knowing all, and names that many know are kept once.
-@testable import Availability
+@testable import Gossip
 
 /// The machines decide who is sent what. They are told what a node tells them: time, members, what it holds, packets.
 struct HoldingsMesh {

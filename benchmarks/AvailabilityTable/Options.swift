@@ -1,6 +1,5 @@
 // What AvailabilityTable is asked for on its command line.
-import Availability
-import Membership
+import Gossip
 
 struct Options {
     static let help = """

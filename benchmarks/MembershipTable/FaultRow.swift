@@ -1,5 +1,5 @@
 // One row of the fault table: who is declared dead and lives, while nodes stand still or links lose packets.
-import Membership
+import Gossip
 import MembershipSimulation
 
 enum Fault {

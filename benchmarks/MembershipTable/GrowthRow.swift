@@ -1,7 +1,7 @@
 // One row of the growth table: how soon a death and a new card are known, and what it costs.
 import Foundation
+import Gossip
 import GrowthTables
-import Membership
 import MembershipSimulation
 
 /// When each node heard what is waited for.

@@ -1,7 +1,7 @@
 // Prints how membership does as the mesh grows, as tables and a picture: MembershipTable [--quick] [--sizes 10,100] [--picture FILE].
 import Foundation
+import Gossip
 import GrowthTables
-import Membership
 import MembershipSimulation
 
 @main

@@ -1,8 +1,9 @@
 // The first node that a client's config names, and the certificate with which it is asked.
-import Authority
 import Logging
-import Mesh
-import Peering
+import NodeState
+import PKI
+import PeerConnections
+import RPC
 import Settings
 import SystemPackage
 import TLS

@@ -1,7 +1,6 @@
 // The cheapest call of a node over one open link, again and again.
 import ArgumentParser
 import LoadMeasuring
-import Peering
 
 struct Calls: AsyncParsableCommand {
     static let configuration = CommandConfiguration(abstract: "Ask a node for its card.")

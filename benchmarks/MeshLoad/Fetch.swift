@@ -1,11 +1,11 @@
 // Fetches a blob as weft does, from a node or from a registry, and says how long it took until all of it was verified.
 import ArgumentParser
+import BlobExchange
 import BlobStore
 import Digests
 import Images
 import Linux
-import Mesh
-import Peering
+import NodeState
 import Registry
 import SystemPackage
 import TLS

@@ -1,5 +1,4 @@
 // The lower directories of an overlay for a chain of layers, flattened where the chain is too long for the kernel.
-import Cleaning
 package import Digests
 package import Layers
 import Linux

@@ -1,7 +1,6 @@
 // Makes layers on this node: mounts what lies below, runs or copies, and keeps the difference.
 package import BlobStore
 package import Digests
-import Dockerfiles
 package import Fetching
 import Images
 package import Linux

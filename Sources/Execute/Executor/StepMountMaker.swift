@@ -1,7 +1,6 @@
 // The mounts of a RUN step: files of contexts and stages, caches, memory, secrets.
 import BlobStore
 import Digests
-import DockerfileStages
 import Fetching
 import Glibc
 import Linux

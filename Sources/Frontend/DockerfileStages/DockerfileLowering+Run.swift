@@ -2,7 +2,7 @@
 import Dockerfiles
 import Images
 import Projects
-package import Stages
+import Stages
 
 extension DockerfileLowering {
     /// Where a script with an interpreter line of its own appears inside the step.
@@ -91,12 +91,5 @@ extension DockerfileLowering {
             guard let value = given.max(by: { $0.key < $1.key })?.value, !value.isEmpty else { return [] }
             return [name.uppercased(), name].filter { walk.scope.environment[$0] == nil }.map { $0 + "=" + value }
         }
-    }
-}
-
-extension RunWork {
-    /// Whether a file with that name lies in the folder of scripts, and nowhere else.
-    package static func isScriptName(_ name: String) -> Bool {
-        !["", ".", ".."].contains(name) && !name.utf8.contains { $0 == 0 || $0 == UInt8(ascii: "/") }
     }
 }

@@ -1,11 +1,14 @@
 // Certificates that renew themselves: nodes and clients ask for their next one, and who has the authority's key gives it.
-package import Authority
 import CommandSupport
 package import Logging
-package import Mesh
-package import Peering
+package import MeshProtocol
+package import NodeState
+package import PKI
+package import PeerConnections
+package import RPC
 package import Settings
 import SystemPackage
+import Tasks
 
 package struct CertificateRenewal {
     /// What came of one look at the own certificate.

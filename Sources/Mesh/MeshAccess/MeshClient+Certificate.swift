@@ -1,8 +1,8 @@
 // A client's certificate before it ends: a node gives it the next one, or people are told in time.
-import Authority
 import CommandSupport
-package import Mesh
-import Peering
+import MeshProtocol
+package import NodeState
+import PKI
 import Settings
 import TLS
 

@@ -1,12 +1,16 @@
 // A client's way into a mesh: its config, its certificate, and links to nodes.
-package import Authority
 import CommandSupport
 package import Logging
-package import Mesh
-package import Peering
+package import MeshProtocol
+package import NodeState
+package import PKI
+package import PeerConnections
+import RPC
+package import RemoteExecution
 package import Settings
 import SystemPackage
 package import TLS
+import Tasks
 
 package struct MeshClient {
     package typealias Warning = @Sendable (String) -> Void

@@ -1,8 +1,8 @@
 // With what a node signs its results, and by what those of others are checked: made of the files of its certificate.
-package import Authority
 import CommandSupport
 package import Logging
-package import Peering
+package import PKI
+package import RemoteExecution
 import SystemPackage
 
 extension MeshFiles {

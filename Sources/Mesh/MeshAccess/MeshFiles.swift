@@ -1,7 +1,7 @@
 // Certificates of a node or client from disk: what TLS, signatures and rights are made of; read again when they change.
-package import Authority
 import CommandSupport
-package import Peering
+package import PKI
+package import PeerConnections
 package import Settings
 import SystemPackage
 package import TLS

@@ -1,6 +1,6 @@
 // Config files of nodes and clients on this host: found, read, and checked against the files that they name.
-import Authority
 import FoundationEssentials
+import PKI
 package import Settings
 import SystemPackage
 

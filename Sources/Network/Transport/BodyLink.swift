@@ -1,6 +1,6 @@
 // A link of frames over the two bodies of one long exchange: four bytes of length, big-endian, and the frame.
 package import HTTPMessages
-package import Mesh
+package import RPC
 import Synchronization
 
 /// The server's side reads the request's body and writes the response's; the client's side the other way round.

@@ -1,6 +1,5 @@
 // What callers name, checked before anything is kept under it: client ids, locks, acquirers.
 import Digests
-import Locks
 
 /// A lock of one fleet: all that publish to one repo have the same client id (Locks.md#client-id).
 package struct LockID: Hashable, Sendable {

@@ -1,4 +1,5 @@
 // The value of --synchronization: as werf writes it (Werf.md#sharing-a-repo), or `mesh`.
+package import Kubernetes
 
 package enum SynchronizationAddress: Hashable, Sendable {
     case local
@@ -19,7 +20,9 @@ package enum SynchronizationAddress: Hashable, Sendable {
         } else if text == "mesh" {
             self = .mesh
         } else if text.hasPrefix(KubernetesAddress.scheme) {
-            self = .kubernetes(try KubernetesAddress(text, isFile: isFile))
+            do {
+                self = .kubernetes(try KubernetesAddress(text, isFile: isFile))
+            } catch { throw LockError(error.description) }
         } else if let scheme = ["http://", "https://"].first(where: { text.hasPrefix($0) }) {
             self = .server(try Self.serverAddress(text, scheme))
         } else {

@@ -1,5 +1,4 @@
 // What becomes of final images when all are built: they are copied to the final repo, and get their further tags.
-import DockerfileStages
 package import Reports
 import Stages
 import Tasks

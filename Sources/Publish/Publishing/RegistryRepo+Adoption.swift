@@ -4,7 +4,6 @@ package import Digests
 package import Fetching
 import Images
 import Ledgers
-import Locks
 import Registry
 import Reports
 package import Solver

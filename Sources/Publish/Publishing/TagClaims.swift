@@ -1,6 +1,5 @@
 // Images of local repos, and what is remembered of registries, as those who clean the store see them.
 package import BlobStore
-package import Cleaning
 import Solver
 
 package struct TagClaims: StoreClaims {

@@ -9,9 +9,8 @@ import FoundationEssentials
 import Git
 import ImageSpecFrontend
 import Images
-import Mesh
 import MeshAccess
-import Peering
+import NodeState
 import Projects
 import Publishing
 import Reports
@@ -19,6 +18,7 @@ import Scheduling
 import Settings
 package import Solver
 import Stages
+import Tasks
 
 package struct BuildSession {
     let opened: OpenedProject

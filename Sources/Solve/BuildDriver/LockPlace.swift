@@ -2,6 +2,7 @@
 import CommandSupport
 import FoundationEssentials
 import Images
+import Kubernetes
 import Ledgers
 import Locks
 import MeshAccess

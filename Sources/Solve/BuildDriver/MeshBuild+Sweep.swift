@@ -1,9 +1,9 @@
 // Once an hour a build tells the ledger what was cleaned away from its repo (Publishing.md).
 import CommandSupport
 import Images
+import LedgerRPC
 import Ledgers
 import MeshAccess
-import Peering
 import Publishing
 import Reports
 import Settings

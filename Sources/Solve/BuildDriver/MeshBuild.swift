@@ -1,4 +1,5 @@
 // The mesh's part in one build: its nodes as workers, their layers at hand, what they were given remembered.
+import BlobExchange
 import BlobStore
 import CommandSupport
 import Digests
@@ -6,14 +7,17 @@ import DockerfileFrontend
 import Fetching
 import FoundationEssentials
 import Images
+import LedgerRPC
 import Ledgers
 import Locks
 import Logging
-import Mesh
 import MeshAccess
-import Peering
+import MeshProtocol
+import NodeState
+import PeerConnections
 import Publishing
 import Registry
+import RemoteExecution
 import Reports
 import Scheduling
 import Settings

@@ -1,4 +1,5 @@
 // The parts of this node that commands join: store, registry client, repo, runner, coordinator.
+import BlobExchange
 package import BlobStore
 package import CommandSupport
 import Digests
@@ -12,7 +13,6 @@ import Images
 import Ledgers
 package import Linux
 package import Logging
-import Peering
 package import Projects
 package import Publishing
 package import Registry

@@ -1,6 +1,6 @@
 // What speaks for a node when a stage is placed: bytes that it need not fetch, and whether it is the stage's home.
 package import Digests
-import Membership
+import Gossip
 import Scheduling
 import Stages
 

@@ -206,3 +206,10 @@ package struct CopyWork: Sendable {
         self.unpacksRemoteFiles = unpacksRemoteFiles
     }
 }
+
+extension RunWork {
+    /// Whether a file with that name lies in the folder of scripts, and nowhere else.
+    package static func isScriptName(_ name: String) -> Bool {
+        !["", ".", ".."].contains(name) && !name.utf8.contains { $0 == 0 || $0 == UInt8(ascii: "/") }
+    }
+}

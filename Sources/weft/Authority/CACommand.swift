@@ -1,5 +1,6 @@
 // `weft ca`: the mesh's authority, and the certificates of nodes and clients.
 import ArgumentParser
+import MeshAdmin
 import SystemPackage
 
 struct CACommand: AsyncParsableCommand {

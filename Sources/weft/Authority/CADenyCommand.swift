@@ -1,7 +1,8 @@
 // `weft ca deny`: a certificate, or all of a name, that is not believed any more; the mesh hears of it at once.
 import ArgumentParser
-import Authority
 import CommandSupport
+import MeshAdmin
+import PKI
 import SystemPackage
 
 struct CADenyCommand: AsyncParsableCommand {

@@ -1,7 +1,8 @@
 // `weft ca init`: one command to a working mesh.
 import ArgumentParser
-import Authority
 import CommandSupport
+import MeshAdmin
+import PKI
 import SystemPackage
 
 struct CAInitCommand: AsyncParsableCommand {

@@ -1,6 +1,7 @@
 // `weft ca issue`: a certificate for one node or client more.
 import ArgumentParser
-import Authority
+import MeshAdmin
+import PKI
 
 struct CAIssueCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(

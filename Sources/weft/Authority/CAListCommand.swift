@@ -1,7 +1,8 @@
 // `weft ca list`: who has a certificate, until when, and what is wrong with it.
 import ArgumentParser
-import Authority
 import CommandSupport
+import MeshAdmin
+import PKI
 import SystemPackage
 
 struct CAListCommand: AsyncParsableCommand {

@@ -1,7 +1,8 @@
 // `weft ca renew`: a new key and certificate for who has one, with the same names and rights.
 import ArgumentParser
-import Authority
 import CommandSupport
+import MeshAdmin
+import PKI
 
 struct CARenewCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(

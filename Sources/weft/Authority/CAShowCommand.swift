@@ -1,7 +1,8 @@
 // `weft ca show`: what a certificate says, and whether a mesh would believe it.
 import ArgumentParser
-import Authority
 import CommandSupport
+import MeshAdmin
+import PKI
 import SystemPackage
 
 struct CAShowCommand: AsyncParsableCommand {

@@ -1,7 +1,7 @@
 // `weft ca token`: a token for somebody who uses a node's registry without a certificate.
 import ArgumentParser
-import Authority
 import CommandSupport
+import PKI
 import SystemPackage
 
 struct CATokenCommand: AsyncParsableCommand {

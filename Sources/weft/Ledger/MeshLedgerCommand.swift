@@ -1,9 +1,10 @@
 // `weft mesh ledger`: makes the record of what was published, and shows it.
 import ArgumentParser
 import CommandSupport
+import LedgerRPC
 import Ledgers
 import MeshAccess
-import Peering
+import MeshAdmin
 
 struct MeshLedgerCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(

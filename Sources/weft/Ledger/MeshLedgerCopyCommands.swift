@@ -1,9 +1,10 @@
 // `weft mesh ledger save` and `restore`: the ledger as a file, and back from it.
 import ArgumentParser
 import CommandSupport
+import LedgerRPC
 import Ledgers
-import Mesh
-import Peering
+import MeshAdmin
+import MeshProtocol
 import Reports
 import SystemPackage
 

@@ -1,8 +1,9 @@
 // `weft mesh voter`: who keeps the ledger, and how that changes.
 import ArgumentParser
 import CommandSupport
-import Mesh
-import Peering
+import LedgerRPC
+import MeshAdmin
+import MeshProtocol
 import Reports
 import SystemPackage
 

@@ -5,6 +5,7 @@ import CommandSupport
 import FoundationEssentials
 import LockServer
 import Logging
+import NodeDaemon
 import Settings
 import SystemPackage
 import Transport

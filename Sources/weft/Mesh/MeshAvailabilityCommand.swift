@@ -1,11 +1,11 @@
 // `weft mesh availability`: what nodes say that they hold, as the node that answers heard it.
 import ArgumentParser
-import Authority
-import Availability
 import CommandSupport
 import Digests
-import Mesh
+import Gossip
 import MeshAccess
+import MeshProtocol
+import PKI
 import Stages
 
 private struct AvailabilityRow: Encodable {

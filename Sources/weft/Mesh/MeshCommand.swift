@@ -2,12 +2,13 @@
 import ArgumentParser
 import CommandSupport
 import Digests
+import Gossip
 import Logging
-import Membership
-import Mesh
 import MeshAccess
-import Peering
+import MeshProtocol
+import NodeState
 import Tasks
+import VoterSupervisor
 
 struct MeshCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(

@@ -1,9 +1,10 @@
 // `weft mesh drain`: a node takes no more work, or takes it again.
 import ArgumentParser
 import CommandSupport
-import Mesh
 import MeshAccess
-import Peering
+import MeshProtocol
+import NodeState
+import PeerConnections
 
 struct MeshDrainCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(

@@ -1,9 +1,10 @@
 // `weft node`: runs a node of a mesh until it is asked to end.
 import ArgumentParser
-import Authority
 import CommandSupport
 import Logging
 import MeshAccess
+import NodeDaemon
+import PKI
 import Settings
 import SystemPackage
 

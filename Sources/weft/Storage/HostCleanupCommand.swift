@@ -1,8 +1,8 @@
 // `weft host cleanup`: makes room in the store, the least recently used first.
 import ArgumentParser
 import BlobStore
-import Cleaning
 import CommandSupport
+import NodeDaemon
 import Reports
 import Settings
 import SystemPackage

@@ -1,5 +1,7 @@
 // The links of one process in a simulated network: made when first asked for, made anew when they end.
-package import Mesh
+package import MeshProtocol
+package import NodeState
+package import RPC
 import Synchronization
 
 package final class DialledLinks: NodeLinks {

@@ -1,5 +1,5 @@
 // A host with a node: its disk and its clock outlive the processes that run there.
-import Membership
+import Gossip
 import Synchronization
 
 package final class HostedNode: Sendable {

@@ -1,7 +1,9 @@
 // How a host of a simulated mesh gets layers: from who is said to have them, and nothing is believed unseen.
-import Availability
 import Digests
-import Mesh
+import Gossip
+import MeshProtocol
+import NodeState
+import RPC
 import Solver
 import Synchronization
 

@@ -1,7 +1,9 @@
 // The way of a simulated client to the worker of a node: gives it the layers that it lacks, and hands the order over.
 import Digests
 import Images
-import Mesh
+import MeshProtocol
+import NodeState
+import RPC
 import Reports
 import Scheduling
 import Solver

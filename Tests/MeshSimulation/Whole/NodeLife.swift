@@ -1,9 +1,11 @@
 // A node's process from its start to its end: the real actors of the mesh over simulated links and a simulated disk.
-import Availability
+import Claims
 import Digests
-import Membership
+import Gossip
 import MembershipSimulation
-import Mesh
+import MeshProtocol
+import NodeState
+import RPC
 import Reports
 import Solver
 import Stages

@@ -1,7 +1,9 @@
 // A host where somebody builds with the mesh: the real coordinator, and the real look-out for nodes.
-import Availability
 import Digests
-import Mesh
+import Gossip
+import MeshProtocol
+import NodeState
+import RPC
 import Reports
 import Scheduling
 import Solver

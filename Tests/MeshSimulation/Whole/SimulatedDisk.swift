@@ -1,7 +1,7 @@
 // The store of one host: layers and remembered steps. It fills up, loses what was written last, and rots.
-import Availability
 import Digests
-import Mesh
+import Gossip
+import MeshProtocol
 import Solver
 import Stages
 import Synchronization

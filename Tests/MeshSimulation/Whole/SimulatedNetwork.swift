@@ -1,6 +1,7 @@
 // Processes that reach each other by name, over links that break, fall silent and stall.
 import Digests
-import Mesh
+import NodeState
+import RPC
 import Synchronization
 
 package final class SimulatedNetwork: Sendable {

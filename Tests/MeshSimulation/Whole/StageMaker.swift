@@ -1,6 +1,5 @@
 // Makes stages on a host of a simulated mesh: on layers that are there with their right bytes.
 import Digests
-import Mesh
 import Solver
 import Stages
 

@@ -1,7 +1,9 @@
 // Watches which steps begin where: none is begun that another build makes, or made, as far as all who decide it agree.
+import Claims
 import Digests
-import Membership
-import Mesh
+import Gossip
+import MeshProtocol
+import NodeState
 import Solver
 import Stages
 import Synchronization

@@ -1,6 +1,7 @@
 // A mesh with everything that it is made of: hosts with nodes, the network between them, and the rules that are watched.
-import Membership
-package import Mesh
+package import Claims
+import Gossip
+import NodeState
 import Synchronization
 
 package final class WholeMesh: Sendable {

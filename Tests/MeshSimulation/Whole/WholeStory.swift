@@ -1,5 +1,5 @@
 // Several people build the same project with one mesh, to which things happen; then all is calm, and they build again.
-package import Mesh
+package import Claims
 import Solver
 import Synchronization
 

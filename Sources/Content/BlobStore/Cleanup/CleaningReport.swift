@@ -1,5 +1,4 @@
 // What a cleaning was asked for, and what it did.
-package import Cleaning
 
 package struct CleaningRequest: Hashable, Sendable {
     /// Bytes that the store may have; nil: no bound.

@@ -1,5 +1,4 @@
 // A line of a process's file of pins, and what all lines of all processes say together.
-import Cleaning
 import Layers
 import SystemPackage
 

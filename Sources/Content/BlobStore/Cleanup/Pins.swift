@@ -1,5 +1,4 @@
 // What this process counts on: cleaners of all processes leave it alone.
-package import Cleaning
 package import Digests
 import Linux
 import Synchronization

@@ -1,5 +1,4 @@
 // What other parts keep in the store, so that a cleaner knows what it may not take.
-package import Cleaning
 
 /// An image, or what is remembered of one.
 package struct StoreClaim: Sendable {

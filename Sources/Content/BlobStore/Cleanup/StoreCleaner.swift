@@ -1,5 +1,4 @@
 // Makes room in a store that others use at the same time.
-import Cleaning
 package import Digests
 import Layers
 import Linux

@@ -1,5 +1,4 @@
 // All items of a store, with their sizes and last uses: what is no item is not listed.
-import Cleaning
 import Digests
 import Layers
 import SystemPackage

@@ -1,5 +1,4 @@
 // Where items of the store lie, and which names are items at all: whatever else stands in its folders is left alone.
-import Cleaning
 import Digests
 import SystemPackage
 

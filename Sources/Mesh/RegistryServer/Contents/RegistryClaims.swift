@@ -1,6 +1,5 @@
 // What was pushed to this node's registry, as those who clean the store see it.
 package import BlobStore
-package import Cleaning
 import Digests
 package import Settings
 import Synchronization

@@ -1,6 +1,7 @@
 // Locks in the annotations of a ConfigMap, as werf keeps them in Kubernetes (Locks.md#kubernetes).
 package import Digests
 import FoundationEssentials
+package import Kubernetes
 
 package struct ConfigMapLocks: PublishLock, LeasedLocks {
     private let maps: ConfigMaps

@@ -1,6 +1,7 @@
 // ConfigMaps of one namespace: read whole, and written back only where nobody else did meanwhile.
 import FoundationEssentials
 import HTTPTypes
+import Kubernetes
 
 struct ConfigMaps: Sendable {
     let server: String

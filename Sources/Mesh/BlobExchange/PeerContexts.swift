@@ -1,0 +1,60 @@
+// Files of contexts from other nodes, so that a client sends only what nobody has.
+package import BlobStore
+package import Digests
+import HTTPMessages
+import HTTPTypes
+import MeshProtocol
+import NodeState
+package import PeerConnections
+import RPC
+import Transport
+
+package struct PeerContexts: Sendable {
+    private let store: Store
+    private let links: PeerLinks
+    private let nodes: @Sendable () -> [PeerLayers.Holder]
+
+    /// Peers that are asked beside those of whom it is known that they have something.
+    private static let askedMax = 8
+    /// A peer only has to look at its disk: one that says nothing for so long is passed over.
+    private static let answerTimeMax = Duration.seconds(4)
+
+    /// - Parameter nodes: those that live, nearest first.
+    package init(store: Store, links: PeerLinks, nodes: @escaping @Sendable () -> [PeerLayers.Holder]) {
+        self.store = store
+        self.links = links
+        self.nodes = nodes
+    }
+
+    /// Fetches what peers have. Answers the rest; a peer that fails has nothing.
+    ///
+    /// - Parameter takers: names of those who were sent some of it; they are asked first.
+    package func bring(_ wanted: [BlobDigest], takers: [String]) async -> [BlobDigest] {
+        let all = nodes()
+        let others = all.filter { !takers.contains($0.name) }.prefix(Self.askedMax)
+        var missing = wanted
+        for holder in all.filter({ takers.contains($0.name) }) + others where !missing.isEmpty {
+            guard let lacked = try? await ask(holder, for: missing), lacked.count < missing.count else { continue }
+            let there = Set(missing).subtracting(lacked)
+            try? await fetch(missing.filter(there.contains), from: holder)
+            missing = store.blobs.missing(of: missing)
+        }
+        return missing
+    }
+
+    private func ask(_ holder: PeerLayers.Holder, for wanted: [BlobDigest]) async throws -> [BlobDigest] {
+        try await CallTimeout.$current.withValue(Self.answerTimeMax) {
+            try await links.node(at: holder.address).desk.lacking(NeedsQuery(objects: wanted, layers: [])).objects
+        }
+    }
+
+    private func fetch(_ wanted: [BlobDigest], from holder: PeerLayers.Holder) async throws {
+        let connection = try await links.stream(to: holder.address)
+        let list = Array(wanted.map(\.description).joined(separator: "\n").utf8)
+        let (head, body) = try await connection.exchange(
+            .peer(.post, PeerPath.wantedFiles), body: Body(list), pace: PeerPatience.bytes)
+        guard head.status == .ok else { return body.abandon() }
+        var reader = FileStreamReader(store.blobs)
+        _ = try await reader.read(body)
+    }
+}

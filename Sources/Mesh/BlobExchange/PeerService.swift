@@ -1,0 +1,108 @@
+// What a node answers on its peers listener: calls, blobs and files of contexts; only to certificates of its mesh.
+import BlobStore
+import Digests
+package import HTTPMessages
+import HTTPTypes
+package import Logging
+package import PeerConnections
+package import RPC
+package import Transport
+
+package struct PeerService: HTTPService {
+    private let system: MeshSystem
+    private let blobs: BlobService
+    private let registry: any HTTPService
+    private let denied: DeniedPeers
+    private let refusals: Refusals
+    private let logger: Logger
+
+    /// - Parameters:
+    ///   - registry: answers under `/v2/`, to nodes.
+    ///   - denied: whose certificates count no more.
+    ///   - refusals: of the listener that this answers on.
+    package init(
+        system: MeshSystem, blobs: BlobService, registry: any HTTPService, denied: DeniedPeers, refusals: Refusals,
+        logger: Logger
+    ) {
+        self.system = system
+        self.blobs = blobs
+        self.registry = registry
+        self.denied = denied
+        self.refusals = refusals
+        self.logger = logger
+    }
+
+    package func answer(_ request: ServedRequest) async -> ServedResponse {
+        let peer: PeerIdentity
+        do {
+            peer = try identify(request.caller)
+        } catch {
+            refusals.note(error.reason, of: request.caller.address, error.description)
+            return .text(.forbidden, error.description)
+        }
+        let answer = await answer(request, peer)
+        if let reason = Self.fault(answer.head.status) {
+            refusals.note(reason, of: peer.name, "\(request.head.method) \(request.path.prefix(Self.shownBytesMax))")
+        }
+        return answer
+    }
+
+    /// Bytes of a path in the log.
+    private static let shownBytesMax = 200
+
+    /// What an answer says of the request; nil when nothing was wrong with it.
+    private static func fault(_ status: HTTPResponse.Status) -> Refusals.Reason? {
+        switch status {
+        case .badRequest: .name
+        case .unprocessableContent, .contentTooLarge: .body
+        case .forbidden: .role
+        default: nil
+        }
+    }
+
+    private func answer(_ request: ServedRequest, _ peer: PeerIdentity) async -> ServedResponse {
+        switch (request.head.method, String(request.path)) {
+        case (_, let path) where path.contains("/../"): return .text(.badRequest, "the path must not contain ..")
+        case (.post, PeerPath.calls): return calls(with: peer, request)
+        case (.post, PeerPath.denied): return await DenialNews.answer(request, denied)
+        case (.post, PeerPath.files): return await blobs.takeFiles(request)
+        case (.post, PeerPath.wantedFiles): return await blobs.sendFiles(request)
+        case (.get, let path) where path.hasPrefix(PeerPath.blobs): return blobs.send(path, request)
+        case (.put, let path) where path.hasPrefix(PeerPath.blobs): return await blobs.take(path, request)
+        case (.get, let path) where path.hasPrefix(PeerPath.parts): return blobs.sayParts(path, to: peer)
+        case (.get, let path) where path.hasPrefix(PeerPath.partDigests): return blobs.sendPartDigests(path, to: peer)
+        case (_, let path) where path.hasPrefix(PeerPath.registry):
+            guard peer.role == .node else { return .text(.forbidden, "only nodes may pull here; use the registry") }
+            return await registry.answer(request)
+        default: return .text(.notFound, "\(request.path) not found")
+        }
+    }
+
+    private struct Refused: Error {
+        let reason: Refusals.Reason
+        let description: String
+    }
+
+    private func identify(_ caller: Caller) throws(Refused) -> PeerIdentity {
+        guard let certificate = caller.certificate else {
+            throw Refused(reason: .certificateMissing, description: "a client certificate is required")
+        }
+        if let reason = denied.refusal(of: certificate) { throw Refused(reason: .denied, description: reason) }
+        do { return try PeerIdentity(certificate: certificate) } catch {
+            throw Refused(reason: .certificateForeign, description: "\(error)")
+        }
+    }
+
+    /// The link lives as long as the exchange.
+    private func calls(with peer: PeerIdentity, _ request: ServedRequest) -> ServedResponse {
+        let (system, denied, logger, certificate) = (system, denied, logger, request.caller.certificate)
+        return ServedResponse(
+            HTTPResponse(status: .ok),
+            body: .stream(length: nil) { writer in
+                let link = BodyLink(peer: peer, incoming: request.body, outgoing: writer)
+                let end = await system.serve(
+                    link, isDenied: { certificate.flatMap { denied.refusal(of: $0) } != nil })
+                logger.info("connection closed", metadata: ["peer": "\(peer.name)", "reason": "\(end)"])
+            })
+    }
+}

@@ -1,0 +1,66 @@
+// Who keeps the ledger and how each is, as one look found them; and whether one of them may go.
+package import MeshProtocol
+
+package struct VoterRoll: Hashable, Sendable {
+    package struct Row: Hashable, Sendable {
+        /// The node's.
+        package let name: String
+        /// Nil for one that is named only by configs.
+        package let member: LedgerMember?
+        /// Nil when the node did not answer.
+        package let status: VoterStatus?
+
+        package init(name: String, member: LedgerMember?, status: VoterStatus?) {
+            (self.name, self.member, self.status) = (name, member, status)
+        }
+
+        var agrees: Bool { status?.agrees ?? false }
+        var hasVote: Bool { member.map { !$0.isLearner } ?? false }
+    }
+
+    package let rows: [Row]
+
+    package init(_ rows: [Row]) { self.rows = rows }
+
+    package subscript(name: String) -> Row? { rows.first { $0.name == name } }
+
+    package var names: [String] { rows.map(\.name) }
+
+    /// Why a voter may not go; nil when the others can agree without it.
+    package func refusal(toRemove name: String) -> String? {
+        guard rows.contains(where: { $0.member != nil }) else {
+            return "no ledger voter is reachable: \(names.joined(separator: ", "))"
+        }
+        guard let row = self[name], row.member != nil else {
+            return "\(name) is not a ledger voter; the voters are \(names.joined(separator: ", "))"
+        }
+        guard row.hasVote else { return nil }
+        let others = rows.filter { $0.hasVote && $0.name != name }
+        guard !others.isEmpty else {
+            return "\(name) is the only voter, and removing it would destroy the ledger: add another voter first"
+        }
+        let silent = others.filter { !$0.agrees }.map(\.name)
+        let majority = others.count / 2 + 1
+        guard others.count - silent.count < majority else { return nil }
+        return
+            "removing \(name) would lose quorum: \(majority) of the \(others.count) other voters are needed, "
+            + "and \(silent.joined(separator: ", ")) \(silent.count == 1 ? "does" : "do") not respond. Bring the "
+            + "failed voters back first"
+    }
+
+    /// Why nobody can be taken in: etcd wants all voters to be well. Nil when they are.
+    package var refusalToAdd: String? {
+        let silent = rows.filter { $0.hasVote && !$0.agrees }.map(\.name)
+        guard let first = silent.first else { return nil }
+        return
+            "cannot add a voter while \(silent.joined(separator: ", ")) \(silent.count == 1 ? "does" : "do") "
+            + "not respond: bring the failed voters back, or replace them: `weft mesh voter replace \(first) NODE`"
+    }
+
+    /// What is to be said of their number; nil for 1, 3, 5 and 7.
+    package var advice: String? {
+        let count = rows.count { $0.hasVote }
+        guard count > 0, count.isMultiple(of: 2) else { return nil }
+        return "\(count) voters tolerate as many failures as \(count - 1) (\((count - 1) / 2)): add or remove one"
+    }
+}

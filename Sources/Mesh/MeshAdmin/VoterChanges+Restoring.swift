@@ -1,0 +1,44 @@
+// Voters that all lost their data begin a new ledger together.
+import CommandSupport
+import LedgerRPC
+import Ledgers
+import MeshProtocol
+
+extension VoterChanges {
+    /// Does nothing where they began by themselves: on new disks they do, as their configs say.
+    ///
+    /// - Parameter discards: those that have data and no majority begin anew, too.
+    package func beginAnew(discards: Bool) async throws {
+        let found = try await rows(of: nodes.map(\.name)).filter { $0.status?.isPart == true }
+        if let well = found.first(where: { $0.status?.agrees == true }) {
+            guard well.status?.word == "not made" else {
+                throw UsageError(
+                    "the ledger still exists: \(well.name) is a healthy voter. Use `weft mesh voter replace` for a "
+                        + "voter that lost its data")
+            }
+            return
+        }
+        let lost = found.filter { $0.status?.word == "lost" }
+        let others = found.filter { $0.status?.word != "lost" }
+        guard !lost.isEmpty || discards else { return }
+        let silent = try await roll().rows.filter { $0.status == nil }
+        let doubtful = Set((others + silent).map(\.name)).sorted()
+        guard doubtful.isEmpty || discards else {
+            throw UsageError(
+                "\(doubtful.joined(separator: ", ")) may still have the ledger's data: start the other voters, and use "
+                    + "`weft mesh voter replace` for those that lost it. If they can never form a quorum again, pass "
+                    + "--discard to reset all voters")
+        }
+        let members = found.map { row in
+            LedgerMember(name: row.name, id: 0, url: row.status?.url ?? "", isLearner: false, isStarted: false)
+        }
+        let token = "weft-ledger-" + EpochKey.draw()
+        for row in found { try await order(VoterOrder(members: members, files: nil, token: token), to: row.name) }
+        Failure.note("starting a new ledger on \(found.map(\.name).joined(separator: ", "))")
+    }
+}
+
+extension VoterStatus {
+    /// The node is a voter, or was one until it lost its data.
+    fileprivate var isPart: Bool { !word.isEmpty }
+}

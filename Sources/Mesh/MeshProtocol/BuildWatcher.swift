@@ -1,0 +1,55 @@
+// The coordinator's ear: it hears what the stages of its build say on other nodes.
+package import Distributed
+package import RPC
+package import Reports
+package import Solver
+package import Stages
+
+package distributed actor BuildWatcher {
+    package typealias ActorSystem = MeshSystem
+
+    private let hear: @Sendable (BuildEvent) -> Void
+    private let began: @Sendable (StageTitle) -> Void
+    private let made: @Sendable (StageResult) -> Void
+
+    package init(
+        actorSystem: MeshSystem, hear: @escaping @Sendable (BuildEvent) -> Void,
+        began: @escaping @Sendable (StageTitle) -> Void, made: @escaping @Sendable (StageResult) -> Void
+    ) {
+        self.hear = hear
+        self.began = began
+        self.made = made
+        self.actorSystem = actorSystem
+    }
+
+    /// The watcher that orders name as `ShippedOrder.watcher`: `[a-z0-9-]`, 1 to 64 bytes. Any node that the order went
+    /// to can speak to it; so it is one for each order, or its name is one that can't be guessed.
+    ///
+    /// - Parameter made: hears of each stage of a shard that goes on with another.
+    package static func open(
+        _ name: String, on system: MeshSystem, hear: @escaping @Sendable (BuildEvent) -> Void,
+        began: @escaping @Sendable (StageTitle) -> Void = { _ in },
+        made: @escaping @Sendable (StageResult) -> Void = { _ in }
+    ) -> BuildWatcher {
+        MeshSystem.$actorName.withValue(name) {
+            BuildWatcher(actorSystem: system, hear: hear, began: began, made: made)
+        }
+    }
+
+    /// The worker sends the next events when this has returned.
+    package distributed func heard(_ events: StageEvents) {
+        // On the wire the beginning of a stage has its place among the lines, so that it comes before the first.
+        for event in events.events {
+            if case .stageStarted(let title) = event { began(title) } else { hear(event) }
+        }
+        for result in events.made { made(result) }
+    }
+}
+
+extension BuildWatcher {
+    static let targets = [
+        CallTarget(
+            "build.heard/1", of: BuildWatcher.self, symbol: "$s12MeshProtocol12BuildWatcherC5heardyyAA11StageEventsVYaKFTE",
+            callers: [.node], timeout: .seconds(60))
+    ]
+}

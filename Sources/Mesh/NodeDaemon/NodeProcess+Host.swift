@@ -1,0 +1,120 @@
+// What a node's host needs of the other parts: who it is, how it runs steps, and whom it asks and tells.
+import BlobExchange
+import BlobStore
+import BuildDriver
+import Claims
+import CommandSupport
+import Digests
+import Executor
+import Fetching
+import FoundationEssentials
+import Gossip
+import Images
+import LedgerRPC
+import Linux
+import Logging
+import MeshAccess
+import MeshProtocol
+import NodeState
+import PeerConnections
+import RPC
+import Registry
+import RemoteExecution
+import Settings
+import Stages
+import SystemPackage
+import Transport
+import VoterSupervisor
+
+extension NodeProcess {
+    static let program = "weft-" + Program.version
+
+    /// What the node says of itself to all.
+    static func card(_ settings: NodeSettings, _ peers: PeerSettings, _ leaf: [UInt8]) -> MemberCard {
+        var card = MemberCard(peerAddress: peers.advertise.description, key: leaf)
+        card.registryAddress = settings.registry.advertise.description
+        card.zone = settings.zone
+        card.slots = UInt32(clamping: settings.capacity.slots)
+        card.transfers = UInt32(clamping: settings.capacity.transfers)
+        card.memoryBytes = UInt64(clamping: settings.capacity.memory)
+        card.version = program
+        // Builds that ask another node first must hear of the ledger, too.
+        if case .etcd = settings.ledger { card.isVoter = true }
+        return card
+    }
+
+    static func facts(_ settings: NodeSettings, _ peers: PeerSettings) -> NodeHost.Facts {
+        let capacity = settings.capacity
+        return NodeHost.Facts(
+            name: settings.name, version: program, zone: settings.zone, peerAddress: peers.advertise.description,
+            registryAddress: settings.registry.advertise.description, slots: capacity.slots,
+            transfers: capacity.transfers, memoryBytes: Int64(capacity.memory), reserveBytes: Int64(capacity.reserve),
+            classSlots: settings.classes.map { ClassSlots(buildClass: $0.name, slots: capacity.slots(of: $0)) },
+            locksAddress: settings.locks?.reachable(from: peers.advertise)?.description ?? "")
+    }
+
+    static func claims(_ name: NodeName, _ links: PeerLinks, _ view: MeshView) -> ClaimKeeper {
+        let world = ClaimKeeper.World(
+            view: { view.homes }, desk: { try await links.desk(of: $0, in: view) }, clock: MeshClock(ContinuousClock()))
+        return ClaimKeeper(own: name, firstNumber: UInt64(clamping: NodeParts.now()), world: world)
+    }
+
+    static func runner(
+        _ store: Store, _ registry: RegistryClient, _ threads: BlockingThreads, _ layers: PeerLayers,
+        _ verdicts: StepVerdicts, _ logger: Logger
+    ) -> NodeRunner {
+        let runtimes = RuntimeChoice(preferred: ProcessInfo.processInfo.environment["WEFT_OCI_RUNTIME"]) {
+            logger.warning("\($0)")
+        }
+        return NodeRunner(
+            store: store,
+            supply: LayerSupply(store: store, registry: registry, published: NoStages(), elsewhere: layers),
+            runtimes: runtimes, inputs: NoInputs(),
+            threads: threads, stateRoot: NodeParts.stateRoot(of: store.work.path), witness: verdicts)
+    }
+
+    static func surroundings(
+        _ settings: NodeSettings, _ view: MeshView, _ gossip: NodeGossip, _ trust: NodeTrust, _ bounds: StepBounds,
+        _ claims: ClaimKeeper, _ ledger: NodeLedger, _ refusals: Refusals
+    ) -> NodeHost.Surroundings {
+        NodeHost.Surroundings(
+            rows: { view.rows.map { MemberRow($0) } },
+            gossip: { packet, peer in
+                guard let name = NodeName(peer.name) else { return }
+                if packet.isAvailability {
+                    gossip.availability.tell(.received(packet.bytes, from: name))
+                } else {
+                    gossip.member.tell(.received(packet.bytes, from: name))
+                }
+            }, availability: gossip.availability, certificate: { trust.certificates.answer($0, from: $1) },
+            draining: { isDraining in gossip.card.change { $0.isDraining = isDraining } },
+            mayAdminister: { peer in settings.administrators.contains { $0.names(peer) } }, refusals: refusals,
+            share: { bounds.share(of: $0) }, policy: { bounds.policy(of: $0) },
+            scope: { name in StepScope(buildClass: name, trusted: settings.buildClass(name)?.reuse ?? []) },
+            verdicts: trust.verdicts, claims: claims, ledger: LedgerService(settings, ledger, view, refusals),
+            ledgerWord: { ledger.word })
+    }
+}
+
+/// A node is given bases, never stages of a repo that it would have to read.
+private struct NoStages: PublishedLayers {
+    let isLocal = false
+
+    func image(of stage: StageID) async throws -> BaseImage {
+        throw UsageError("stage \(stage) was sent to a node without its base image")
+    }
+
+    func stage(_ reference: ImageReference) -> StageID? { nil }
+}
+
+/// Orders bring their own.
+private struct NoInputs: StageInputs {
+    func writeContext(of stage: StageIndex, _ patterns: [String], into directory: FilePath) throws {}
+    func contextName(of stage: StageIndex, _ patterns: [String]) throws -> String {
+        throw UsageError("a node has no build context of its own")
+    }
+    func file(_ remote: RemoteFile, of stage: StageIndex, into directory: FilePath) throws -> FetchedFile {
+        throw UsageError("nodes do not download URLs")
+    }
+    func secret(_ id: String, of stage: StageIndex) throws -> [UInt8]? { nil }
+}

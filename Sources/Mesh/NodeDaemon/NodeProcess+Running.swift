@@ -1,0 +1,150 @@
+// A node from its first listener to its last: what runs meanwhile, and how it ends in order.
+import BlobExchange
+import BlobStore
+import BuildDriver
+import Claims
+import CommandSupport
+import Executor
+import FoundationEssentials
+import Gossip
+import HTTPMessages
+import Logging
+import MeshAccess
+import NodeState
+import PKI
+import PeerConnections
+import RPC
+import Registry
+import RegistryServer
+import RemoteExecution
+import Sandbox
+import Settings
+import TLS
+import Transport
+import VoterSupervisor
+
+extension NodeProcess {
+    /// Runs until a signal asks for the end, and until what runs then has ended or its time is over.
+    package func run() async throws {
+        let listeners = try await listen()
+        // Before it is said to be up: who reads that may send a signal at once.
+        let (stopped, stop) = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
+        let (signals, reloads) = (StopSignals(hangsUp: false), ReloadSignals())
+        signals.call { stop.finish() }
+        logger.notice(
+            "weft node \(settings.name) is up",
+            metadata: [
+                "peers": "\(peers.listen)", "registry": "\(settings.registry.listen)", "store": "\(settings.store)",
+                "slots": "\(settings.capacity.slots)",
+            ])
+        gossip.member.tell(.join(peers.join.map(\.description)))
+        await withDiscardingTaskGroup { group in
+            for listener in listeners.all { group.addTask { await listener.run() } }
+            group.addTask { await links.run() }
+            group.addTask { await gossip.member.run() }
+            group.addTask { await followMembers() }
+            group.addTask { await gossip.availability.run() }
+            group.addTask { await tellHoldings() }
+            group.addTask { await claims.run() }
+            group.addTask { await host.lasting.run() }
+            group.addTask { await ledger.run() }
+            group.addTask { await locks?.run() }
+            group.addTask { await keepNetworks() }
+            group.addTask { await bounds.room.run() }
+            group.addTask { await cleaning.run() }
+            group.addTask { await followFiles(reloads) }
+            group.addTask { await DenialNews(trust.denied, links) { [view] in view.nearest.map(\.address) }.run() }
+            group.addTask { await dropIdleUploads() }
+            group.addTask { await keepCertificate() }
+            for await _ in stopped {}
+            await end(listeners)
+            group.cancelAll()
+        }
+        for client in [registry, bases] { try? await client.shutdown() }
+        try? FileManager.default.removeItem(atPath: NodeParts.stateRoot(of: store.work.path))
+        bounds.memory?.remove()
+        try? store.close()
+        logger.notice("weft node \(settings.name) has stopped")
+    }
+
+    /// Between two looks at how near the others are: who changes is heard of at once.
+    private static let membersInterval = Duration.seconds(5)
+
+    private func followMembers() async {
+        while (try? await Task.sleep(for: Self.membersInterval)) != nil {
+            await gossip.member.show { [view] in view.refresh($0) }
+        }
+    }
+
+    private func keepNetworks() async {
+        do {
+            try await bounds.networks?.serve()
+        } catch { logger.error("cannot create isolated networks for steps", metadata: ["reason": "\(error)"]) }
+    }
+
+    /// Between two looks at what came to the store, or went; more where a look takes long, as when events were lost.
+    private static let storeInterval = Duration.milliseconds(200)
+    private static let storePausesPerLook = 10
+
+    /// Tells the mesh what the store holds, and keeps who is there to be told.
+    private func tellHoldings() async {
+        do {
+            let watch = try StoreWatch(store)
+            var met: [Holdings.Peer] = []
+            while !Task.isCancelled {
+                let begun = ContinuousClock.now
+                let news = try await withTaskExecutorPreference(threads) { try watch.news() }
+                await gossip.availability.note(
+                    held: news.held.map { HeldName($0) }, dropped: news.dropped.map { HeldName($0) })
+                let peers = view.peers
+                if peers != met { await gossip.availability.meet(peers) }
+                met = peers
+                let took = begun.duration(to: .now)
+                try await Task.sleep(for: max(Self.storeInterval, took * Self.storePausesPerLook))
+            }
+        } catch is CancellationError {
+        } catch {
+            logger.error("this node stopped advertising its content", metadata: ["reason": "\(error)"])
+        }
+    }
+
+    private func listen() async throws -> Listeners {
+        let service = PeerService(
+            system: links.system, blobs: blobs,
+            registry: ownRegistry.forPeers, denied: trust.denied, refusals: refusals, logger: logger)
+        let peerListener = try await Listener.bind(
+            address: peers.listen.host, port: peers.listen.port, tls: trust.server, service: service, limits: .peers,
+            refusals: refusals, logger: logger)
+        trust.denied.hear { [trust, host] in
+            peerListener.close { trust.denied.refusal(of: $0) != nil }
+            host.lasting.endDenied()
+        }
+        let registryListener = try await ownRegistry.listen(settings.registry, logger: logger)
+        let lockListener = try await locks?.listen(logger)
+        guard let metrics = settings.metrics else {
+            return Listeners(peers: peerListener, registry: registryListener, locks: lockListener, metrics: nil)
+        }
+        let sources = NodeMetrics.Sources(
+            host: host, given: blobs.given, storeBytes: { [cleaning] in cleaning.storeBytes },
+            rows: { [view] in view.rows }, member: gossip.member,
+            availability: gossip.availability, calls: links.system.counts, claims: claims, verdicts: trust.verdicts,
+            layers: layers,
+            registry: ownRegistry.service,
+            listeners: [("peers", peerListener), ("registry", registryListener)]
+                + (lockListener.map { [("locks", $0)] } ?? []), distrust: trust.distrust,
+            ledger: ledger,
+            certificateEnd: { [trust] in (try? trust.files.read())?.peer.notAfter ?? 0 })
+        let metricsListener = try await Listener.bind(
+            address: metrics.host, port: metrics.port, tls: nil, service: NodeMetrics(sources: sources),
+            limits: .pages, logger: logger)
+        return Listeners(
+            peers: peerListener, registry: registryListener, locks: lockListener, metrics: metricsListener)
+    }
+
+    /// Between two looks at uploads to the registry that nobody goes on with.
+    private static let uploadsInterval = Duration.seconds(60)
+
+    private func dropIdleUploads() async {
+        while (try? await Task.sleep(for: Self.uploadsInterval)) != nil { ownRegistry.service.dropIdleUploads() }
+    }
+}

@@ -1,0 +1,52 @@
+// Who a node is, and whom it believes: its certificates, whom the mesh denied, and the keys of results.
+import BlobExchange
+import Logging
+import MeshAccess
+import PKI
+import PeerConnections
+import RemoteExecution
+import Settings
+import SystemPackage
+import TLS
+
+struct NodeTrust {
+    let files: MeshFiles
+    let certificates: CertificateRenewal
+    let denied: DeniedPeers
+    /// Who gave wrong bytes, or hardly any.
+    let distrust: Distrust
+    let verdicts: StepVerdicts
+    let server: CurrentTLSContext
+    let client: CurrentTLSContext
+    /// The certificate that the node starts with, and its key.
+    let leaf: [UInt8]
+    let key: NodeKey
+
+    init(_ settings: NodeSettings, _ tls: TLSFiles, _ logger: Logger) throws {
+        let files = MeshFiles(tls)
+        let denied = DeniedPeers(
+            try AuthorityCertificate(file: FilePath(tls.authority)),
+            memory: FilePath(settings.store).appending(DeniedPeers.memoryName), logger: logger)
+        try files.readDenied(into: denied)
+        certificates = try CertificateRenewal(tls, denied, logger)
+        try certificates.settle()
+        let read = try files.read(ofNode: settings.name)
+        server = try CurrentTLSContext(read.settings(.server))
+        client = try CurrentTLSContext(read.settings(.client))
+        (leaf, key) = (read.leaf, read.key)
+        verdicts = try StepVerdicts(
+            files, signer: try files.signer(read), denial: { denied.current.isDenied($0) }, logger)
+        distrust = Distrust(logger: logger)
+        (self.files, self.denied) = (files, denied)
+    }
+
+    /// Files that changed are used for new connections and new results. Gives the certificate.
+    func reload() throws -> MeshFiles.Read {
+        try files.readDenied(into: denied)
+        let read = try files.read()
+        try server.replace(by: read.settings(.server))
+        try client.replace(by: read.settings(.client))
+        verdicts.replace(by: try files.signer(read))
+        return read
+    }
+}

@@ -1,0 +1,48 @@
+// Cleaning of this host's store, with all that says what must stay: of the command, and of a node now and then.
+package import BlobStore
+import BuildDriver
+import CommandSupport
+import Executor
+import FoundationEssentials
+import Publishing
+import RegistryServer
+import Reports
+package import Settings
+import Stages
+package import SystemPackage
+
+package struct StoreCleaning {
+    private let store: Store
+    /// Repos of the node's registry whose images can be had again.
+    private let caches: [RepoPattern]
+    private let manifests = ManifestParts()
+
+    package init(_ store: Store, caches: [RepoPattern]) { (self.store, self.caches) = (store, caches) }
+
+    /// A folder that is none of a store is not made into one. What killed processes left is cleared away first, unless
+    /// one only looks.
+    package init(existing root: FilePath, isDryRun: Bool, log: @escaping @Sendable (String) -> Void) throws {
+        guard FileManager.default.fileExists(atPath: root.appending("layers").string) else {
+            throw UsageError("\(root) is not a weft store: specify one with --backend-storage-path")
+        }
+        store = try Store(root: root, log: log)
+        // Only the node's config says which there are.
+        caches = []
+        guard !isDryRun else { return }
+        try NodeParts.makeStateFolder()
+        try NodeParts.endDead(of: store) { event in
+            if case .warning(let text) = event { log(text) }
+        }
+    }
+
+    /// Nil while another process cleans the store.
+    package func clean(_ request: CleaningRequest, checkpoint: () throws -> Void = {}) throws -> CleaningReport? {
+        let pushed = RegistryClaims(
+            StoredContents(store: store, cores: 1), manifests, caches: caches, now: NodeParts.now() / 1_000)
+        let cleaner = StoreCleaner(
+            store, owners: [TagClaims(store), pushed], layersOfStep: { RememberedStep.layers(ofRecord: $0) })
+        return try cleaner.clean(request, checkpoint: checkpoint)
+    }
+
+    package func close() { try? store.close() }
+}

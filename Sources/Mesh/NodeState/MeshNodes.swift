@@ -1,0 +1,295 @@
+// The nodes that work for a client's build: found through any of them, watched until the build's end.
+import MeshProtocol
+import RPC
+import Scheduling
+package import Solver
+import Stages
+import Synchronization
+
+/// Numbers for nodes, ways to their workers, and news of who came and went.
+package final class MeshNodes: Sendable {
+    private struct Known {
+        let number: Scheduler.NodeID
+        var address: PeerAddress
+        var isPresent = false
+        /// Why it takes no work; nil when it does.
+        var refusal: String?
+        /// Of the mesh protocol.
+        var version = ProtocolVersion.oldest
+    }
+
+    private struct State {
+        var nodes: [String: Known] = [:]
+        /// The coordinator's own process is 0.
+        var next: UInt32 = 1
+        var makeWorker: (@Sendable (PeerAddress) -> any WorkerLink)?
+        var own: (alone: NodeArrival, withOthers: NodeArrival)?
+        /// By address, why the node there does not answer.
+        var troubles: [PeerAddress: String] = [:]
+        /// Where nodes are, as one of them said last.
+        var told: Set<PeerAddress> = []
+        /// Who is asked at this moment: one that has fallen silent holds up nobody else.
+        var asked: Set<PeerAddress> = []
+        /// The address, as text, up to which it was everybody's turn.
+        var lastAsked = ""
+
+        /// The newest version of the protocol among those that take work; 0 when nobody does.
+        var newestVersion: UInt32 {
+            nodes.values.filter { $0.isPresent && $0.refusal == nil }.map(\.version).max() ?? 0
+        }
+
+        /// The coordinator's own process takes the work that is too new for all nodes.
+        var ownArrival: NodeArrival? {
+            guard newestVersion < ProtocolVersion.current else { return own?.withOthers }
+            var arrival = own?.alone
+            arrival?.capacity.versions = (newestVersion + 1)...ProtocolVersion.current
+            return arrival
+        }
+
+        /// The same, if it is another than with `version` as the newest.
+        func ownArrival(after version: UInt32) -> NodeArrival? { version == newestVersion ? nil : ownArrival }
+    }
+
+    /// What a node said of itself, and, if it was asked, where others are.
+    private struct Answer {
+        let name: String
+        let address: PeerAddress
+        let card: NodeCard
+        let version: UInt32
+        let others: [PeerAddress]
+    }
+
+    /// Between two looks at who is there.
+    private static let lookInterval = Duration.seconds(1)
+    /// A build begins without nodes that say nothing for so long after another one did; they join when they answer.
+    private static let patience = Duration.seconds(1)
+    /// Nodes that are asked at the same time: each costs a handshake.
+    private static let asksMax = 32
+
+    private let links: any NodeLinks
+    private let join: [PeerAddress]
+    private let buildClass: String
+    private let sleep: @Sendable (Duration) async throws -> Void
+    private let state = Mutex(State())
+    package let changes: AsyncStream<NodeChange>
+    private let sender: AsyncStream<NodeChange>.Continuation
+
+    package init(
+        _ links: any NodeLinks, join: [PeerAddress], buildClass: String,
+        sleep: @escaping @Sendable (Duration) async throws -> Void
+    ) {
+        self.links = links
+        self.join = join
+        self.buildClass = buildClass
+        self.sleep = sleep
+        // Changes of membership; the coordinator takes each at once.
+        (changes, sender) = AsyncStream.makeStream(bufferingPolicy: .unbounded)
+    }
+
+    package func name(of number: UInt32) -> String? {
+        state.withLock { state in state.nodes.first { $0.value.number.raw == number }?.key }
+    }
+
+    /// Why nodes of the config do not answer, a line each.
+    package var troubles: [String] {
+        state.withLock { state in join.compactMap { address in state.troubles[address].map { "\(address): \($0)" } } }
+    }
+
+    /// Those that are there, in the order of their names.
+    package var holders: [NodePlace] {
+        state.withLock { state in
+            state.nodes.filter(\.value.isPresent).map { NodePlace(name: $0.key, address: $0.value.address) }
+        }.sorted { $0.name < $1.name }
+    }
+
+    /// What the coordinator's own process takes on when no node is left, and when there is one again.
+    package func whenAlone(_ own: (alone: NodeArrival, withOthers: NodeArrival)?) { state.withLock { $0.own = own } }
+
+    /// The coordinator's own process beside the nodes that are there now; nil unless `whenAlone` was told.
+    package var own: NodeArrival? { state.withLock { $0.ownArrival } }
+
+    /// The nodes that answer at once, also those that take no work; empty when none does.
+    package func start(_ makeWorker: @escaping @Sendable (PeerAddress) -> any WorkerLink) async -> [NodeArrival] {
+        links.hear { [weak self] in self?.lose($0.name, $0.reason) }
+        state.withLock { $0.makeWorker = makeWorker }
+        // One that is reached at two addresses has answered twice.
+        let answers = Dictionary(await firstAnswers().map { ($0.name, $0) }) { $1 }
+        return answers.sorted { $0.key < $1.key }.compactMap { meet($0.value) }
+    }
+
+    /// Runs `body` while the mesh is watched.
+    package func watched<Value: Sendable>(_ body: @escaping @Sendable () async throws -> Value) async throws -> Value {
+        try await withThrowingTaskGroup(of: Value?.self) { group in
+            group.addTask {
+                await self.run()
+                return nil
+            }
+            group.addTask { try await body() }
+            while let value = try await group.next() {
+                guard let value else { continue }
+                group.cancelAll()
+                return value
+            }
+            throw CancellationError()
+        }
+    }
+
+    /// Watches until the task is cancelled.
+    package func run() async {
+        await withDiscardingTaskGroup { group in
+            while (try? await sleep(Self.lookInterval)) != nil {
+                for (address, isTeller) in nextAsked() {
+                    group.addTask {
+                        let answer = await self.ask(address, isTeller: isTeller)
+                        self.state.withLock { _ = $0.asked.remove(address) }
+                        if let answer { self.tell(answer) }
+                    }
+                }
+            }
+            group.cancelAll()
+        }
+        sender.finish()
+    }
+
+    private func tell(_ answer: Answer) {
+        if let arrival = meet(answer, tellsOwn: true) { sender.yield(.joined(arrival)) }
+    }
+
+    // MARK: Who is there
+
+    private func lose(_ name: String, _ reason: String) {
+        let (number, own) = state.withLock { state -> (Scheduler.NodeID?, NodeArrival?) in
+            guard let known = state.nodes[name], known.isPresent else { return (nil, nil) }
+            let before = state.newestVersion
+            state.nodes[name]?.isPresent = false
+            return (known.number, state.ownArrival(after: before))
+        }
+        if let number { sender.yield(.left(number, .lost, reason: reason)) }
+        if let own { sender.yield(.joined(own)) }
+    }
+
+    /// Those whose turn it is, of all that a node told of, and of them one that is there to tell again. Where they are too
+    /// many for one look, the next one goes on with the others.
+    private func nextAsked() -> [(PeerAddress, isTeller: Bool)] {
+        state.withLock { state in
+            let present = state.nodes.values.filter(\.isPresent).map(\.address)
+            let free = state.told.union(present.isEmpty ? join : []).subtracting(state.asked)
+                .sorted { "\($0)" < "\($1)" }
+            let start = free.firstIndex { "\($0)" > state.lastAsked } ?? 0
+            let next = (free[start...] + free[..<start]).prefix(max(Self.asksMax - state.asked.count, 0))
+            if let last = next.last { state.lastAsked = "\(last)" }
+            state.asked.formUnion(next)
+            let teller = next.first(where: present.contains)
+            return next.map { ($0, isTeller: teller == nil || $0 == teller) }
+        }
+    }
+
+    private enum News {
+        case answer(Answer?)
+        /// Nothing came since there were so many answers.
+        case silence(since: Int)
+    }
+
+    /// Whether everybody of whom the nodes tell has answered: who else is in the config is not there.
+    private static func isWhole(_ answers: [Answer]) -> Bool {
+        let found = Set(answers.compactMap { PeerAddress($0.card.peerAddress) })
+        let told = Set(answers.flatMap(\.others))
+        return !told.isEmpty && told.isSubset(of: found)
+    }
+
+    /// Asks everybody side by side: those of the config, then those of whom they tell. A node that says nothing is waited
+    /// for only while no other one has answered, and a little longer when others say that it is there.
+    private func firstAnswers() async -> [Answer] {
+        await withTaskGroup(of: News.self) { group in
+            var (answers, waiting, met, open) = ([Answer](), join, Set(join), 0)
+            func askNext() {
+                while open < Self.asksMax, !waiting.isEmpty {
+                    let address = waiting.removeFirst()
+                    open += 1
+                    group.addTask { .answer(await self.ask(address, isTeller: self.join.contains(address))) }
+                }
+            }
+            askNext()
+            while open > 0, !Self.isWhole(answers), let news = await group.next() {
+                switch news {
+                case .silence(let count): if count == answers.count { open = 0 }
+                case .answer(let answer):
+                    open -= 1
+                    if let answer {
+                        answers.append(answer)
+                        waiting += answer.others.filter { met.insert($0).inserted }
+                        let count = answers.count
+                        group.addTask { [sleep] in
+                            try? await sleep(Self.patience)
+                            return .silence(since: count)
+                        }
+                    }
+                    askNext()
+                }
+            }
+            group.cancelAll()
+            return answers
+        }
+    }
+
+    /// Nil when nobody answers there.
+    private func ask(_ address: PeerAddress, isTeller: Bool) async -> Answer? {
+        do {
+            let (name, desk) = try await links.node(at: address)
+            let rows = isTeller ? try await desk.members().rows : []
+            // Last: what it says of the node's work is soon out of date.
+            let card = try await desk.card()
+            let others = rows.filter { $0.state == .alive || $0.state == .suspect }
+                .compactMap { PeerAddress($0.peerAddress) }
+            if !others.isEmpty { state.withLock { $0.told = Set(others) } }
+            // Without a link it is lost in `meet`.
+            let version = links.system.protocolVersion(of: name) ?? ProtocolVersion.oldest
+            return Answer(name: name, address: address, card: card, version: version, others: others)
+        } catch {
+            let lost = state.withLock { state in
+                state.troubles[address] = "\(error)"
+                return error is NodeTrouble ? state.nodes.first { $0.value.address == address }?.key : nil
+            }
+            if let lost { lose(lost, "\(error)") }
+            return nil
+        }
+    }
+
+    /// A node that is there, and its arrival if it takes work; told again and again, as a coordinator may have given one up
+    /// for a while. One that takes none is told of once: it remembers what it made.
+    private func meet(_ answer: Answer, tellsOwn: Bool = false) -> NodeArrival? {
+        let met = note(answer, tellsOwn: tellsOwn)
+        // Whoever hears of links that end may have heard of this one before the node was noted.
+        guard links.system.linkedNodes.contains(answer.name) else {
+            lose(answer.name, "its connection closed during setup")
+            return nil
+        }
+        return met
+    }
+
+    private func note(_ answer: Answer, tellsOwn: Bool) -> NodeArrival? {
+        let card = answer.card
+        let refusal = card.refusal(of: buildClass)
+        let (number, isNew, drains, makeWorker, own) = state.withLock { state in
+            let (before, isNew) = (state.newestVersion, state.nodes[answer.name] == nil)
+            if isNew { state.next += 1 }
+            var known =
+                state.nodes[answer.name] ?? Known(number: Scheduler.NodeID(state.next - 1), address: answer.address)
+            let drains = known.isPresent && refusal != nil && known.refusal == nil
+            known.address = answer.address
+            (known.isPresent, known.refusal, known.version) = (true, refusal, answer.version)
+            state.nodes[answer.name] = known
+            return (known.number, isNew, drains, state.makeWorker, state.ownArrival(after: before))
+        }
+        if let refusal, drains { sender.yield(.left(number, .draining, reason: refusal)) }
+        if let own, tellsOwn { sender.yield(.joined(own)) }
+        let slots = refusal == nil ? card.slots(of: buildClass) : 0
+        guard let makeWorker, slots > 0 || isNew else { return nil }
+        return NodeArrival(
+            id: number, name: answer.name,
+            capacity: .init(
+                run: slots, transfer: 0, busy: card.orders(inSlotsOf: buildClass),
+                versions: ProtocolVersion.oldest...answer.version),
+            worker: makeWorker(answer.address))
+    }
+}

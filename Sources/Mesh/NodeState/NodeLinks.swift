@@ -1,0 +1,59 @@
+// The ways from this process to nodes, whoever makes them: over sockets, or in a simulation.
+package import MeshProtocol
+package import RPC
+import Solver
+
+/// A node as it is asked.
+package struct NodePlace: Hashable, Sendable {
+    package let name: String
+    package let address: PeerAddress
+    /// In another zone.
+    package let isFar: Bool
+
+    package init(name: String, address: PeerAddress, isFar: Bool = false) {
+        self.name = name
+        self.address = address
+        self.isFar = isFar
+    }
+}
+
+/// Who was reached, and how the link to it ended.
+package struct EndedLink: Sendable {
+    package let name: String
+    package let reason: String
+
+    package init(name: String, reason: String) {
+        self.name = name
+        self.reason = reason
+    }
+}
+
+package protocol NodeLinks: Sendable {
+    var system: MeshSystem { get }
+    /// The node behind `address`, with a link to it that is made when there is none. Throws `NodeTrouble`.
+    func node(at address: PeerAddress) async throws -> (name: String, desk: NodeDesk)
+    /// From now on `listener` hears of links that ended, and nobody else does; it returns at once.
+    func hear(_ listener: @escaping @Sendable (EndedLink) -> Void)
+}
+
+extension NodeLinks {
+    /// The desk of the node `name`, as far as `view` knows it. Throws `NodeTrouble`.
+    package func desk(of name: String, in view: MeshView) async throws -> NodeDesk {
+        // Who is dead is not called: its silence would take its time.
+        guard view.isPresent(name), let address = view.address(of: name) else {
+            throw NodeTrouble("node \(name) not found")
+        }
+        return try await node(at: address).desk
+    }
+}
+
+/// A node could not be reached, or broke off: another try, or another node, may do.
+package struct NodeTrouble: RetryableFailure, UnreachedNode, CustomStringConvertible {
+    package let description: String
+    package let isAbsent: Bool
+
+    package init(_ description: String, isAbsent: Bool = false) {
+        self.description = description
+        self.isAbsent = isAbsent
+    }
+}

@@ -1,0 +1,78 @@
+// How far a shard is that another node works on: what is made, and what the next stages stand on.
+package import MeshProtocol
+package import Solver
+package import Stages
+import Synchronization
+
+/// Results come one by one while the node goes on, and once more with its answer: each counts once.
+package final class ShardProgress: Sendable {
+    private struct State {
+        var layers: [StageIndex: LayerName?] = [:]
+        var count = 0
+        var begun: Set<StageTitle> = []
+    }
+
+    private let shard: [StageOrder]
+    private let progress: @Sendable (StageProgress) -> Void
+    private let check: @Sendable (StageResult, StageOrder) throws -> Void
+    private let state = Mutex(State())
+
+    /// - Parameters:
+    ///   - progress: hears once of the beginning and of the result of each stage.
+    ///   - check: throws for a result that is not one of the order.
+    package init(
+        _ shard: [StageOrder], progress: @escaping @Sendable (StageProgress) -> Void,
+        check: @escaping @Sendable (StageResult, StageOrder) throws -> Void
+    ) {
+        self.shard = shard
+        self.progress = progress
+        self.check = check
+    }
+
+    /// The stages that are not made, with the layers that are known by now; nil when all are.
+    package var open: [StageOrder]? {
+        let (layers, count) = state.withLock { ($0.layers, $0.count) }
+        return count < shard.count ? shard[count...].map { $0.filled(by: layers) } : nil
+    }
+
+    package func begin(_ title: StageTitle) {
+        if state.withLock({ $0.begun.insert(title).inserted }) { progress(.began(title)) }
+    }
+
+    /// What the node is given next: the first stages of `open`, as they were sent.
+    package func part(_ orders: [ShippedOrder]) -> Part {
+        Part(progress: self, first: state.withLock { $0.count }, orders: orders)
+    }
+
+    private func take(_ result: StageResult, _ number: Int, _ order: ShippedOrder) throws {
+        try state.withLock { state in
+            guard number == state.count else { return }
+            let order = order.order.filled(by: state.layers)
+            try check(result, order)
+            state.count += 1
+            state.layers[order.stage] = .some(result.layer)
+            progress(.made(number, result))
+        }
+    }
+
+    package struct Part: Sendable {
+        fileprivate let progress: ShardProgress
+        fileprivate let first: Int
+        fileprivate let orders: [ShippedOrder]
+
+        /// The result of the next stage, while the node goes on.
+        package func take(_ result: StageResult) throws {
+            let next = progress.state.withLock { $0.count } - first
+            if orders.indices.contains(next) { try progress.take(result, first + next, orders[next]) }
+        }
+
+        /// The node's answer; the outcome of the last stage that it went to.
+        package func take(_ outcomes: [StageOutcome]) throws -> StageOutcome {
+            for (next, outcome) in zip(orders.indices, outcomes) {
+                guard case .made(let result) = outcome else { return outcome }
+                try progress.take(result, first + next, orders[next])
+            }
+            return outcomes[0]
+        }
+    }
+}

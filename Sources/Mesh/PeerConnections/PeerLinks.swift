@@ -1,0 +1,239 @@
+// Connections to other nodes: one for calls and one for bytes each, made when first asked for, made anew when they end.
+package import HTTPMessages
+package import HTTPTypes
+package import Logging
+package import MeshProtocol
+package import NodeState
+package import RPC
+import Synchronization
+package import TLS
+import Tasks
+package import Transport
+
+package final class PeerLinks: NodeLinks {
+    /// A peer that says nothing for so long is gone.
+    private static let silenceMax = Duration.seconds(6)
+
+    /// By the address that was dialled: one node may be reached at several.
+    struct State {
+        var calls: [PeerAddress: Linked] = [:]
+        var streams: [PeerAddress: PeerConnection] = [:]
+        /// Dials that failed since one at that address did not.
+        var failures: [PeerAddress: (count: Int, last: NodeTrouble)] = [:]
+        var listener: (@Sendable (EndedLink) -> Void)?
+    }
+
+    struct Linked: Sendable {
+        let name: String
+        let connection: PeerConnection
+        let time: PeerTime?
+        let madeAt = ContinuousClock.now
+    }
+
+    struct Dialled: Sendable {
+        let address: PeerAddress
+        let link: BodyLink
+        let connection: PeerConnection
+        let time: PeerTime?
+        let isReady: @Sendable (LinkEnd?) -> Void
+    }
+
+    package let system: MeshSystem
+    private let context: CurrentTLSContext
+    private let denied: DeniedPeers
+    private let limits: LinkLimits
+    private let logger: Logger
+    private let dialled: AsyncStream<Dialled>
+    private let dialler: AsyncStream<Dialled>.Continuation
+    /// One caller at a time dials an address; who comes second finds what the first made.
+    let gate = KeyedFlights<PeerAddress>()
+    let absenceMax: Duration
+    let state = Mutex(State())
+
+    /// - Parameters:
+    ///   - denied: who is not called, and whose links end as soon as that is known.
+    ///   - absenceMax: for a host that may lose its network for a while: how long it looks for all of its nodes then.
+    package init(
+        system: MeshSystem, context: CurrentTLSContext, denied: DeniedPeers, limits: LinkLimits = .peers,
+        absenceMax: Duration = .zero, logger: Logger
+    ) {
+        self.system = system
+        self.context = context
+        self.denied = denied
+        self.limits = limits
+        self.absenceMax = absenceMax
+        self.logger = logger
+        // As many as there are nodes; each is taken at once.
+        (dialled, dialler) = AsyncStream.makeStream(bufferingPolicy: .unbounded)
+        denied.hear { [weak self] in self?.closeDenied() }
+    }
+
+    /// From now on `listener` hears of links that ended and did not come back, and nobody else does; it returns at once.
+    package func hear(_ listener: @escaping @Sendable (EndedLink) -> Void) { state.withLock { $0.listener = listener } }
+
+    /// Runs the links that were dialled; ends when the task is cancelled. Called once: what is dialled later gets no link.
+    package func run() async {
+        await withDiscardingTaskGroup { group in
+            for await link in dialled { group.addTask { await self.run(link) } }
+            group.cancelAll()
+        }
+    }
+
+    private func run(_ dialled: Dialled) async {
+        let (name, connection) = (dialled.link.peer.name, dialled.connection)
+        // Known before anybody is told of it, and forgotten after its end: nobody finds a link that is no more.
+        let end = await system.serve(dialled.link) { _ in
+            state.withLock {
+                $0.calls[dialled.address] = Linked(name: name, connection: connection, time: dialled.time)
+            }
+            dialled.isReady(nil)
+            closeIfDenied(connection)
+        }
+        dialled.isReady(end)
+        connection.close()
+        let refusal = connection.certificate.flatMap { denied.refusal(of: $0) }
+        let reason = refusal ?? "\(end)"
+        logger.info("connection closed", metadata: ["peer": "\(name)", "reason": "\(reason)"])
+        if refusal == nil, end.isAccident, await comesBack(dialled) { return }
+        forget(dialled)
+        state.withLock { $0.listener }?(EndedLink(name: name, reason: reason))
+    }
+
+    /// Bytes from there end, too. The address is dialled anew when it is next asked for.
+    func forget(_ dialled: Dialled) {
+        state.withLock { state in
+            guard state.calls[dialled.address]?.connection === dialled.connection else { return }
+            state.calls[dialled.address] = nil
+            state.streams.removeValue(forKey: dialled.address)?.close()
+        }
+    }
+
+    /// Ends what goes on with nodes that are denied by now.
+    private func closeDenied() {
+        for connection in state.withLock({ $0.calls.values.map(\.connection) + $0.streams.values }) {
+            closeIfDenied(connection)
+        }
+    }
+
+    /// Asked once more when others can find the connection: from then on `closeDenied` does.
+    private func closeIfDenied(_ connection: PeerConnection) {
+        if let certificate = connection.certificate, denied.refusal(of: certificate) != nil { connection.close() }
+    }
+
+    // MARK: Calls
+
+    /// The node behind `address`, with a link to it. Throws `NodeTrouble`.
+    package func node(at address: PeerAddress) async throws -> (name: String, desk: NodeDesk) {
+        let failed = failedDials(address)
+        return try await gate.run(address) {
+            if let name = state.withLock({ $0.calls[address]?.name }) {
+                return (name, try NodeDesk.at(name, from: system))
+            }
+            let name = try await dial(address, since: failed)
+            return (name, try NodeDesk.at(name, from: system))
+        }
+    }
+
+    /// When the link to the address was made that works; nil when none does.
+    package func linkedAt(_ address: PeerAddress) -> ContinuousClock.Instant? {
+        state.withLock { $0.calls[address].flatMap { $0.connection.isUsable ? $0.madeAt : nil } }
+    }
+
+    func failedDials(_ address: PeerAddress) -> Int { state.withLock { $0.failures[address]?.count ?? 0 } }
+
+    func dial(_ address: PeerAddress, since failed: Int) async throws -> String {
+        do {
+            let (connection, peer) = try await connect(address, since: failed)
+            let outgoing = Body()
+            let asked = ContinuousClock.now
+            let (head, incoming) = try await connection.exchange(.peer(.post, PeerPath.calls), body: outgoing)
+            guard head.status == .ok else {
+                throw NodeTrouble("\(address) refused: \(await Self.text(of: incoming, head))")
+            }
+            let time = PeerTime(head, asked: asked)
+            let link = BodyLink(peer: peer, incoming: incoming, outgoing: outgoing)
+            if let end = await greet(link, at: address, over: connection, time) {
+                connection.close()
+                throw NodeTrouble("no connection to \(address): \(end)")
+            }
+            return peer.name
+        } catch let trouble as NodeTrouble {
+            throw trouble
+        } catch is CancellationError {
+            throw CancellationError()
+        } catch {
+            throw NodeTrouble("no connection to \(address): \(error)")
+        }
+    }
+
+    /// Nil when both have said hello.
+    private func greet(
+        _ link: BodyLink, at address: PeerAddress, over connection: PeerConnection, _ time: PeerTime?
+    ) async -> LinkEnd? {
+        let once = OnceAnswer<LinkEnd?>()
+        let yielded = dialler.yield(
+            Dialled(address: address, link: link, connection: connection, time: time) { once.give($0) })
+        if case .terminated = yielded { return .left("shutting down") }
+        return await once.value(ifCancelled: .left("it was cancelled"))
+    }
+
+    /// Only to nodes, and to none that is denied. Who waited while another one's dial failed does not try again: to a host
+    /// that is gone each try takes its whole time.
+    private func connect(
+        _ address: PeerAddress, since failed: Int
+    ) async throws -> (PeerConnection, PeerIdentity) {
+        if let known = state.withLock({ $0.failures[address] }), known.count > failed { throw known.last }
+        var limits = limits
+        limits.silenceTimeMax = Self.silenceMax
+        let connection: PeerConnection
+        do {
+            connection = try await PeerConnection.connect(
+                to: address.host, port: address.port, tls: PeerTLS(context: context.current, name: address.tlsName),
+                deadline: PeerPatience.connectTimeMax, limits: limits, logger: logger)
+        } catch let failure as TransportFailure {
+            try Task.checkCancellation()
+            let trouble =
+                if case .absent = failure {
+                    NodeTrouble("cannot connect to \(address): connection refused", isAbsent: true)
+                } else { NodeTrouble("no connection to \(address): \(failure)") }
+            state.withLock { $0.failures[address] = (($0.failures[address]?.count ?? 0) + 1, trouble) }
+            throw trouble
+        }
+        state.withLock { $0.failures[address] = nil }
+        do {
+            guard let certificate = connection.certificate else {
+                throw NodeTrouble("\(address) presented no certificate")
+            }
+            let peer = try PeerIdentity(certificate: certificate)
+            guard peer.role == .node else { throw NodeTrouble("\(address) is \(peer.name), which is not a node") }
+            if let reason = denied.refusal(of: certificate) {
+                throw NodeTrouble("not connecting to \(address): \(reason)")
+            }
+            return (connection, peer)
+        } catch {
+            connection.close()
+            throw error
+        }
+    }
+
+    // MARK: Bytes
+
+    /// A connection for blobs and files, apart from calls, which they would hold up. Throws `NodeTrouble`.
+    package func stream(to address: PeerAddress) async throws -> PeerConnection {
+        let failed = failedDials(address)
+        return try await gate.run(address) {
+            if let known = state.withLock({ $0.streams[address] }), known.isUsable { return known }
+            let (made, _) = try await connect(address, since: failed)
+            state.withLock { $0.streams[address] = made }
+            closeIfDenied(made)
+            return made
+        }
+    }
+
+    /// What a peer says about a refusal.
+    package static func text(of body: Body, _ head: HTTPResponse) async -> String {
+        let bytes = (try? await body.bytes(atMost: 4_096)) ?? []
+        let text = String(decoding: bytes, as: UTF8.self).split(separator: "\n").first.map(String.init) ?? ""
+        return text.isEmpty ? "status \(head.status.code)" : text
+    }
+}

@@ -1,0 +1,40 @@
+// The paths of the peers listener, and the small parts of HTTP that both ends need.
+package import Digests
+package import HTTPMessages
+package import HTTPTypes
+
+package enum PeerPath {
+    package static let calls = "/weft/calls"
+    package static let files = "/weft/files"
+    package static let wantedFiles = "/weft/files/wanted"
+    package static let blobs = "/weft/blobs/"
+    /// What is here of a blob, and who else fetches it.
+    package static let parts = "/weft/parts/"
+    /// The digests of the parts of a blob that is here whole.
+    package static let partDigests = "/weft/part-digests/"
+    /// Whom the mesh denies.
+    package static let denied = "/weft/denied"
+    /// Of the distribution-spec.
+    package static let registry = "/v2/"
+
+    package static func blob(_ digest: BlobDigest) -> String { blobs + digest.description }
+    package static func parts(_ digest: BlobDigest) -> String { parts + digest.description }
+    package static func partDigests(_ digest: BlobDigest) -> String { partDigests + digest.description }
+}
+
+extension HTTPRequest {
+    package static func peer(_ method: HTTPRequest.Method, _ path: String) -> HTTPRequest {
+        HTTPRequest(method: method, scheme: "https", authority: "weft", path: path)
+    }
+}
+
+extension HTTPField.Name {
+    /// Bytes of a body that comes in pieces; content-length is the transport's.
+    package static let weftSize = HTTPField.Name("weft-size") ?? .contentLength
+}
+
+extension ServedResponse {
+    package static func text(_ status: HTTPResponse.Status, _ text: String) -> ServedResponse {
+        ServedResponse(HTTPResponse(status: status), body: .bytes(Array((text + "\n").utf8)))
+    }
+}

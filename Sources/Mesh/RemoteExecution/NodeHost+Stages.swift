@@ -1,0 +1,137 @@
+// The stages that a node makes: for whom, whether it or another has the result already, and what came of each.
+import BlobExchange
+import Claims
+import Digests
+import Executor
+import Linux
+import Logging
+package import MeshProtocol
+import NodeState
+import RPC
+import Reports
+import Solver
+import Stages
+import Synchronization
+import Transport
+
+extension NodeHost {
+    @concurrent package func perform(_ shard: ShippedOrder, events: EventQueue) async -> ShardOutcome {
+        var layers: [StageIndex: LayerName?] = [:]
+        var outcomes: [StageOutcome] = []
+        if !shard.following.isEmpty {
+            logger.info("received a batch of stages", metadata: ["count": "\(shard.following.count + 1)"])
+        }
+        for order in [shard] + shard.following {
+            let order = order.filled(by: layers)
+            if let missing = UnmadeLayer(order.order) {
+                outcomes.append(.failed(message: "\(missing)", isRetryable: false))
+                break
+            }
+            let outcome = await perform(alone: order, events)
+            work.note(outcome)
+            outcomes.append(outcome)
+            guard case .made(let result) = outcome else { break }
+            layers[order.order.stage] = .some(result.layer)
+            // The answer comes with the last one; others may go on with this one before.
+            if outcomes.count <= shard.following.count { events.add(result) }
+        }
+        return ShardOutcome(outcomes)
+    }
+
+    private func perform(alone order: ShippedOrder, _ events: EventQueue) async -> StageOutcome {
+        for layer in order.layers { layers.note(layer.holders, have: layer.diffID) }
+        guard let call = IncomingCall.current, call.peer.classes.contains(order.buildClass),
+            let policy = surroundings.policy(order.buildClass)
+        else {
+            let caller = IncomingCall.current?.peer.name ?? facts.name
+            surroundings.refusals.note(.rights, of: caller, "build request for class `\(order.buildClass)`")
+            return .refused(reason: "\(facts.name) does not allow this client to build as class `\(order.buildClass)`")
+        }
+        if let problem = order.nameProblem {
+            logger.warning(
+                "build request does not match its digest",
+                metadata: ["peer": "\(call.peer.name)", "stage": "\(order.order.title)", "reason": "\(problem)"])
+            return .failed(message: "\(facts.name) rejected \(order.order.title): \(problem)", isRetryable: false)
+        }
+        return await lasting.perform(order, for: call, events) { await self.perform(order, policy, $0) }
+    }
+
+    /// What is not going on already.
+    private func perform(_ order: ShippedOrder, _ policy: StepPolicy, _ voice: StageVoice) async -> StageOutcome {
+        // A stage that says more than its watcher hears waits for it; it reports on a thread of its own.
+        let report: @Sendable (BuildEvent) -> Void = { event in
+            if case .stageOutput = event { while voice.isFull, !Task.isCancelled { BlockingThreads.pause() } }
+            voice.add(event)
+        }
+        guard room >= facts.reserveBytes else {
+            return .refused(reason: "\(facts.name) has less than \(facts.reserveBytes) bytes of free disk space")
+        }
+        guard !isDraining.withLock({ $0 }) else { return .refused(reason: "\(facts.name) is draining") }
+        let runner = runner.taking(
+            ShippedInputs(order, store: store), under: policy, scope: surroundings.scope(order.buildClass))
+        let keys = await runner.keys(of: order.order)
+        @Sendable func peers(_ producer: String? = nil) -> NodeStepPeers? {
+            surroundings.claims.map {
+                NodeStepPeers(host: self, claims: $0, shipped: order, producer: producer, voice: voice)
+            }
+        }
+        func cached(at producer: String? = nil) async -> StageOutcome? {
+            guard let result = await runner.cached(keys, peers: peers(producer)) else { return nil }
+            logger.info("stage already built for another build", metadata: ["stage": "\(order.order.title)"])
+            return .made(result)
+        }
+        func cachedOrMade() async -> StageOutcome {
+            if let outcome = await cached() { return outcome }
+            return await make(order, voice) {
+                try await runner.execute(order.order, keys, peers: peers(), report: report)
+            }
+        }
+        guard let claims = surroundings.claims, let want = order.want else { return await cachedOrMade() }
+        do {
+            return try await claims.once(want) {
+                self.noteWaiting(order.order, for: $0, voice)
+            } take: {
+                await cached(at: $0)
+            } build: {
+                let outcome = await cachedOrMade()
+                return if case .made = outcome { (outcome, true) } else { (outcome, false) }
+            }
+        } catch {
+            logger.info("queued stage stopped", metadata: ["stage": "\(order.order.title)"])
+            return .stopped
+        }
+    }
+
+    private func make(
+        _ order: ShippedOrder, _ voice: StageVoice,
+        _ execute: @Sendable () async throws -> StageResult
+    ) async -> StageOutcome {
+        let title = "\(order.order.title)"
+        do {
+            let memory = order.order.work.runsProgram ? surroundings.share(order.buildClass) : 0
+            let result = try await admission.run(order.build, memory: memory) {
+                logger.info("stage started", metadata: ["stage": "\(title)", "build": "\(order.build)"])
+                voice.begin()
+                return try await execute()
+            }
+            guard let result else { return .refused(reason: "\(facts.name) is draining") }
+            logger.info("stage built", metadata: ["stage": "\(title)", "took": "\(result.duration)"])
+            work.made(in: result.duration)
+            return .made(result)
+        } catch is CancellationError {
+            logger.info("stage stopped", metadata: ["stage": "\(title)"])
+            return .stopped
+        } catch let trouble as StageTrouble {
+            logger.warning("stage could not run", metadata: ["stage": "\(title)", "reason": "\(trouble)"])
+            return trouble.cause == .base
+                ? .unsupplied(message: "\(trouble)")
+                : .failed(message: "\(trouble)", isRetryable: true)
+        } catch {
+            logger.info("stage failed", metadata: ["stage": "\(title)", "reason": "\(error)"])
+            let isFull = room < max(Self.roomMin, facts.reserveBytes)
+            return .failed(
+                message: isFull ? "\(error) (and the disk of \(facts.name) is nearly full)" : "\(error)",
+                isRetryable: isFull || error is any RetryableFailure)
+        }
+    }
+}

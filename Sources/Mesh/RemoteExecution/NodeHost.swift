@@ -1,0 +1,193 @@
+// What a node does when it is asked: makes stages, says what it has, gets what it lacks from its peers.
+package import BlobExchange
+package import BlobStore
+package import Claims
+import Digests
+package import Executor
+import HTTPMessages
+import HTTPTypes
+package import LedgerRPC
+package import Linux
+package import Logging
+package import MeshProtocol
+package import NodeState
+package import RPC
+import Reports
+package import Stages
+import Synchronization
+import SystemPackage
+package import Transport
+
+package final class NodeHost: NodeServices {
+    /// What does not change while a node runs.
+    package struct Facts: Sendable {
+        package let name: String
+        package let version: String
+        package let zone: String
+        package let peerAddress: String
+        package let registryAddress: String
+        package let slots: Int
+        package let transfers: Int
+        package let memoryBytes: Int64?
+        /// Bytes of the disk that are left free: with less the node takes no stage.
+        package let reserveBytes: Int64
+        package let classSlots: [ClassSlots]
+        package let locksAddress: String
+
+        package init(
+            name: String, version: String, zone: String, peerAddress: String, registryAddress: String, slots: Int,
+            transfers: Int, memoryBytes: Int64?, reserveBytes: Int64, classSlots: [ClassSlots] = [],
+            locksAddress: String = ""
+        ) {
+            self.name = name
+            self.version = version
+            self.zone = zone
+            self.peerAddress = peerAddress
+            self.registryAddress = registryAddress
+            self.slots = slots
+            self.transfers = transfers
+            self.memoryBytes = memoryBytes
+            self.reserveBytes = reserveBytes
+            self.classSlots = classSlots
+            self.locksAddress = locksAddress
+        }
+    }
+
+    /// The mesh as the node sees it.
+    package struct Surroundings: Sendable {
+        package let rows: @Sendable () async -> [MemberRow]
+        package let gossip: @Sendable (GossipPacket, PeerIdentity) async -> Void
+        package let availability: AvailabilityKeeper
+        /// The next certificate of a node; it says why there is none.
+        package let certificate: @Sendable (CertificateQuery, PeerIdentity) -> CertificateAnswer
+        /// Told when the node takes no more orders, and when it takes them again.
+        package let draining: @Sendable (Bool) -> Void
+        /// Who may say that.
+        package let mayAdminister: @Sendable (PeerIdentity) -> Bool
+        /// Where callers without a right are noted.
+        package let refusals: Refusals
+        /// Bytes of memory that are kept for one stage of a class.
+        package let share: @Sendable (String) -> Int64
+        /// What stages of a class of builds may; nil for one that may build nothing here.
+        package let policy: @Sendable (String) -> StepPolicy?
+        /// Whose results a class of builds may take.
+        package let scope: @Sendable (String) -> StepScope
+        /// Nil for a node that builds whatever it is given.
+        package let claims: ClaimKeeper?
+        /// Whose results of steps are taken.
+        package let verdicts: StepVerdicts
+        /// Nil for a node that knows of no ledger.
+        package let ledger: LedgerService?
+        /// How this node's part of the ledger is; "" where it has none.
+        package let ledgerWord: @Sendable () -> String
+
+        package init(
+            rows: @escaping @Sendable () async -> [MemberRow],
+            gossip: @escaping @Sendable (GossipPacket, PeerIdentity) async -> Void,
+            availability: AvailabilityKeeper,
+            certificate: @escaping @Sendable (CertificateQuery, PeerIdentity) -> CertificateAnswer,
+            draining: @escaping @Sendable (Bool) -> Void,
+            mayAdminister: @escaping @Sendable (PeerIdentity) -> Bool, refusals: Refusals,
+            share: @escaping @Sendable (String) -> Int64,
+            policy: @escaping @Sendable (String) -> StepPolicy?,
+            scope: @escaping @Sendable (String) -> StepScope, verdicts: StepVerdicts, claims: ClaimKeeper? = nil,
+            ledger: LedgerService? = nil, ledgerWord: @escaping @Sendable () -> String = { "" }
+        ) {
+            self.rows = rows
+            self.gossip = gossip
+            self.availability = availability
+            self.certificate = certificate
+            self.draining = draining
+            self.mayAdminister = mayAdminister
+            self.refusals = refusals
+            self.share = share
+            self.policy = policy
+            self.scope = scope
+            self.claims = claims
+            self.verdicts = verdicts
+            self.ledger = ledger
+            self.ledgerWord = ledgerWord
+        }
+    }
+
+    let facts: Facts
+    let store: Store
+    let runner: NodeRunner
+    let layers: PeerLayers
+    let contexts: PeerContexts
+    let threads: BlockingThreads
+    let admission: Admission
+    /// Runs as long as the node: without it nothing is made.
+    package let lasting: LastingStages
+    let surroundings: Surroundings
+    let logger: Logger
+    let isDraining = Mutex(false)
+    /// It drains for good.
+    let isEnding = Mutex(false)
+    package let work = WorkCounts()
+
+    package init(
+        _ facts: Facts, store: Store, runner: NodeRunner, layers: PeerLayers, contexts: PeerContexts,
+        threads: BlockingThreads, surroundings: Surroundings, logger: Logger
+    ) {
+        self.facts = facts
+        self.store = store
+        self.runner = runner
+        self.layers = layers
+        self.contexts = contexts
+        self.threads = threads
+        self.surroundings = surroundings
+        self.logger = logger
+        lasting = LastingStages(MeshClock(ContinuousClock())) { [claims = surroundings.claims] in
+            await claims?.isAwaited($0) ?? false
+        }
+        admission = Admission(slots: facts.slots, memory: facts.memoryBytes ?? .max)
+    }
+
+    package func card() -> NodeCard {
+        let counts = admission.counts
+        return NodeCard(
+            name: facts.name, version: facts.version, zone: facts.zone, peerAddress: facts.peerAddress,
+            registryAddress: facts.registryAddress, slots: facts.slots, transfers: facts.transfers,
+            memoryBytes: facts.memoryBytes, isDraining: isDraining.withLock { $0 }, isFull: room < facts.reserveBytes,
+            running: counts.running, waiting: counts.waiting, ledger: surroundings.ledgerWord(),
+            classSlots: facts.classSlots, locksAddress: facts.locksAddress)
+    }
+
+    package func members() async -> MemberRows { MemberRows(rows: await surroundings.rows()) }
+
+    package func gossip(_ packet: GossipPacket, from peer: PeerIdentity) async -> GossipPacket {
+        await surroundings.gossip(packet, peer)
+        return GossipPacket(bytes: [])
+    }
+
+    package func availability(_ query: AvailabilityQuery) async -> AvailabilityAnswer {
+        await surroundings.availability.answer(query)
+    }
+
+    package func certificate(_ query: CertificateQuery, from peer: PeerIdentity) async -> CertificateAnswer {
+        surroundings.certificate(query, peer)
+    }
+
+    package func ledger(_ query: LedgerQuery, from peer: PeerIdentity) async -> LedgerAnswer {
+        await surroundings.ledger?.answer(query, from: peer) ?? .voters([])
+    }
+
+    /// A node asks for the builds whose orders it has, whatever their class; a client for classes of its own.
+    @concurrent package func remembered(_ query: StepQuery) async -> RememberedSteps {
+        let peer = IncomingCall.current?.peer
+        guard peer == nil || peer?.role == .node || peer?.classes.contains(query.buildClass) == true else {
+            return RememberedSteps(steps: [:])
+        }
+        let (runner, threads, scope) = (runner, threads, surroundings.scope(query.buildClass))
+        return await withTaskExecutorPreference(threads) {
+            RememberedSteps(steps: runner.memory.remembered(query.steps, by: scope))
+        }
+    }
+
+    /// With less room than this a command that failed may well have failed for want of it, bytes.
+    static let roomMin: Int64 = 16 << 20
+
+    /// Bytes that the store's file system has left.
+    package var room: Int64 { store.freeBytes }
+}

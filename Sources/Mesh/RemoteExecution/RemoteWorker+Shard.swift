@@ -1,0 +1,151 @@
+// How a remote worker gets a shard made: as many of its stages as can go together in one order, then the next ones.
+import DockerfileFrontend
+import HTTPMessages
+import MeshProtocol
+import NodeState
+import PeerConnections
+import RPC
+package import Reports
+package import Solver
+import Stages
+import Transport
+
+extension RemoteWorker {
+    package func perform(
+        _ shard: [StageOrder], report: @escaping @Sendable (BuildEvent) -> Void,
+        progress tell: @escaping @Sendable (StageProgress) -> Void
+    ) async throws {
+        do {
+            let (node, desk) = try await build.links.node(at: address)
+            let progress = ShardProgress(shard, progress: tell) { [build] result, order in
+                if let problem = build.problem(of: result, order, from: node) { throw NodeTrouble(problem) }
+            }
+            // Stages whose bases the node has from here.
+            var withBases: Set<StageIndex> = []
+            var returns = 0
+            while let open = progress.open {
+                do {
+                    try requireVersion(of: open, at: node)
+                    let order = try await prepared(open, desk, progress, tell, report)
+                    let outcome = try await hand(order, progress, desk, report)
+                    // Those before it are made by now.
+                    if case .unsupplied = outcome, let next = progress.open?.first,
+                        !withBases.contains(next.stage)
+                    {
+                        try await sendBases(of: next, desk, report)
+                        withBases.insert(next.stage)
+                    } else {
+                        try outcome.check()
+                    }
+                } catch is LinkLost where returns < PeerLinks.returnsMax {
+                    returns += 1
+                    try await waitForReturn()
+                }
+            }
+        } catch let error as TransportFailure {
+            try Task.checkCancellation()
+            throw NodeTrouble("\(address): \(error)")
+        } catch let error as Body.Failure {
+            throw NodeTrouble("\(address): \(error)")
+        } catch let error as LinkLost {
+            throw NodeTrouble("\(error)")
+        } catch let error as CallError where error.isRetryable {
+            throw NodeTrouble("\(error)")
+        }
+    }
+
+    /// The scheduler places work by version, but the node may have been restarted with an older one since.
+    private func requireVersion(of orders: [StageOrder], at node: String) throws {
+        let version = build.links.system.protocolVersion(of: node)
+        guard let order = orders.first(where: { $0.protocolVersion > version ?? ProtocolVersion.oldest }) else {
+            return
+        }
+        guard version != nil else { throw NodeTrouble("the connection to \(node) was lost") }
+        throw NodeRefusal(description: "\(order.title) needs version \(order.protocolVersion) of the mesh protocol")
+    }
+
+    /// Waits while the links look for the node, which goes on with the stage that it was making: `LastingStages`.
+    private func waitForReturn() async throws {
+        try await Task.sleep(for: PeerLinks.noticeTime)
+        _ = try await build.links.node(at: address)
+    }
+
+    /// The next stages that go in one order: the first with all that its node lacked, and those that need nothing else. A
+    /// stage that takes files of the project begins an order of its own: what runs before it does not wait for them.
+    private func prepared(
+        _ open: [StageOrder], _ desk: NodeDesk, _ progress: ShardProgress, _ tell: (StageProgress) -> Void,
+        _ report: @escaping @Sendable (BuildEvent) -> Void
+    ) async throws -> ShippedOrder {
+        // Whoever was given an order can speak to its watcher: no two have one.
+        let watcher = build.newName()
+        let (first, shipment) = try await shipped(open[0], watcher)
+        tell(.inputTransfer(isUnderWay: true))
+        // What is sent for an order is not sent again to another node: it counts as begun from then on.
+        try await provide(shipment, first.layers, desk, report) { progress.begin(open[0].title) }
+        tell(.inputTransfer(isUnderWay: false))
+        let provided = Set(first.layers.map(\.diffID))
+        var following: [ShippedOrder] = []
+        for order in open.dropFirst() {
+            guard !order.work.takesProjectFiles else { break }
+            let (next, _) = try await shipped(order, watcher)
+            guard next.layers.allSatisfy({ provided.contains($0.diffID) }) else { break }
+            following.append(next)
+        }
+        return first.followed(by: following)
+    }
+
+    private func shipped(_ order: StageOrder, _ watcher: String) async throws -> (ShippedOrder, OrderShipment) {
+        let shipment = try await withTaskExecutorPreference(build.threads) { [build] in
+            try await build.shipment(order)
+        }
+        let (rooted, layers) = try await rooted(order)
+        let shipped = ShippedOrder(
+            build: build.name, order: rooted, contexts: shipment.contexts, layers: layers, secrets: shipment.secrets,
+            watcher: watcher, buildClass: build.buildClass)
+        return (shipped.findable, shipment)
+    }
+
+    /// What became of the last stage that the node went to.
+    private func hand(
+        _ order: ShippedOrder, _ progress: ShardProgress, _ desk: NodeDesk,
+        _ report: @escaping @Sendable (BuildEvent) -> Void
+    ) async throws -> StageOutcome {
+        let part = progress.part([order] + order.following)
+        let watcher = BuildWatcher.open(order.watcher, on: build.links.system, hear: report) {
+            progress.begin($0)
+        } made: { result in
+            // One that is not believed comes again with the answer, and fails there.
+            try? part.take(result)
+        }
+        let outcomes = try await desk.perform(order).outcomes
+        withExtendedLifetime(watcher) {}
+        return try part.take(outcomes)
+    }
+}
+
+extension RemoteWorker.Build {
+    /// Why the node's result is not taken; nil when it is. The node made it, or took what another had made: the maker's
+    /// statement comes with it.
+    fileprivate func problem(of result: StageResult, _ order: StageOrder, from node: String) -> String? {
+        guard let digest = order.digest else { return nil }
+        guard let step = order.step(making: result.layer) else {
+            return "cannot verify the result of \(order.title): its input layers are unknown"
+        }
+        return verdicts.refusal(of: StatedStep(step, result.statement), as: digest, from: node)
+            .map { "result from \(node) rejected: \($0)" }
+    }
+}
+
+extension StageOutcome {
+    /// Throws what it was that kept the stage from being made.
+    fileprivate func check() throws {
+        switch self {
+        case .made: break
+        case .failed(let message, isRetryable: true): throw NodeTrouble(message)
+        case .failed(let message, isRetryable: false): throw StageFailure(description: message)
+        case .stopped: throw NodeTrouble("the node stopped it")
+        case .unsupplied(let message): throw NodeTrouble(message)
+        case .refused(let reason): throw NodeRefusal(description: reason)
+        }
+    }
+}

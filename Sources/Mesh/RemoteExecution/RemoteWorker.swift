@@ -1,0 +1,118 @@
+// The way to the worker of another node: gives it what it lacks, hands the order over, and hears what it says.
+package import BlobStore
+package import Digests
+package import DockerfileFrontend
+package import Fetching
+import FileTrees
+import HTTPMessages
+import HTTPTypes
+import Images
+package import Linux
+import MeshProtocol
+package import NodeState
+package import PeerConnections
+import Reports
+import Scheduling
+package import Solver
+package import Stages
+import Transport
+
+/// The node did not take the order.
+package struct NodeRefusal: RefusedOrder, CustomStringConvertible {
+    package let description: String
+}
+
+/// The stage failed on its node through its own fault.
+package struct StageFailure: Error, CustomStringConvertible {
+    package let description: String
+}
+
+package struct RemoteWorker: WorkerLink {
+    /// What all remote workers of a build share.
+    package struct Build: Sendable {
+        /// For fairness between builds, and for logs.
+        package let name: String
+        package let links: PeerLinks
+        package let supply: LayerSupply
+        /// What an order takes from the project. Blocks its thread.
+        package let shipment: @Sendable (StageOrder) async throws -> OrderShipment
+        package let store: Store
+        package let threads: BlockingThreads
+        /// The name of a node by its number.
+        package let nodeName: @Sendable (UInt32) -> String?
+        package let newName: @Sendable () -> String
+        /// One of the client's certificate.
+        package let buildClass: String
+        /// Whose results of steps are taken.
+        package let verdicts: StepVerdicts
+        let claims = SendClaims()
+
+        package init(
+            name: String, links: PeerLinks, supply: LayerSupply,
+            shipment: @escaping @Sendable (StageOrder) async throws -> OrderShipment, store: Store,
+            threads: BlockingThreads, nodeName: @escaping @Sendable (UInt32) -> String?,
+            newName: @escaping @Sendable () -> String, buildClass: String,
+            verdicts: StepVerdicts
+        ) {
+            self.name = name
+            self.links = links
+            self.supply = supply
+            self.shipment = shipment
+            self.store = store
+            self.threads = threads
+            self.nodeName = nodeName
+            self.newName = newName
+            self.buildClass = buildClass
+            self.verdicts = verdicts
+        }
+    }
+
+    /// Names in one question.
+    static let queryMax = 10_000
+
+    let build: Build
+    let address: PeerAddress
+
+    package init(_ build: Build, at address: PeerAddress) {
+        self.build = build
+        self.address = address
+    }
+
+    package func remembered(_ steps: [StageDigest]) async throws -> [StageDigest: RememberedStep] {
+        let (node, desk) = try await build.links.node(at: address)
+        var found: [StageDigest: RememberedStep] = [:]
+        for part in steps.parts(of: Self.queryMax) {
+            let told = try await desk.remembered(StepQuery(steps: part, buildClass: build.buildClass)).steps
+            for digest in part {
+                // Which classes this build may reuse is in the config of nodes: the one that answers has looked.
+                guard let stated = told[digest],
+                    build.verdicts.refusal(of: stated, as: digest, from: node) == nil
+                else { continue }
+                found[digest] = stated.step
+            }
+        }
+        return found
+    }
+
+    /// What the stage stands on that this client may fetch and the node may not: bases, and stages of the repo. Credentials
+    /// do not travel, bytes do.
+    func sendBases(
+        of order: StageOrder, _ desk: NodeDesk, _ report: @escaping @Sendable (BuildEvent) -> Void
+    ) async throws {
+        for content in [order.parent] + order.sources.values {
+            if case .scratch = content.root { continue }
+            let here = try await build.supply.layers(of: StageContent(root: content.root), report: report)
+            let layers = here.diffIDs.map { ShippedLayer(diffID: $0, blob: nil, byteCount: 0, holders: []) }
+            for diffID in try await desk.lacking(NeedsQuery(objects: [], layers: layers)).layers {
+                try await send(layer: diffID, report)
+            }
+        }
+    }
+}
+
+extension Array {
+    /// The elements in their order, in parts of at most `count`.
+    func parts(of count: Int) -> [[Element]] {
+        stride(from: 0, to: self.count, by: count).map { Array(self[$0..<Swift.min($0 + count, self.count)]) }
+    }
+}

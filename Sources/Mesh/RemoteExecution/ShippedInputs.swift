@@ -1,0 +1,130 @@
+// The project as a node sees it for one order: files of the store by their digests, and the secrets that came with it.
+package import BlobStore
+import Digests
+package import Fetching
+import FileTrees
+import Git
+import GoCompat
+package import MeshProtocol
+package import Stages
+package import SystemPackage
+
+package struct ShippedInputs: StageInputs {
+    private let store: Store
+    private let contexts: [ShippedContext]
+    private let secrets: [ShippedSecret]
+
+    package init(_ order: ShippedOrder, store: Store) {
+        self.store = store
+        contexts = order.contexts
+        secrets = order.secrets
+    }
+
+    private func context(_ patterns: [String]) throws -> ShippedContext {
+        guard let context = contexts.first(where: { $0.patterns == patterns }) else {
+            throw BuildingError("the request lacks the build context for \(patterns.joined(separator: " "))")
+        }
+        return context
+    }
+
+    package func contextName(of stage: StageIndex, _ patterns: [String]) throws -> String { try context(patterns).name }
+
+    package func writeContext(of stage: StageIndex, _ patterns: [String], into directory: FilePath) throws {
+        let context = try context(patterns)
+        let files = try context.entries.map { entry in
+            guard let id = ObjectID(entry.digest.hex) else {
+                throw BuildingError("\(GoPath.text(entry.path)) has no digest")
+            }
+            return TreeFile(path: entry.path, kind: entry.fileKind, id: id, source: 0)
+        }
+        let names = Dictionary(context.entries.map { ($0.path, $0.objectID) }) { first, _ in first }
+        let now = CheckoutTimes.now
+        let folders = context.folders.map { ($0.path, CheckoutTimes.past($0.modified, now: now)) }
+        try Materialiser.write(
+            files, from: StoredFiles(blobs: store.blobs, names: names), into: directory,
+            times: context.entries.map { CheckoutTimes.past($0.modified ?? now, now: now) },
+            folders: Dictionary(folders) { first, _ in first })
+    }
+
+    package func file(_ remote: RemoteFile, of stage: StageIndex, into directory: FilePath) throws -> FetchedFile {
+        let entries = contexts.first { $0.patterns == remote.patterns }?.entries ?? []
+        // Its mode is set by its name: no link may stand there, or on the way.
+        guard entries.count == 1, let entry = entries.first, entry.kind == .file else {
+            throw BuildingError(
+                "the request lacks the file that ADD downloads, and nodes do not download it themselves: install "
+                    + "this node's version of weft on the host that started the build")
+        }
+        try writeContext(of: stage, remote.patterns, into: directory)
+        let name = String(decoding: entry.path, as: UTF8.self)
+        try HostFolder.setMode(directory.appending(name), FetchedFile.mode)
+        return FetchedFile(folder: directory, name: name, digest: entry.digest, modified: entry.modified ?? 0)
+    }
+
+    package func secret(_ id: String, of stage: StageIndex) throws -> [UInt8]? {
+        secrets.first { $0.id == id }?.bytes
+    }
+}
+
+extension ContextEntry {
+    fileprivate var fileKind: FileKind {
+        switch kind {
+        case .file: .file
+        case .executable: .executable
+        case .link: .link
+        }
+    }
+}
+
+// Safety: the buffer lives for one call.
+
+/// Files of contexts in the store: each is hashed before its first byte is used, and must bear the name that git gives
+/// to its bytes where it came with one: that name is in the digest under which the result is kept.
+private struct StoredFiles: FileContents {
+    private static let chunkBytes = 256 << 10
+
+    let blobs: BlobFolder
+    /// By path.
+    let names: [PathBytes: [UInt8]?]
+
+    /// A host that lost its power may have lost many files: all that are damaged go at once, so that they come at once.
+    private func opened(_ digest: BlobDigest, before rest: ArraySlice<TreeFile>) throws -> FileDescriptor {
+        do {
+            return try blobs.openVerified(digest)
+        } catch let error as StoreError where error.isMissingBlob {
+            for file in rest {
+                try Task.checkCancellation()
+                if let digest = BlobDigest(hex: file.id.hex) { try? blobs.verify(digest) }
+            }
+            throw error
+        }
+    }
+
+    func read(_ files: [TreeFile], into sink: inout some FileSink) throws {
+        let buffer = UnsafeMutableRawBufferPointer.allocate(byteCount: Self.chunkBytes, alignment: 16)
+        defer { unsafe buffer.deallocate() }
+        for (index, file) in files.enumerated() {
+            try Task.checkCancellation()
+            guard let digest = BlobDigest(hex: file.id.hex) else {
+                throw BuildingError("a context file has no digest")
+            }
+            let open = try opened(digest, before: files[(index + 1)...])
+            defer { try? open.close() }
+            let size = blobs.size(digest) ?? 0
+            let expected = names[file.path] ?? nil
+            var hasher = Digests.Hasher(expected?.count == HashAlgorithm.sha256.byteCount ? .sha256 : .sha1)
+            hasher.update("blob \(size)\0")
+            try sink.begin(index, byteCount: Int(size))
+            while case let count = try unsafe open.read(into: buffer), count > 0 {
+                let bytes = unsafe UnsafeRawBufferPointer(rebasing: buffer[..<count])
+                if expected != nil { unsafe hasher.update(bytes) }
+                try unsafe sink.take(RawSpan(_unsafeBytes: bytes))
+            }
+            try sink.end()
+            let actual = hasher.finish()
+            guard expected == nil || actual == expected else {
+                throw BuildingError(
+                    "the context file \(GoPath.text(file.path)) does not match its digest in the request")
+            }
+        }
+    }
+}

@@ -1,0 +1,178 @@
+// The ledger on a voter: its member of etcd kept running, its epoch remembered, and the records open to whoever may ask.
+package import Etcd
+import FoundationEssentials
+package import LedgerRPC
+import Ledgers
+package import Logging
+package import MeshAccess
+package import Settings
+import Synchronization
+import SystemPackage
+
+package final class NodeLedger: Sendable {
+    struct State {
+        var ledger: MeshLedger?
+        var trouble = LedgerError.unavailable("this voter is starting")
+        var health = VoterHealth()
+        /// While there is an etcd to ask.
+        var client: EtcdClient?
+        /// How many of this node's clients ended so.
+        var proposals: [ProposalEnd: Int] = [:]
+        /// Grows with each order to take part: what runs begins anew.
+        var orders = 0
+    }
+
+    private let etcd: EtcdSettings?
+    /// Nil for an etcd that somebody else runs.
+    package let voter: NodeVoter?
+    let logger: Logger
+    let state = Mutex(State())
+
+    /// How many proposals of this node's clients ended in each way.
+    package var proposals: [ProposalEnd: Int] { state.withLock { $0.proposals } }
+
+    /// Before a member that ended too often is tried again; an order to take part ends it.
+    private static let memberPause = Duration.seconds(60)
+    private static let orderPause = Duration.milliseconds(300)
+    /// Of a node that is no voter.
+    private static let idlePause = Duration.seconds(3_600)
+
+    package init(_ settings: NodeSettings, _ peers: PeerSettings, _ world: NodeVoter.World, _ logger: Logger) {
+        self.logger = logger
+        switch settings.ledger {
+        case .etcd(let etcd): (self.etcd, voter) = (etcd, nil)
+        case .voters(let names, let own):
+            etcd = nil
+            voter = NodeVoter(settings, names, own ?? VoterSettings(of: peers, store: settings.store), world)
+        case nil:
+            etcd = nil
+            voter = NodeVoter(settings, [], VoterSettings(of: peers, store: settings.store), world)
+        }
+        store = settings.store
+        (name, repoNames) = (settings.name, settings.repoNames)
+    }
+
+    private let store: String
+    /// This node's.
+    package let name: String
+    /// As this node's config has them.
+    let repoNames: RepoNames
+
+    private static let ownPrefix = "weft/"
+    /// Of an etcd that somebody else runs: its own default, in bytes.
+    private static let foreignQuota = 2 << 30
+
+    package var prefix: String { etcd?.prefix ?? Self.ownPrefix }
+
+    var endpoint: String { etcd?.urls[0] ?? voter?.clientURL ?? "" }
+
+    /// Of all members that this node knows.
+    var endpoints: [String] { etcd?.urls ?? [endpoint] }
+
+    package var epoch: EpochFile {
+        EpochFile(folder: voter.map { FilePath($0.own.data) } ?? FilePath(store).appending("ledger"))
+    }
+
+    /// Of the database, in bytes.
+    package var quota: Int { voter?.own.quota ?? Self.foreignQuota }
+
+    /// How this node reaches the ledger's etcd.
+    package func configuration() throws -> EtcdConfiguration {
+        var tls: EtcdTLS?
+        if let files = etcd?.files ?? voter?.own.files {
+            func read(_ path: String) throws -> [UInt8] { Array(try Data(contentsOf: URL(fileURLWithPath: path))) }
+            tls = EtcdTLS(
+                authorities: try read(files.authority), certificate: try read(files.certificate),
+                key: try read(files.key))
+        }
+        return EtcdConfiguration(endpoints: endpoints, tls: tls)
+    }
+
+    /// Runs the member and keeps the ledger open until the task is cancelled; then the member is stopped.
+    package func run() async {
+        while !Task.isCancelled {
+            let orders = state.withLock { $0.orders }
+            await withTaskGroup(of: Void.self) { group in
+                group.addTask { try? await Task.sleep(for: self.runPart()) }
+                group.addTask {
+                    while !Task.isCancelled, self.state.withLock({ $0.orders }) == orders {
+                        try? await Task.sleep(for: Self.orderPause)
+                    }
+                }
+                await group.next()
+                group.cancelAll()
+            }
+        }
+    }
+
+    /// Gives the pause before the next look.
+    private func runPart() async -> Duration {
+        do {
+            var configuration: MemberConfiguration?
+            if let voter {
+                note(try voter.folder.part(isNamed: voter.named.contains(voter.name)))
+                let part = try await voter.part()
+                note(part)
+                if let words = part.words(voter) { logger.error("\(words)") }
+                configuration = try voter.configuration(part)
+                guard configuration != nil else { return Self.idlePause }
+            }
+            let client = try EtcdClient(try self.configuration())
+            state.withLock { $0.client = client }
+            let result = await runTogether(client, configuration)
+            state.withLock { state in
+                (state.client, state.ledger) = (nil, nil)
+                (state.health.member, state.health.members, state.health.isOpen) = (nil, [], false)
+            }
+            try? await client.shutdown()
+            try result.get()
+            return .zero
+        } catch is CancellationError {
+            return .zero
+        } catch {
+            fail(.unavailable("\(error)"))
+            logger.error("this ledger voter is not running", metadata: ["reason": "\(error)"])
+            return Self.memberPause
+        }
+    }
+
+    private func note(_ part: VoterPart) {
+        state.withLock { $0.health.part = part }
+        guard [.none, .removed, .lost].contains(part) else { return }
+        fail(.unavailable("this node is not a voter"))
+        voter?.world.votes(false)
+    }
+
+    /// Ends with the member.
+    private func runTogether(
+        _ client: EtcdClient, _ configuration: MemberConfiguration?
+    ) async -> Result<Void, any Error> {
+        await withTaskGroup(of: Result<Void, any Error>?.self) { group in
+            if let configuration, let voter {
+                group.addTask { await self.run(configuration, voter, client) }
+            }
+            group.addTask {
+                await self.keepOpen(client)
+                return nil
+            }
+            group.addTask {
+                await self.watchHealth(client)
+                return nil
+            }
+            var result: Result<Void, any Error> = .success(())
+            for await end in group {
+                guard let end else { continue }
+                result = end
+                group.cancelAll()
+            }
+            return result
+        }
+    }
+
+    func fail(_ trouble: LedgerError) {
+        state.withLock { state in
+            (state.trouble, state.ledger) = (trouble, nil)
+            state.health.isOpen = false
+        }
+    }
+}
