@@ -60,6 +60,14 @@ import Testing
         #expect(warm.publications.isEmpty)
     }
 
+    @Test func `check a stage without one for each image that could reuse it`() {
+        var project = app(staged: false, "a")
+        project.images += project.images
+        project.images[1].name = "twin"
+        let warm = built(project, built(app(staged: false, nil)).registry)
+        #expect(warm.lines.count { $0 == "verify at c0ffee" } == 2)
+    }
+
     @Test func `are found again with the record that expansion refined`() {
         let first = built(app(staged: false, "a", base: "trigger"))
         let warm = built(app(staged: false, "a", base: "trigger"), first.registry)

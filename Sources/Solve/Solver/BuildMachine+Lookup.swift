@@ -57,6 +57,8 @@ struct RepoKnowledge: Sendable {
 
 /// Names the answer to whether a stage had today's inputs at a commit.
 package struct VerdictKey: Hashable, Sendable {
+    /// Two images with one provisional key may read different files through their base's triggers.
+    let image: Int
     let stage: StageKey
     package let commit: String
 }
@@ -93,13 +95,14 @@ extension BuildMachine {
             return .miss
         }
         let choice = selection.choose(among: repos.candidates(of: key.digest)) { [repos] in
-            repos.verdicts[VerdictKey(stage: key, commit: $0)]
+            repos.verdicts[VerdictKey(image: index.image, stage: key, commit: $0)]
         }
         switch choice {
         case .none: return .miss
         case .read(let ids): return .pending(likely: ids[0], questions: ids.map { .description($0) })
         case .verify(let id, let commit):
-            return .pending(likely: id, questions: [.verdict(VerdictKey(stage: key, commit: commit))])
+            return .pending(
+                likely: id, questions: [.verdict(VerdictKey(image: index.image, stage: key, commit: commit))])
         case .stage(let id):
             guard case .read(let stage, let isCopied)? = repos.descriptions[id] else { return .miss }
             return isCopied || request.mode.isPlan ? .hit(stage) : .pending(likely: id, questions: [.copy(id)])
