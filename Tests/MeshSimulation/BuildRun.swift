@@ -2,6 +2,7 @@
 package import Reports
 package import Scheduling
 package import Solver
+import Stages
 
 /// A builder: its view of the project, its node, and its door to the registry. For one build.
 package struct BuildRun: Sendable {
@@ -13,16 +14,17 @@ package struct BuildRun: Sendable {
     package let coordinator: Coordinator
     package let tries = TriedStages()
     private let world: SimulatedWorld
+    private let mode: BuildRequest.Mode
 
     package init(
         _ drawn: DrawnProject, _ world: SimulatedWorld, builder: String = "weft", mode: BuildRequest.Mode = .build,
         tasksLimit: Int? = nil, keepsGoing: Bool = false,
         capacity: Scheduler.NodeCapacity = Scheduler.NodeCapacity(run: 3, transfer: 2), mesh: SimulatedMesh? = nil,
-        others count: Int = 0, durations: [UInt8] = [], publisher: (any Publisher)? = nil
+        others count: Int = 0, durations: [UInt8] = [], publisher: (any Publisher)? = nil, retries: Int = 0
     ) {
         let project = SimulatedProject(drawn, world, builder: builder)
         self.project = project
-        self.world = world
+        (self.world, self.mode) = (world, mode)
         let limit = min(capacity.run, tasksLimit ?? .max)
         node = SimulatedNode(world, project, limit: limit, mesh: mesh)
         others = (0..<count).map {
@@ -34,7 +36,7 @@ package struct BuildRun: Sendable {
         let nodes = ([node] + others).map { Self.arrival($0, capacity) }
         let earlier = world.faultMessages.count
         coordinator = Coordinator(
-            drawn.request(mode, tasksLimit: tasksLimit, keepsGoing: keepsGoing, durations: durations),
+            drawn.request(mode, tasksLimit: tasksLimit, keepsGoing: keepsGoing, durations: durations, retries: retries),
             world: Coordinator.World(
                 frontend: project, repo: repo,
                 nodes: Coordinator.Nodes(nodes, changes: mesh?.changes) { try await world.clock.sleep(for: $0) },
@@ -46,7 +48,11 @@ package struct BuildRun: Sendable {
                         world.forgive("run of \(title)", after: earlier)
                     }
                 },
-                now: { world.moment }))
+                now: { world.moment },
+                deliver: { records in
+                    let images = records.map { StageContent(root: .published($0.facts.id)) }
+                    try project.readLayers(below: images, for: "the delivery")
+                }))
     }
 
     package static func arrival(_ node: SimulatedNode, _ capacity: Scheduler.NodeCapacity) -> NodeArrival {
@@ -62,7 +68,7 @@ package struct BuildRun: Sendable {
         let busy = project.asking + node.running + repo.running + others.reduce(0) { $0 + $1.running }
         world.require(busy == 0, "\(busy) things go on after the end")
         world.say("\(project.builder): ended, \(outcome.failure ?? "all done")")
-        if outcome.failure == nil { project.check(outcome) }
+        if outcome.failure == nil, !mode.isPlan { project.check(outcome) }
         return outcome
     }
 

@@ -31,6 +31,12 @@ extension DrawnImage {
     /// Whether the answer to `request` is the deferred stage alone.
     package func defers(_ request: ExpansionRequest) -> Bool { !isStaged && request.deferred == nil }
 
+    /// Of the record of each of its published stages; nil where they get none.
+    func inputHash(isExpanded: Bool) -> BlobDigest? {
+        guard writesRecords, let hiddenInput else { return nil }
+        return BlobDigest(of: Array((hiddenInput + (isExpanded ? baseInput ?? "" : "")).utf8))
+    }
+
     package func expansion(_ request: ExpansionRequest) -> Expansion {
         let arguments = arguments(from: request.dependencies)
         let lowered = defers(request) ? nil : lowered(image: request.image, arguments: arguments)
@@ -43,8 +49,8 @@ extension DrawnImage {
             stages.append(whole)
         }
         let labels = StageLabel.service(
-            project: "shop", builder: "weft-1", commit: "c0ffee", dependencies: request.dependencies.map(\.id))
-        let inputs = hiddenInput.map { BlobDigest(of: Array(($0 + (lowered == nil ? "" : baseInput ?? "")).utf8)) }
+            project: "shop", builder: "weft-1", commit: commit, dependencies: request.dependencies.map(\.id))
+        let inputs = inputHash(isExpanded: lowered != nil)
         for number in stages.indices where stages[number].publicity != .base {
             stages[number].ignoresCache = ignoresCache
             guard stages[number].publicity == .published else { continue }

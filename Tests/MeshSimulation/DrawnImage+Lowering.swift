@@ -38,7 +38,8 @@ extension DrawnImage {
         }
         var source: StageIndex?
         if case .copy(let from?, _) = drawn.work { source = index(from) }
-        let work = work(drawn, source, text)
+        // The hidden input changes the work and with it the keys of steps, and is in none of werf's digests.
+        let work = work(drawn, source, hiddenInput.map { text + " " + $0 } ?? text)
         let origins = isStaged ? nil : origins(number, work, source, index)
         return Stage(
             title: title, publicity: isStaged ? .published : .step, parent: parent(number).map(index),

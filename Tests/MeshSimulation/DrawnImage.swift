@@ -70,6 +70,10 @@ package struct DrawnImage: Sendable {
     /// What a base adds to that, which only the expansion of an unstaged image finds.
     package var baseInput: String?
     package var ignoresCache = false
+    /// False for a builder like werf, which selects by digest alone whatever the hidden input is.
+    package var writesRecords = true
+    /// In the labels of its stages. It had other inputs at every other commit.
+    package var commit = "c0ffee"
 
     package static func staged(_ name: String, _ stages: DrawnStage...) -> DrawnImage {
         DrawnImage(name: name, isStaged: true, stages: stages)

@@ -1,6 +1,6 @@
 // What goes wrong in a simulated world, in percent of the chances that it has.
 
-package struct Faults: Sendable {
+package struct Faults: Equatable, Sendable {
     /// A stage's run, a publication, or a question to the world ends in an error: the build fails.
     package var failingRuns = 0
     package var failingPublications = 0

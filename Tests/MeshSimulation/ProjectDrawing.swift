@@ -29,11 +29,34 @@ extension DrawnProject {
         }
         return copy
     }
+
+    /// The same project with a hidden input for each image: equal digests may have equal or different records.
+    package func recorded(_ random: inout SeededGenerator) -> DrawnProject {
+        var copy = self
+        for image in images.indices {
+            copy.images[image].drawHiddenInput(&random)
+            // It follows from the base, so images with one digest agree on it.
+            if images[image].stages[0].text == DrawnImage.bases[0] { copy.images[image].baseInput = "trigger" }
+        }
+        return copy
+    }
+
+    /// After edits that change no digest; some bring an earlier input back.
+    package func withOtherHiddenInputs(_ random: inout SeededGenerator) -> DrawnProject {
+        var copy = self
+        for image in images.indices where random.chance(50) { copy.images[image].drawHiddenInput(&random) }
+        return copy
+    }
 }
 
 extension DrawnImage {
-    private static let bases = ["alpine", "debian:12"]
+    fileprivate static let bases = ["alpine", "debian:12"]
     private static let words = ["make", "test", "install"]
+
+    fileprivate mutating func drawHiddenInput(_ random: inout SeededGenerator) {
+        let input = random.pick(["a", "b", "c"])
+        (hiddenInput, commit) = (input, "commit-" + input)
+    }
 
     fileprivate static func drawn(_ number: Int, _ random: inout SeededGenerator) -> DrawnImage {
         var image = DrawnImage(name: "image\(number)", isStaged: random.chance(50), stages: [])

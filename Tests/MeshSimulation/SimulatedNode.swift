@@ -89,7 +89,9 @@ package final class SimulatedNode: StageRunner {
     private var name: String { mesh == nil ? project.builder : "\(project.builder) on \(id.raw)" }
 
     private func fetch(_ order: StageOrder) async throws {
-        let contents = (order.base == .anything ? [] : [order.parent]) + order.sources.values
+        let contents =
+            (order.base == .anything ? [] : [order.parent]) + order.sources.sorted { $0.key < $1.key }.map(\.value)
+        try project.readLayers(below: contents, for: "a run")
         try await mesh?.fetch(contents, holders: order.holders, to: id, "\(order.title)")
         try await answerUnlessDead()
     }
@@ -108,7 +110,7 @@ package final class SimulatedNode: StageRunner {
             return nil
         }
         // A step has one content in a build; a stage of a staged image runs again when what it was made on did not win.
-        let name = order.isRemembered ? digest.hex : world.key(of: order, digest)
+        let name = "\(project.rounds) " + (order.isRemembered ? digest.hex : world.key(of: order, digest))
         let (count, running) = state.withLock { state in
             state.runs[name, default: 0] += 1
             state.runCount += 1

@@ -14,6 +14,7 @@ extension SimulatedProject {
         for (number, image) in images.enumerated() {
             let record = outcome.records[number]
             world.require(record.facts == record.stages.last?.facts, "\(image.name) is not its last stage")
+            for stage in record.stages { checkRecord(of: stage.facts.id, in: image) }
             let arguments = image.arguments(from: image.needs.map { outcome.records[$0.image].facts })
             if image.isStaged {
                 check(record, image.lowered(image: number, arguments: arguments), number)
@@ -23,6 +24,17 @@ extension SimulatedProject {
                 world.require(
                     digests(named) == [record.facts.id.digest], "\(image.name) has another digest than its inputs")
             }
+        }
+    }
+
+    /// Never stale: the stage has the record of today's inputs, or none and no commit that had other inputs.
+    private func checkRecord(of id: StageID, in image: DrawnImage) {
+        guard let inputs = image.inputHash(isExpanded: true) else { return }
+        let labels = world.labels(of: id)
+        if let record = InputRecord(labels: labels, of: id.digest) {
+            world.require(record.inputs == inputs, "\(image.name) has \(id), which was built from other inputs")
+        } else if let commit = labels[StageLabel.commitName] {
+            world.require(commit == image.commit, "\(image.name) has \(id), which was built at \(commit)")
         }
     }
 

@@ -14,6 +14,9 @@ package final class SimulatedProject: Frontend {
         var peak = 0
         var isOver = false
         var hasFailed = false
+        var rounds = 0
+        /// Found to have no layers, and not rejected yet.
+        var unreadable: [StageID] = []
     }
 
     package let drawn: DrawnProject
@@ -52,8 +55,29 @@ package final class SimulatedProject: Frontend {
         try world.mayFail(percent ?? world.faults.failingQuestions, what)
     }
 
-    /// The build starts over.
-    func forgetFailure() { state.withLock { $0.hasFailed = false } }
+    /// The build begins, or starts over.
+    func beginRound() { state.withLock { ($0.hasFailed, $0.rounds) = (false, $0.rounds + 1) } }
+
+    var rounds: Int { state.withLock { $0.rounds } }
+
+    /// Reads the layers of the published stages that `contents` are built on, and notes those that have none.
+    func readLayers(below contents: [StageContent], for what: String) throws {
+        let ids = contents.compactMap { content -> StageID? in
+            if case .published(let id) = content.root { id } else { nil }
+        }
+        let lost = world.state.withLock { ids.filter($0.withoutLayers.contains) }
+        guard let first = lost.first else { return }
+        state.withLock { $0.unreadable += lost }
+        world.say("\(builder): \(what) finds no layers in \(first)")
+        throw SimulatedFault(description: "no layers in \(first)")
+    }
+
+    func takeUnreadable() -> [StageID] {
+        state.withLock { state in
+            defer { state.unreadable = [] }
+            return state.unreadable
+        }
+    }
 
     // MARK: Frontend
 
@@ -61,7 +85,8 @@ package final class SimulatedProject: Frontend {
         _ stage: Stage, at index: StageIndex, commit: String, dependencies: [PublishedStage]
     ) async -> Bool {
         try? await world.pass(longest: 50)
-        return true
+        world.say("\(builder) compares \(stage.title) with \(commit)")
+        return commit == drawn.images[index.image].commit
     }
 
     package func expand(_ request: ExpansionRequest) async throws -> Expansion {

@@ -7,8 +7,15 @@ package import Stages
 import Synchronization
 
 package final class SimulatedRepo: StageRepo {
+    private struct Variant: Hashable {
+        let digest: StageDigest
+        let inputs: BlobDigest?
+
+        init(_ order: PublishOrder) { (digest, inputs) = (order.digest, order.selection.inputs) }
+    }
+
     private struct Counts {
-        var published: [StageDigest: Int] = [:]
+        var published: [Variant: Int] = [:]
         var described: [StageID: Int] = [:]
         var running = 0
         var made = 0
@@ -46,7 +53,7 @@ package final class SimulatedRepo: StageRepo {
     package func tags() async throws -> [String] {
         // Each round of a build begins with this.
         counts.withLock { ($0.published, $0.described) = ([:], [:]) }
-        project.forgetFailure()
+        project.beginRound()
         try await project.ask("list") { try await world.pass(longest: 50) }
         if let publisher { return try await publisher.tags() }
         return world.state.withLock { $0.tags }
@@ -65,26 +72,49 @@ package final class SimulatedRepo: StageRepo {
 
     package func inspect(_ id: StageID, in repo: Int) async throws -> PublishedStage? {
         try await project.ask("inspect \(id)") { try await world.pass(longest: 50) }
-        let isUsable = world.state.withLock { $0.stored[id] != nil && !$0.broken.contains(id) }
-        return isUsable ? Self.published(id) : nil
+        let isUsable = world.state.withLock { state in
+            let isThere = repo == 0 ? state.tags.contains(id.description) : state.secondary.contains(id)
+            return isThere && state.stored[id] != nil && !state.broken.contains(id)
+        }
+        return isUsable ? published(id) : nil
+    }
+
+    package func secondaryTags() async throws -> [[String]] {
+        let tags = world.state.withLock { $0.secondary.map(\.description) }
+        return tags.isEmpty ? [] : [tags]
+    }
+
+    /// Copying reads the layers, so a stage without them is not copied.
+    package func adopt(_ id: StageID, from repo: Int, selection: Selection) async throws -> PublishedStage? {
+        try await project.ask("adopt \(id)") { try await world.pass(longest: 300) }
+        let listing = world.state.withLock { TagListing($0.tags) }
+        world.require(!listing.isRejected(id), "\(id) is copied to the repo that rejected it")
+        let isUsable = world.state.withLock { !$0.broken.contains(id) && !$0.withoutLayers.contains(id) }
+        guard isUsable, !world.chance(world.faults.brokenPublications) else { return nil }
+        if !listing.contains(id) { world.state.withLock { $0.tags.append(id.description) } }
+        world.say("\(project.builder) copied \(id) from the secondary repo")
+        return published(id)
     }
 
     package func rejectBroken() async throws -> Bool {
         try await world.pass(longest: 50)
-        return false
+        let found = project.takeUnreadable()
+        world.state.withLock { $0.tags += found.map { $0.description + TagListing.rejectedSuffix } }
+        return !found.isEmpty
     }
 
     /// Nil, and rejected, when it can't be used.
     private func look(_ id: StageID) -> PublishedStage? {
         let isBroken = world.chance(world.faults.brokenPublications)
-        return world.state.withLock { state in
+        let isUsable = world.state.withLock { state in
             if isBroken, state.stored[id]?.isStrange == false || state.broken.contains(id) { state.broken.insert(id) }
             guard state.tags.contains(id.description), !state.broken.contains(id), state.stored[id] != nil else {
                 state.tags.append(id.description + TagListing.rejectedSuffix)
-                return nil
+                return false
             }
-            return Self.published(id)
+            return true
         }
+        return isUsable ? published(id) : nil
     }
 
     package func publish(_ order: PublishOrder) async throws -> PublishOutcome {
@@ -92,11 +122,13 @@ package final class SimulatedRepo: StageRepo {
         defer { counts.withLock { $0.running -= 1 } }
         begin(order)
         let start = world.clock.now
+        try project.readLayers(below: [order.content], for: "a publication")
         try await bring(order.content, order.holders)
-        counts.withLock { $0.published[order.digest, default: 0] += 1 }
+        counts.withLock { $0.published[Variant(order), default: 0] += 1 }
         try await world.pass(longest: 300)
         try world.mayFail(world.faults.failingPublications, "publication of \(order.title)")
-        let (published, isAdopted) = try await publisher?.publish(order) ?? choose(order)
+        let (published, isAdopted) =
+            if let publisher { try await publisher.publish(order) } else { await choose(order) }
         decided(order.content.layers, published.id)
         world.say("\(project.builder) published \(order.title) as \(published.id)\(isAdopted ? ", adopted" : "")")
         // The answer takes its time, too.
@@ -110,7 +142,7 @@ package final class SimulatedRepo: StageRepo {
     private func begin(_ order: PublishOrder) {
         let (count, running) = counts.withLock { counts in
             counts.made += 1
-            return (counts.published[order.digest, default: 0], counts.running)
+            return (counts.published[Variant(order), default: 0], counts.running)
         }
         world.say("\(project.builder) publishes \(order.title)")
         project.requireBusy("publication of \(order.title)")
@@ -127,35 +159,49 @@ package final class SimulatedRepo: StageRepo {
 
     private func isThere(_ id: StageID) -> Bool { world.state.withLock { $0.tags.contains(id.description) } }
 
-    /// One step, as under a lock: werf's choice, or a new tag that is never older than the parent.
-    private func choose(_ order: PublishOrder) -> (PublishedStage, isAdopted: Bool) {
+    /// The choice of the order's rule, or a new tag. The last listing and the new tag are one step, as under a lock.
+    private func choose(_ order: PublishOrder) async -> (PublishedStage, isAdopted: Bool) {
         if world.chance(world.faults.otherBuilders) { addStranger(order) }
-        let listing = world.state.withLock { TagListing($0.tags) }
-        for id in listing.candidates(of: order.digest, notBefore: order.parent?.timestamp ?? 0) {
-            if let published = look(id) { return (published, true) }
+        var verdicts: [String: Bool] = [:]
+        var states: [StageID: Candidate.State] = [:]
+        while true {
+            let listing = world.state.withLock { TagListing($0.tags) }
+            let candidates = listing.candidates(of: order.digest).map {
+                Candidate(id: $0, state: states[$0] ?? .unread)
+            }
+            switch order.selection.choose(among: candidates, isCurrent: { verdicts[$0] }) {
+            case .read(let ids): for id in ids { states[id] = look(id).map { .read(labels: $0.labels) } ?? .unusable }
+            case .verify(_, let commit): verdicts[commit] = await order.isCurrent(commit)
+            case .stage(let id): return (published(id), true)
+            case .none: return (add(order, to: listing), false)
+            }
         }
-        let again = world.state.withLock { TagListing($0.tags) }
+    }
+
+    /// Never older than the parent, or than what it supersedes.
+    private func add(_ order: PublishOrder, to listing: TagListing) -> PublishedStage {
+        let given = [listing.greatestTimestamp(of: order.digest), order.selection.supersedes].compactMap { $0 }
         let timestamp = Timestamps.next(
-            now: world.milliseconds, greatestGiven: again.greatestTimestamp(of: order.digest),
-            parent: order.parent?.timestamp)
+            now: world.milliseconds, greatestGiven: given.max(), parent: order.parent?.timestamp)
         let id = StageID(digest: order.digest, timestamp: timestamp)
         world.state.withLock { state in
             if state.tags.contains(id.description) { state.violations.append("\(id) was given twice") }
             state.tags.append(id.description)
-            state.store(id, .init(content: order.content, parent: order.parent, isStrange: false))
+            state.store(id, .init(content: order.content, parent: order.parent, isStrange: false, labels: order.labels))
         }
-        return (Self.published(id), false)
+        return published(id)
     }
 
-    /// Half of them have the same files, as of a stage that always comes out the same.
+    /// Half of them have the same files, as of a stage that always comes out the same. Half are werf's, without labels.
     private func addStranger(_ order: PublishOrder) {
         let id = StageID(digest: order.digest, timestamp: world.milliseconds - 1)
         let strange = LayerName(diffID: BlobDigest(of: Array("\(id)".utf8)), byteCount: 1)
         let content = world.chance(50) ? order.content : StageContent(root: .scratch, layers: [strange])
+        let labels = id.timestamp.isMultiple(of: 2) ? order.labels : [:]
         world.state.withLock { state in
             guard state.stored[id] == nil else { return }
             state.tags.append(id.description)
-            state.store(id, .init(content: content, parent: order.parent, isStrange: true))
+            state.store(id, .init(content: content, parent: order.parent, isStrange: true, labels: labels))
         }
         world.say("another builder published \(id)")
     }
@@ -176,12 +222,13 @@ package final class SimulatedRepo: StageRepo {
             config: base.config)
     }
 
-    static func published(_ id: StageID) -> PublishedStage {
-        let digest = imageID(of: id)
+    private func published(_ id: StageID) -> PublishedStage {
+        let digest = Self.imageID(of: id)
         return PublishedStage(
             facts: StageFacts(
                 id: id, name: DrawnProject.repo + ":" + id.description, imageID: digest,
-                manifestDigest: manifestDigest(of: id), createdAt: id.timestamp * 1_000_000,
-                byteCount: 1, addedByteCount: nil, commit: ""))
+                manifestDigest: Self.manifestDigest(of: id), createdAt: id.timestamp * 1_000_000,
+                byteCount: 1, addedByteCount: nil, commit: ""),
+            labels: world.labels(of: id))
     }
 }

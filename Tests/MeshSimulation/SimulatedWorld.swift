@@ -12,6 +12,7 @@ package final class SimulatedWorld: Sendable {
         let content: StageContent
         let parent: StageID?
         let isStrange: Bool
+        var labels: [String: String] = [:]
     }
 
     struct State {
@@ -22,7 +23,11 @@ package final class SimulatedWorld: Sendable {
         var fingerprints: [BlobDigest: String] = [:]
         /// In the order of their making.
         var tags: [String] = []
+        /// The stages of the one secondary repo.
+        var secondary: [StageID] = []
         var broken: Set<StageID> = []
+        /// Stages that can be described, and whose layers can't be read.
+        var withoutLayers: Set<StageID> = []
         /// Layers of which the registry has the blobs.
         var uploaded: Set<BlobDigest> = []
         var lines: [String] = []
@@ -153,12 +158,18 @@ package final class SimulatedWorld: Sendable {
         }
     }
 
-    /// Names a stage to be made: by its digest, and by what it is made on and from.
+    /// Names a stage to be made: by its digest, its work, and what it is made on and from.
     func key(of order: StageOrder, _ digest: StageDigest) -> String {
         let contents =
             (order.base == .anything ? [] : [order.parent]) + order.sources.sorted { $0.key < $1.key }.map(\.value)
+        let words: [String] =
+            switch order.work {
+            case .run(let run): run.arguments
+            case .copy(let copy): copy.patterns
+            default: []
+            }
         return state.withLock { state in
-            ([digest.hex] + contents.map { state.fingerprint($0) }).joined(separator: " ")
+            ([digest.hex] + words + contents.map { state.fingerprint($0) }).joined(separator: " ")
         }
     }
 
@@ -197,6 +208,25 @@ package final class SimulatedWorld: Sendable {
             }
         }
     }
+
+    /// The registry loses blobs, which shows only to those who read them.
+    func loseLayers(percent: Int) {
+        let lost = stageIDs.filter { _ in chance(percent) }
+        state.withLock { $0.withoutLayers.formUnion(lost) }
+    }
+
+    /// The secondary repo gets stages; the own repo keeps a third of them.
+    func moveToSecondary(percent: Int) {
+        for id in stageIDs where chance(percent) {
+            let isKept = chance(33)
+            state.withLock { state in
+                if !state.secondary.contains(id) { state.secondary.append(id) }
+                if !isKept { state.tags.removeAll { $0 == id.description } }
+            }
+        }
+    }
+
+    func labels(of id: StageID) -> [String: String] { state.withLock { $0.stored[id]?.labels ?? [:] } }
 
     /// Publishes a stage as an earlier build would have.
     package func add(_ id: StageID, content: StageContent = StageContent(root: .scratch)) {

@@ -14,6 +14,8 @@ import Testing
 
     @Test(.tags(.slow)) func `get over whatever happens to nodes, links and disks`() { Self.check(.wildMesh) }
 
+    @Test(.tags(.slow)) func `reuse no stage that has another record`() { Self.check(.recordedMesh) }
+
     @Test(.tags(.slow)) func `lose a node at any moment`() { Self.check(.killedNode) }
 
     @Test(.tags(.slow)) func `build on for a client whose network was away`() { Self.check(.awayClient) }

@@ -29,6 +29,25 @@ import Testing
 
     @Test func `checks build nothing`() { Self.check(.checks) }
 
+    @Test(.tags(.slow)) func `no image is stale, and a dry run predicts what is reused`() { Self.check(.calmRecords) }
+
+    @Test(.tags(.slow)) func `no image is stale beside other builders`() { Self.check(.harmlessRecords) }
+
+    @Test(.tags(.slow)) func `no image is stale after failures`() { Self.check(.wildRecords) }
+
+    @Test(.tags(.slow)) func `the stories with records reach copies, comparisons and retries`() throws {
+        var open = [
+            "a run finds no layers", "a publication finds no layers", "the delivery finds no layers",
+            "retrying the build", "from the secondary repo", " compares ", "ignores the cache", "predicted a cache hit",
+            "predicted a cache miss",
+        ]
+        for seed in UInt64(0)..<200 where !open.isEmpty {
+            let lines = try SeededStory.calmRecords.tell(seed).lines
+            open.removeAll { text in lines.contains { $0.contains(text) } }
+        }
+        #expect(open == [])
+    }
+
     @Test(.tags(.slow)) func `the same seed gives the same trace`() throws {
         for seed in Seeds.first(50) {
             let traces = try (0..<2).map { _ in try SeededStory.wildHistory.tell(seed).lines }

@@ -15,7 +15,8 @@ enum MeshStories {
         faults.deafWork = 0
         faults.lateAnswers = random.chance(30) ? 10 : 0
         let world = SimulatedWorld(seed: seed, clock: clock, faults: faults)
-        let project = DrawnProject.drawn(&random)
+        var project = DrawnProject.drawn(&random)
+        if seed.isMultiple(of: 2) { project = project.recorded(&random) }
         var wrong: [String] = []
         var before: BuildRun?
         for plan in 1...plansMax {

@@ -10,6 +10,9 @@ extension SeededStory {
     package static let twoBuilders = told(Stories.pair)
     package static let dyingNodes = told(MeshStories.told)
     package static let checks = told(Stories.checks)
+    package static let calmRecords = told { await RecordStories.told($0, $1, .none) }
+    package static let harmlessRecords = told { await RecordStories.told($0, $1, .harmless) }
+    package static let wildRecords = told { await RecordStories.told($0, $1, .all) }
 
     private static func told(_ story: @escaping @Sendable (UInt64, SimulatedClock) async -> SimulatedWorld) -> Self {
         SeededStory { seed in try Simulation.run(seed: seed) { clock in await story(seed, clock) } }

@@ -129,7 +129,7 @@ enum Stories {
         return (run, await run.run())
     }
 
-    private static func unexplained(_ outcome: BuildOutcome, _ world: SimulatedWorld) -> [String] {
+    static func unexplained(_ outcome: BuildOutcome, _ world: SimulatedWorld) -> [String] {
         guard let failure = outcome.failure, !world.faultMessages.contains(where: failure.contains) else { return [] }
         return ["the build failed without a fault: \(failure)"]
     }

@@ -14,6 +14,14 @@ extension SeededStory {
         return try WholeStory.drawn(&random, isWild: true).told(seed: seed)
     }
 
+    /// Calm or wild, with images that have input records.
+    package static let recordedMesh = SeededStory { seed in
+        var random = SeededGenerator(seed: seed)
+        var story = WholeStory.drawn(&random, isWild: random.chance(70))
+        story.hasRecords = true
+        return try story.told(seed: seed)
+    }
+
     /// One node is killed after any of the lines that are told of the builds while nothing happens.
     package static let killedNode = SeededStory { seed in
         var story = WholeStory()

@@ -10,6 +10,8 @@ package struct WholeStory: Sendable {
     package var faults = Faults.none
     /// Nil: one that is drawn.
     package var project: DrawnProject?
+    /// The images have input records, and hidden inputs are edited between the builds, too.
+    package var hasRecords = false
     package var claimLimits = ClaimLimits()
     package var publisher: WholeMesh.PublisherMaker?
     /// Before the first build: everybody knows everybody then.
@@ -59,8 +61,9 @@ package struct WholeStory: Sendable {
         let world = mesh.world
         begin(world)
         var random = SeededGenerator(seed: seed)
-        let project = self.project ?? .drawn(&random)
-        let edited = project.edited(&random)
+        let drawn = self.project ?? .drawn(&random)
+        let project = hasRecords ? drawn.recorded(&random) : drawn
+        let edited = (hasRecords ? project.withOtherHiddenInputs(&random) : project).edited(&random)
         await mesh.run {
             try? await clock.sleep(for: meetingTime)
             await withDiscardingTaskGroup { group in

@@ -8,9 +8,9 @@ enum StoryTeller {
     private static let stories: [String: [SeededStory]] = [
         "Builds": [
             .builtTwice, .harmlessHistory, .wildHistory, .keptGoing, .sharedFailures, .stoppedBuild, .twoBuilders,
-            .dyingNodes, .checks,
+            .dyingNodes, .checks, .calmRecords, .harmlessRecords, .wildRecords,
         ],
-        "Mesh": [inTurn(.wildMesh, .calmMesh, .wildMesh, .killedNode, .wildMesh, .awayClient)],
+        "Mesh": [inTurn(.wildMesh, .calmMesh, .wildMesh, .killedNode, .wildMesh, .awayClient, .recordedMesh)],
         "Publishing": [.publishing, .publishingVariants, .publishingInWildMesh],
         "Great": [.greatMesh],
     ]
