@@ -61,7 +61,7 @@ package struct LocalImages: PublishedLayers, OwnStages {
         return reference.tag.flatMap { StageID(tag: $0) }
     }
 
-    private func repository() throws -> RepositoryName { try RepositoryName("\(RepositoryName.localStore)/\(project)") }
+    package func repository() throws -> RepositoryName { try RepositoryName("\(RepositoryName.localStore)/\(project)") }
 }
 
 /// The stages that were read: what a stage is never changes, and a chain of stages asks for its parents again and again.

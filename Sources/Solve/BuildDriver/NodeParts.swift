@@ -237,7 +237,10 @@ package struct NodeParts {
     package func source(_ opened: OpenedProject, _ table: ImageTable, isDryRun: Bool = false) throws -> ProjectSource {
         var own: any OwnStages = try ownStages(opened.project)
         if isDryRun {
-            own = PlannedStages(own, named: repoName(opened.project), others.secondaries(of: opened.project.name, self))
+            let local = LocalImages(store: store, project: opened.project.name)
+            own = PlannedStages(
+                own, named: repoName(opened.project), in: try isLocal ? local.repository() : repository(),
+                others.secondaries(of: opened.project.name, self))
         }
         let bases = BaseImages(registry: client, own: own, platform: Self.platform)
         let publisher = PublisherInfo(
