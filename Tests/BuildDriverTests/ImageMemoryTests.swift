@@ -36,6 +36,15 @@ import Testing
         #expect(old.stage("app/RUN2", text: "RUN a", present: ["RUN a"])?.stage == "app/RUN2")
     }
 
+    @Test func `a stage with another record is not covered`() {
+        var recorded = stage("app/dockerfile", "")
+        recorded.record = "sha256:a"
+        let old = memory([recorded, stage("app/RUN1", "RUN a")])
+        #expect(old.covers(memory([recorded])))
+        recorded.record = "sha256:b"
+        #expect(!old.covers(memory([recorded])))
+    }
+
     @Test func `files are read as they were written, and nothing else is`() throws {
         let root = FilePath(NSTemporaryDirectory()).appending("weft-memory-\(UUID().uuidString)")
         defer { try? FileManager.default.removeItem(atPath: root.string) }

@@ -16,6 +16,8 @@ package struct ImageMemory: Codable, Equatable {
         package let text: String
         package let digest: String
         package let inputs: [Input]
+        /// The input hash in the record of the published stage; nil where it has none.
+        package var record: String?
     }
 
     package struct Input: Codable, Equatable {
@@ -42,7 +44,9 @@ package struct ImageMemory: Codable, Equatable {
         for (number, title) in solved.titles.enumerated() {
             guard let inputs = solved.inputs(number) else { continue }
             let stage = solved.stages[number]
-            stages.append(Stage(title, text: stage.collectsSteps ? "" : stage.title.text, inputs))
+            var known = Stage(title, text: stage.collectsSteps ? "" : stage.title.text, inputs)
+            known.record = solved.record(number)?.inputs.description
+            stages.append(known)
         }
         self.init(image: image, commit: commit, stages: stages)
     }
@@ -60,8 +64,8 @@ package struct ImageMemory: Codable, Equatable {
 
     /// Whether it says at least as much: a build that finds a whole image does not look at its steps.
     func covers(_ other: ImageMemory) -> Bool {
-        let known = Set(stages.map { $0.stage + " " + $0.digest })
-        return other.stages.allSatisfy { known.contains($0.stage + " " + $0.digest) }
+        func key(_ stage: Stage) -> [String] { [stage.stage, stage.text, stage.digest, stage.record ?? ""] }
+        return Set(stages.map(key)).isSuperset(of: other.stages.map(key))
     }
 }
 
@@ -109,20 +113,20 @@ package struct BuildMemory {
 
     private var digestsURL: URL { URL(fileURLWithPath: folder.appending("digests").string) }
 
-    /// The last digest of each image whose inputs were written: of one that has it still, nothing is to be read.
-    package func digests() -> [String: String] {
+    /// The last tag of each image whose inputs were written: of one that has it still, nothing is to be read.
+    package func tags() -> [String: String] {
         guard let data = try? Data(contentsOf: digestsURL), data.count <= Self.fileBytesMax else { return [:] }
-        var digests: [String: String] = [:]
+        var tags: [String: String] = [:]
         for line in String(decoding: data, as: UTF8.self).utf8.split(separator: UInt8(ascii: "\n")) {
             guard let blank = line.firstIndex(of: UInt8(ascii: " ")) else { continue }
-            digests[String(Substring(line[line.index(after: blank)...]))] = String(Substring(line[..<blank]))
+            tags[String(Substring(line[line.index(after: blank)...]))] = String(Substring(line[..<blank]))
         }
-        return digests
+        return tags
     }
 
     /// Called after the files that it tells of. Two builds at once may lose lines, which are then written again.
-    package func write(_ digests: [String: String]) throws {
-        let lines = digests.filter { !$0.key.contains("\n") }.sorted { $0.key < $1.key }
+    package func write(_ tags: [String: String]) throws {
+        let lines = tags.filter { !$0.key.contains("\n") }.sorted { $0.key < $1.key }
             .map { "\($0.value) \($0.key)\n" }
         try AtomicFile.write(
             Array(lines.joined().utf8), to: FilePath(digestsURL.path), mode: 0o644, durability: .content)

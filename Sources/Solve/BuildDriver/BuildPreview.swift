@@ -1,6 +1,7 @@
 // What a build that starts now would find and do, by a dry run of the solver.
 import CommandSupport
 package import Digests
+import DockerfileFrontend
 package import Projects
 package import Solver
 import Stages
@@ -19,8 +20,11 @@ package struct PreviewedImage: Sendable {
     package let state: State
     package let fates: [StageFate]
     package let titles: [String]
+    package let otherVariants: Set<Int>
     /// The image that builds its `dockerfile` stage, too.
     package let sameAs: String?
+    /// By stage number, the sources that the context lacks; only of stages that a build would run.
+    package let missingSources: [Int: [String]]
 
     /// The number of the `dockerfile` stage of an unstaged image.
     package var whole: Int? { solved.stages.firstIndex(where: \.collectsSteps) }
@@ -31,9 +35,10 @@ extension BuildSession {
     ///
     /// - Parameter expandsAll: images that the repo has are lowered to their steps, too.
     package func preview(_ patterns: [String], expandsAll: Bool) async throws -> [PreviewedImage] {
-        let (requests, outcome) = try await plan(patterns, expandsAll: expandsAll)
+        let (reading, outcome) = try await plan(patterns, expandsAll: expandsAll)
+        let requests = reading.images
         if let failure = outcome.failure { throw UsageError(failure) }
-        return zip(requests, outcome.images).map { request, solved in
+        return try zip(requests, outcome.images).map { request, solved in
             let missing = request.target.needs.filter { outcome.images[$0].published == nil }
             let state: PreviewedImage.State =
                 solved.published.map { .found($0.id) }
@@ -43,8 +48,25 @@ extension BuildSession {
             for case (let stage, .same(let maker)) in zip(solved.stages, fates) where stage.collectsSteps {
                 sameAs = requests[maker.image].image.displayName
             }
+            var missingSources: [Int: [String]] = [:]
+            for (number, fate) in fates.enumerated() where fate.isBuilt {
+                let sources = try reading.table.missingSources(of: solved.stages[number].work, image: solved.number)
+                if !sources.isEmpty { missingSources[number] = sources }
+            }
             return PreviewedImage(
-                image: request.image, solved: solved, state: state, fates: fates, titles: solved.titles, sameAs: sameAs)
+                image: request.image, solved: solved, state: state, fates: fates, titles: solved.titles,
+                otherVariants: solved.otherVariants, sameAs: sameAs,
+                missingSources: missingSources)
+        }
+    }
+}
+
+extension StageFate {
+    /// A stage without a digest waits for a new tag, so no repo has it.
+    fileprivate var isBuilt: Bool {
+        switch self {
+        case .run, .same, .unnamed: true
+        case .base, .reused, .remembered, .config, .unneeded: false
         }
     }
 }

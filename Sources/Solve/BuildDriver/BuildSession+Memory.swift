@@ -12,19 +12,19 @@ extension BuildSession {
         guard outcome.failure == nil, !flags.checkBuiltImages else { return }
         do {
             let memory = try BuildMemory(root: parts.store.root, project: opened.project.name)
-            var digests = memory.digests()
-            let before = digests
+            var tags = memory.tags()
+            let before = tags
             for (request, solved) in zip(images, outcome.images) {
-                guard let digest = solved.published?.id.digest.hex else { continue }
-                // Inputs of equal digests are equal; only the steps of an unstaged image may have been seen anew.
+                guard let tag = solved.published?.id.description else { continue }
+                // A tag stands for one digest and one record; only the steps of an unstaged image may have been seen anew.
                 let name = request.image.name
-                guard digests[name] != digest || solved.stages.contains(where: { $0.publicity == .step }) else {
+                guard tags[name] != tag || solved.stages.contains(where: { $0.publicity == .step }) else {
                     continue
                 }
-                digests[name] = digest
+                tags[name] = tag
                 try memory.write(ImageMemory(image: name, commit: opened.commit, solved: solved))
             }
-            if digests != before { try memory.write(digests) }
+            if tags != before { try memory.write(tags) }
         } catch {
             parts.report(.detail("cannot save the digest inputs for weft explain: \(error)"))
         }

@@ -36,7 +36,7 @@ package struct BuildSession {
     /// What a build was asked for, read and not yet acted on.
     struct Reading: Sendable {
         let images: [ImageRequest]
-        fileprivate let table: ImageTable
+        let table: ImageTable
         fileprivate let specs: ImageSpecs
         fileprivate let sets: [[PlannedImage]]
     }
@@ -75,12 +75,12 @@ package struct BuildSession {
     }
 
     /// A dry run of the same machine on the same repos and nodes.
-    func plan(_ patterns: [String], expandsAll: Bool) async throws -> (images: [ImageRequest], outcome: BuildOutcome) {
+    func plan(_ patterns: [String], expandsAll: Bool) async throws -> (Reading, BuildOutcome) {
         let (reading, mode) = (try read(patterns), BuildRequest.Mode.plan(expandsAll: expandsAll))
         let outcome = try await withBackend(reading, mode) { backend in
             await (try coordinator(reading, mode, on: backend, durations: []) { _, _ in }).run()
         }
-        return (reading.images, outcome)
+        return (reading, outcome)
     }
 
     private func read(_ patterns: [String]) throws -> Reading {

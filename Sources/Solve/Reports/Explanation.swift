@@ -68,6 +68,8 @@ package struct ExplainedStage: Encodable, Hashable, Sendable {
     /// The stage that must be found or published before this one has a name.
     package var waitsFor: String?
     package var inputs: [ExplainedInput]?
+    /// Sources that the build context lacks: the stage would fail.
+    package var missingSources: [String]?
 
     package init(
         number: Int, stage: String, text: String, place: String, work: Work, parent: Int?, sources: [Int]
@@ -149,9 +151,12 @@ package struct ExplainedRebuild: Encodable, Hashable, Sendable {
     package var changes: [ExplainedChange]
     /// Stages below it with changes of their own, the nearest first.
     package var below: [ExplainedRebuild]
+    /// Sources that the build context lacks for the stage, or for the steps of a `dockerfile` stage.
+    package var missingSources: [String]?
 
     private enum CodingKeys: String, CodingKey {
         case stage, text, place, outcome, comparison, digest, oldDigest, oldStage, oldCommit, changes, below
+        case missingSources
     }
 
     package init(stage: String, text: String, place: String, outcome: String, comparison: Comparison) {

@@ -94,6 +94,7 @@ package struct ExplanationText: Sendable {
     }
 
     private func fate(_ stage: ExplainedStage) -> String {
+        guard stage.missingSources == nil else { return padded("fails", 12) }
         let word =
             switch stage.fate {
             case .base: "base"

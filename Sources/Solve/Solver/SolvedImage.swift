@@ -40,16 +40,33 @@ package struct SolvedImage: Sendable {
         digest(number).map { state.namer.inputs(stages[number].rule, of: $0) }
     }
 
+    /// Of the publication that was chosen or made for the stage.
+    package func record(_ number: Int) -> InputRecord? {
+        state.states[number].published.flatMap { InputRecord(labels: $0.labels, of: $0.id.digest) }
+    }
+
     /// The first stage whose digest or tag is missing from this one's digest.
     package func waitsFor(_ number: Int) -> Int? {
         state.namer.waiting.first { $0.stage.number == number }?.for.number
     }
 
-    /// Whether the repo has stages with its digest, and its selection rule took none.
-    package func hasOnlyOtherVariants(_ number: Int) -> Bool {
-        guard stages[number].publicity == .published, let digest = digest(number) else { return false }
-        if case .reused = state.states[number].fate { return false }
-        return repos.candidates(of: digest).contains { if case .read = $0.state { true } else { false } }
+    /// The stages whose digest the repo has, and whose selection rule took none. Above such a stage no candidate is read.
+    package var otherVariants: Set<Int> {
+        var found: Set<Int> = []
+        for (number, stage) in stages.enumerated() where stage.publicity == .published {
+            guard let digest = digest(number) else { continue }
+            if case .reused = state.states[number].fate { continue }
+            let isAbove = stage.inputs.contains { found.contains($0.number) }
+            let hasOthers = repos.candidates(of: digest).contains { candidate in
+                switch candidate.state {
+                case .read: true
+                case .unread: isAbove
+                case .unusable: false
+                }
+            }
+            if hasOthers { found.insert(number) }
+        }
+        return found
     }
 
     package var fates: [StageFate] {

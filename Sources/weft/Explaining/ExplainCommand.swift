@@ -60,8 +60,10 @@ struct ExplainCommand: AsyncParsableCommand {
         @OptionGroup var flags: ExplainFlags
 
         func run() async throws {
-            let images = try await flags.explain(isPlan: false).map(\.withoutDigests)
-            try flags.print(images) { ExplanationText.standard.graph(images) }
+            try await flags.explain(isPlan: false) { explained in
+                let images = explained.map(\.withoutDigests)
+                try flags.print(images) { ExplanationText.standard.graph(images) }
+            }
         }
     }
 
@@ -79,8 +81,9 @@ struct ExplainCommand: AsyncParsableCommand {
         @OptionGroup var flags: ExplainFlags
 
         func run() async throws {
-            let images = try await flags.explain(isPlan: false)
-            try flags.print(images) { ExplanationText.standard.digests(images) }
+            try await flags.explain(isPlan: false) { images in
+                try flags.print(images) { ExplanationText.standard.digests(images) }
+            }
         }
     }
 
@@ -97,11 +100,13 @@ struct ExplainCommand: AsyncParsableCommand {
 
         func run() async throws {
             let opened = try OpenedProject.open(flags.project.options)
-            let images = try await flags.explain(isPlan: true, opened).map(\.withoutInputs)
-            let sets = opened.project.sets(of: images.map { $0.image == "~" ? "" : $0.image }).map { set in
-                set.compactMap { name in images.first { $0.image == (name.isEmpty ? "~" : name) } }
+            try await flags.explain(isPlan: true, opened) { explained in
+                let images = explained.map(\.withoutInputs)
+                let sets = opened.project.sets(of: images.map { $0.image == "~" ? "" : $0.image }).map { set in
+                    set.compactMap { name in images.first { $0.image == (name.isEmpty ? "~" : name) } }
+                }
+                try flags.print(sets) { ExplanationText.standard.plan(sets) }
             }
-            try flags.print(sets) { ExplanationText.standard.plan(sets) }
         }
     }
 
@@ -132,19 +137,21 @@ struct ExplainCommand: AsyncParsableCommand {
         func run() async throws {
             let opened = try OpenedProject.open(project.options)
             let name = try StageName(stage, in: opened.project)
-            let explanation = try await withParts(repo) { parts in
+            let mask = SecretMask(opened.project.images)
+            try await withParts(repo) { parts in
                 let images = try await BuildSession(opened: opened, parts: parts, flags: .preview)
                     .preview([name.image.name], expandsAll: true)
                 guard let image = images.first(where: { $0.image.name == name.image.name }) else {
                     throw UsageError("no image \(name.image.displayName)")
                 }
                 let memory = try BuildMemory(root: parts.store.root, project: opened.project.name)
-                return try name.explained(
+                let explanation = try name.explained(
                     image, memory: memory.read(name.image.name), repo: parts.repoName(opened.project),
-                    mask: SecretMask(opened.project.images))
+                    mask: mask)
+                let lines = ExplanationText.standard.rebuild(explanation)
+                Output.line(json ? try JSONText.of(explanation) : lines.joined(separator: "\n"))
+                try images.requireSources(mask)
             }
-            if json { return Output.line(try JSONText.of(explanation)) }
-            Output.line(ExplanationText.standard.rebuild(explanation).joined(separator: "\n"))
         }
     }
 }

@@ -19,16 +19,21 @@ struct ExplainFlags: ParsableArguments {
     @OptionGroup(title: "Project") var project: ProjectFlags
     @OptionGroup(title: "Output") var log: LogFlags
 
-    func explain(isPlan: Bool, _ opened: OpenedProject? = nil) async throws -> [ExplainedImage] {
+    /// Calls `show`, and then fails if a build would miss a source.
+    func explain(
+        isPlan: Bool, _ opened: OpenedProject? = nil, show: ([ExplainedImage]) throws -> Void
+    ) async throws {
         let opened = try opened ?? OpenedProject.open(project.options)
         let mask = SecretMask(opened.project.images)
-        return try await withParts(repo) { parts in
+        try await withParts(repo) { parts in
             let all = try await BuildSession(opened: opened, parts: parts, flags: .preview)
                 .preview(images, expandsAll: !isPlan)
             // A plan is of everything that is needed; the rest is asked of images by name.
             let shown = try Set(opened.project.select(images).chosen)
-            return all.filter { isPlan || shown.contains($0.image.name) }
-                .map { $0.explained(repo: parts.repoName(opened.project), others: all).masked(mask) }
+            try show(
+                all.filter { isPlan || shown.contains($0.image.name) }
+                    .map { $0.explained(repo: parts.repoName(opened.project), others: all).masked(mask) })
+            try all.requireSources(mask)
         }
     }
 
@@ -61,6 +66,7 @@ extension ExplainedImage {
             stages.map { stage in
                 var stage = stage
                 stage.text = mask.masked(stage.text)
+                stage.missingSources = stage.missingSources?.map(mask.masked)
                 stage.inputs = stage.inputs?.map { input in
                     ExplainedInput(label: input.label, words: input.words.map(mask.masked))
                 }

@@ -15,7 +15,7 @@ enum ExplainedOutcome {
     case configOnly
     case unneeded
 
-    /// Scripts match on these values: they keep their spelling.
+    /// Scripts match on these values: they keep their spelling. "This host" includes the nodes of its mesh.
     var json: String {
         switch self {
         case .waits(let what): "its name waits for \(what)"
@@ -27,7 +27,7 @@ enum ExplainedOutcome {
         case .base: "an image of a registry"
         case .cached: "reused: this host remembers its layer"
         case .notInRepo: "rebuilt: the repo has nothing under its digest"
-        case .otherVariant: "rebuilt: the stages with its digest in the repo were built from other inputs"
+        case .otherVariant: "rebuilt: the repo has its digest, but inputs outside werf's digest differ"
         case .notCached: "rebuilt: this host remembers no layer under its digest"
         case .configOnly: "made anew: it changes the configuration only, nothing runs"
         case .unneeded: "not needed: what would need it is at hand"
@@ -42,9 +42,9 @@ enum ExplainedOutcome {
         case .imageMissing: "built: cache miss, its digest is not in the repo"
         case .sameImage, .sameStage, .otherVariant: json
         case .base: "base image from a registry"
-        case .cached: "reused: cache hit, its layer is cached on this host"
+        case .cached: "reused: cache hit, its layer is cached on this host or on a mesh node"
         case .notInRepo: "rebuilt: cache miss, its digest is not in the repo"
-        case .notCached: "rebuilt: cache miss, no layer with its digest is cached on this host"
+        case .notCached: "rebuilt: cache miss, no layer with its digest is cached on this host or on a mesh node"
         case .configOnly: "config only: it changes the image config, nothing runs"
         case .unneeded: "not needed: the stages that depend on it are cached"
         }

@@ -1,5 +1,6 @@
 // From what was seen of an image to what is said of it.
 import BuildDriver
+import CommandSupport
 import Digests
 import Projects
 import Reports
@@ -31,6 +32,14 @@ extension PreviewedImage {
 
     var digest: StageDigest? { solved.stages.indices.last.flatMap(solved.digest) }
 
+    /// A sentence for each source that a build would not find.
+    var missingSourceErrors: [String] {
+        missingSources.sorted { $0.key < $1.key }.flatMap { number, sources in
+            let place = solved.stages[number].title.place
+            return sources.map { "\(place): \(titles[number]): \"\($0)\" not found in the build context" }
+        }
+    }
+
     var dockerfilePath: String {
         image.context.isEmpty ? image.dockerfile : image.context + "/" + image.dockerfile
     }
@@ -56,6 +65,7 @@ extension PreviewedImage {
         explained.digest = solved.digest(number)?.hex
         explained.inputs = solved.inputs(number)?.inputs.map { ExplainedInput(label: $0.label, words: $0.words) }
         explained.waitsFor = solved.waitsFor(number).map { titles[$0] }
+        explained.missingSources = missingSources[number]
         // The image's state says what becomes of it as a whole, and of its steps when nothing of them is built.
         guard !isWhole, sameAs == nil, solved.published == nil else { return explained }
         switch fates[number] {
@@ -84,5 +94,15 @@ extension PreviewedImage {
         case .config: .config
         case .collect: .image
         }
+    }
+}
+
+extension [PreviewedImage] {
+    /// Fails as a build of the images would.
+    func requireSources(_ mask: SecretMask) throws {
+        let errors = flatMap(\.missingSourceErrors)
+        guard !errors.isEmpty else { return }
+        let advice = "Check that the path is relative to the context, committed, and not excluded by an ignore file."
+        throw UsageError(mask.masked((errors + [advice]).joined(separator: "\n")))
     }
 }

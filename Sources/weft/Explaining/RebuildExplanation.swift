@@ -15,49 +15,82 @@ struct RebuildExplanation {
     /// Stages below that are shown as causes.
     private static let causesMax = 8
 
+    /// The label of a change that only the input record shows.
+    private static let recordLabel = "inputs outside werf's digest"
+
     /// Nil when the image has no stage of that name.
     func stage(_ title: String) -> ExplainedRebuild? {
         guard let number = image.titles.firstIndex(of: title) else { return nil }
         let stages = image.solved.stages
-        guard !stages[number].collectsSteps else {
-            return explained(
-                title, text: "", shown: image.dockerfilePath, stages[number].title.place, outcome(number, stages),
-                image.solved.inputs(number))
-        }
         var result = explained(number, stages)
-        result.below = causes(of: number, stages)
+        if !stages[number].collectsSteps {
+            result.below = causes(of: number, stages)
+        } else if hasOtherRecord(number) {
+            let steps = stages.indices.lazy.filter { stages[$0].publicity == .step }.map { explained($0, stages) }
+            result.below = steps.first { [.changed, .new].contains($0.comparison) }.map { [$0] } ?? []
+        }
         return result
     }
 
-    private func explained(_ number: Int, _ stages: [Stage]) -> ExplainedRebuild {
-        let title = stages[number].title
-        return explained(
-            image.titles[number], text: title.text, shown: title.text, title.place, outcome(number, stages),
-            image.solved.inputs(number))
+    /// The stage as the last build had it.
+    private func remembered(_ number: Int) -> ImageMemory.Stage? {
+        let stage = image.solved.stages[number]
+        return memory?.stage(
+            image.titles[number], text: stage.collectsSteps ? "" : stage.title.text,
+            present: Set(image.solved.stages.map(\.title.text)))
     }
 
-    private func explained(
-        _ title: String, text: String, shown: String, _ place: String, _ outcome: ExplainedOutcome,
-        _ inputs: DigestInputs?
-    ) -> ExplainedRebuild {
-        let present = Set(image.solved.stages.map(\.title.text))
-        let before = memory?.stage(title, text: text, present: present)
+    /// Whether a published stage has the digest of the last build, and other inputs. Where that build's stage had no
+    /// record, the repo tells.
+    private func hasOtherRecord(_ number: Int) -> Bool {
+        guard let inputs = image.solved.stages[number].selection.inputs, let before = remembered(number),
+            before.digest == image.solved.digest(number)?.hex
+        else { return false }
+        return before.record.map { $0 != inputs.description } ?? image.otherVariants.contains(number)
+    }
+
+    private func explained(_ number: Int, _ stages: [Stage]) -> ExplainedRebuild {
+        let (stage, title, outcome) = (stages[number], image.titles[number], outcome(number, stages))
+        let (inputs, before) = (image.solved.inputs(number), remembered(number))
         let old = before?.digestInputs
         var result = ExplainedRebuild(
-            stage: title, text: mask.masked(shown), place: place, outcome: outcome.json, comparison: .unnamed)
+            stage: title, text: mask.masked(stage.collectsSteps ? image.dockerfilePath : stage.title.text),
+            place: stage.title.place, outcome: outcome.json, comparison: .unnamed)
         result.outcomeText = outcome.text
         result.digest = inputs?.digest.hex
         result.oldDigest = old?.digest.hex
         result.oldStage = before.flatMap { $0.stage == title ? nil : $0.stage }
         result.oldCommit = memory.flatMap { $0.commit.isEmpty ? nil : $0.commit }
+        let missing = image.missingSources.filter { stage.collectsSteps || $0.key == number }.sorted { $0.key < $1.key }
+        result.missingSources = missing.isEmpty ? nil : missing.flatMap(\.value).map(mask.masked)
         guard let inputs else { return result }
-        guard let old else {
+        guard let before, let old else {
             result.comparison = memory?.hasInstructions == true ? .new : .unknown
             return result
         }
-        result.comparison = inputs.digest == old.digest ? .same : .changed
+        let isSame = inputs.digest == old.digest
         result.changes = inputs.bounded.changes(since: old).map(change)
+        let hidden = isSame ? changesOutsideDigest(number, since: before) : []
+        result.changes += hidden
+        result.comparison = isSame && hidden.isEmpty ? .same : .changed
         return result
+    }
+
+    /// A step has no record, and its key leaves out the image config: the record is that of its `dockerfile` stage.
+    private func changesOutsideDigest(_ number: Int, since before: ImageMemory.Stage) -> [ExplainedChange] {
+        let stage = image.solved.stages[number]
+        guard let owner = stage.publicity == .step ? image.whole : number, hasOtherRecord(owner) else { return [] }
+        var changes: [ExplainedChange] = []
+        if !stage.collectsSteps, before.text != stage.title.text {
+            changes.append(change(.changed(label: "instruction", old: [before.text], new: [stage.title.text])))
+        }
+        if let inputs = stage.selection.inputs {
+            changes.append(
+                ExplainedChange(
+                    kind: .changed, label: Self.recordLabel, old: before.record.map { [$0] } ?? [],
+                    new: [inputs.description]))
+        }
+        return changes
     }
 
     private func change(_ change: InputChange) -> ExplainedChange {
@@ -83,7 +116,10 @@ struct RebuildExplanation {
             guard seen.insert(below).inserted, stages[below].publicity != .base else { continue }
             let result = explained(below, stages)
             guard result.comparison != .same else { continue }
-            let isOwn = result.changes.contains { !stages[below].referenceLabels.contains($0.label) }
+            var inherited = stages[below].referenceLabels
+            // A record includes those of the stages below it.
+            if stages[below].inputNumbers.contains(where: hasOtherRecord) { inherited.insert(Self.recordLabel) }
+            let isOwn = result.changes.contains { !inherited.contains($0.label) }
             if isOwn || result.comparison == .new { causes.append(result) }
             open += stages[below].inputNumbers
         }
@@ -99,7 +135,7 @@ struct RebuildExplanation {
             }
             if let other = image.sameAs { return .sameImage(other) }
         }
-        if image.solved.hasOnlyOtherVariants(number) { return .otherVariant }
+        if image.otherVariants.contains(number) { return .otherVariant }
         if number == image.whole { return .imageMissing }
         switch image.fates[number] {
         case .base: return .base
