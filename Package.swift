@@ -371,8 +371,8 @@ let benchmarks: [Target] =
         .executableTarget(
             name: "MeshLoad",
             dependencies: [
-                "BlobExchange", "BlobStore", "Digests", "Images", "Linux", "LoadMeasuring", "NodeState", "PKI",
-                "PeerConnections", "RPC", "Registry", "Settings", "TLS", .arguments, .logging, .system,
+                "BlobExchange", "BlobStore", "Digests", "Images", "Linux", "LoadMeasuring", "MeshProtocol", "NodeState",
+                "PKI", "PeerConnections", "RPC", "Registry", "Settings", "TLS", .arguments, .logging, .system,
             ],
             path: "benchmarks/MeshLoad", swiftSettings: .house),
         .target(name: "GrowthTables", path: "benchmarks/GrowthTables", swiftSettings: .house),

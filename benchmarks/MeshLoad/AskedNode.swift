@@ -1,5 +1,6 @@
 // The first node that a client's config names, and the certificate with which it is asked.
 import Logging
+import MeshProtocol
 import NodeState
 import PKI
 import PeerConnections

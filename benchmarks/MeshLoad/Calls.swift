@@ -1,6 +1,8 @@
 // The cheapest call of a node over one open link, again and again.
 import ArgumentParser
 import LoadMeasuring
+import MeshProtocol
+import PeerConnections
 
 struct Calls: AsyncParsableCommand {
     static let configuration = CommandConfiguration(abstract: "Ask a node for its card.")

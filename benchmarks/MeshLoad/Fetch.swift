@@ -6,6 +6,7 @@ import Digests
 import Images
 import Linux
 import NodeState
+import PeerConnections
 import Registry
 import SystemPackage
 import TLS
