@@ -56,7 +56,8 @@ import Testing
         }
         #expect(
             told.lines == [
-                "n1.example", "0", "[3, 2, 1]", "0", "0", "0", "0", #"[Mesh.ClaimAnswer.held(by: "left", build: "b")]"#,
+                "n1.example", "0", "[3, 2, 1]", "0", "0", "0", "0",
+                #"[MeshProtocol.ClaimAnswer.held(by: "left", build: "b")]"#,
                 "keyless", #"repos(["left"])"#, "made",
             ])
         #expect(told.pair.rightServices.values.gossipers == ["left"])
