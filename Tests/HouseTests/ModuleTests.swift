@@ -55,9 +55,12 @@ import Testing
     }
 
     @Test func `lie in eight groups beside the executable`() throws {
-        let entries = try FileManager.default.contentsOfDirectory(atPath: SourceTree.root.appending(path: "Sources").path)
+        let entries = try FileManager.default.contentsOfDirectory(
+            atPath: SourceTree.root.appending(path: "Sources").path)
         #expect(
-            entries.sorted() == ["Base", "Content", "Execute", "Frontend", "Mesh", "Network", "Publish", "Solve", "weft"])
+            entries.sorted() == [
+                "Base", "Content", "Execute", "Frontend", "Mesh", "Network", "Publish", "Solve", "weft",
+            ])
     }
 
     @Test func `leave only flags and printing to the executable`() {

@@ -19,7 +19,9 @@ import Testing
 
     private func read(_ arguments: [String]) async throws -> (caches: [String], warnings: [String]) {
         let said = Said()
-        let others = try OtherRepos(try RepoFlags.parse(arguments).options, NodeParts.registry(dockerConfig: "/nowhere")) {
+        let others = try OtherRepos(
+            try RepoFlags.parse(arguments).options, NodeParts.registry(dockerConfig: "/nowhere")
+        ) {
             event in
             if case .warning(let text) = event { said.warnings.withLock { $0.append(text) } }
         }

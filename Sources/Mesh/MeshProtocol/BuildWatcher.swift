@@ -49,7 +49,8 @@ package distributed actor BuildWatcher {
 extension BuildWatcher {
     static let targets = [
         CallTarget(
-            "build.heard/1", of: BuildWatcher.self, symbol: "$s12MeshProtocol12BuildWatcherC5heardyyAA11StageEventsVYaKFTE",
+            "build.heard/1", of: BuildWatcher.self,
+            symbol: "$s12MeshProtocol12BuildWatcherC5heardyyAA11StageEventsVYaKFTE",
             callers: [.node], timeout: .seconds(60))
     ]
 }

@@ -151,6 +151,7 @@ extension NodeDesk {
     private static func target(
         _ name: String, _ symbol: String, _ callers: Set<PeerIdentity.Role>, _ timeout: Duration
     ) -> CallTarget {
-        CallTarget(name, of: NodeDesk.self, symbol: "$s12MeshProtocol8NodeDesk" + symbol, callers: callers, timeout: timeout)
+        CallTarget(
+            name, of: NodeDesk.self, symbol: "$s12MeshProtocol8NodeDesk" + symbol, callers: callers, timeout: timeout)
     }
 }

@@ -17,7 +17,9 @@ package enum NodeUsers {
     }
 
     /// Whether steps of some class have users of their own here; `warn` hears when they only could.
-    package static func areOwn(_ settings: NodeSettings, tryingIn folder: String, _ warn: (String) -> Void) throws -> Bool {
+    package static func areOwn(_ settings: NodeSettings, tryingIn folder: String, _ warn: (String) -> Void) throws
+        -> Bool
+    {
         let classes = settings.classes.filter { $0.users != .host }
         guard !classes.isEmpty else { return false }
         do {

@@ -25,7 +25,8 @@ extension LedgerService {
                     dismiss: { try await ledger.dismiss($0) }, join: { try await ledger.join($0) },
                     restore: { try await ledger.restore($0, of: $1) }, keys: { try await ledger.keys() }),
                 refusals: refusals,
-                proposed: { end in ledger.state.withLock { $0.proposals[end, default: 0] += 1 } }, now: Clock.milliseconds))
+                proposed: { end in ledger.state.withLock { $0.proposals[end, default: 0] += 1 } },
+                now: Clock.milliseconds))
     }
 
     /// Those that say that they have a vote; while there is none, those that begin the ledger.

@@ -16,7 +16,11 @@ package struct RepoOptions: Sendable {
     package var kubeContext: String?
     package var mesh: String?
 
-    package init(repo: String, secondaryRepo: [String], cacheRepo: [String], insecureRegistry: Bool, skipTlsVerifyRegistry: Bool, containerRegistryMirror: [String], dockerConfig: String?, homeDir: String?, backendStoragePath: String, synchronization: String?, kubeConfig: String?, kubeConfigBase64: String?, kubeContext: String?, mesh: String?) {
+    package init(
+        repo: String, secondaryRepo: [String], cacheRepo: [String], insecureRegistry: Bool, skipTlsVerifyRegistry: Bool,
+        containerRegistryMirror: [String], dockerConfig: String?, homeDir: String?, backendStoragePath: String,
+        synchronization: String?, kubeConfig: String?, kubeConfigBase64: String?, kubeContext: String?, mesh: String?
+    ) {
         self.repo = repo
         self.secondaryRepo = secondaryRepo
         self.cacheRepo = cacheRepo
