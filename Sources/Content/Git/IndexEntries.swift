@@ -32,13 +32,20 @@ struct IndexEntries {
 
     /// The entries whose files may have changed although git would call them clean.
     func unreliable(in workTree: FilePath) -> [Entry] {
-        let prefix = Array(workTree.string.utf8) + [UInt8(ascii: "/")]
+        guard !candidates.isEmpty else { return [] }
+        // After `cp -a` or an unpacked archive every file is a candidate: the way to the work tree is walked once.
+        guard let top = try? FileDescriptor.open(workTree, .readOnly, options: [.directory, .closeOnExec]) else {
+            return candidates
+        }
+        defer { try? top.close() }
+        var name: [CChar] = []
         return candidates.filter { entry in
             if entry.isAssumedUnchanged { return true }
+            name.removeAll(keepingCapacity: true)
+            name += entry.path.lazy.map { CChar(bitPattern: $0) }
+            name.append(0)
             var status = stat()
-            guard unsafe lstat((prefix + entry.path + [0]).map { CChar(bitPattern: $0) }, &status) == 0 else {
-                return false
-            }
+            guard unsafe fstatat(top.rawValue, name, &status, AT_SYMLINK_NOFOLLOW) == 0 else { return false }
             let changed = Self.packed(status.st_ctim)
             // Git sees another second by itself. A ctime as new as the index may be shared by a later edit.
             return changed >> 32 == entry.changed >> 32 && (changed != entry.changed || changed >= written)
@@ -66,21 +73,25 @@ struct IndexEntries {
             let flags = number(offset - 2, 2)
             var extendedFlags: UInt64 = 0
             if flags & 0x4000 != 0 { (extendedFlags, offset) = (number(offset, 2), offset + 2) }
-            guard let dropped = isCompressed ? Self.varint(bytes, &offset) : path.count, dropped <= path.count,
+            guard let dropped = isCompressed ? Self.varint(bytes, &offset) : 0, dropped <= path.count,
                 let end = bytes[offset...].firstIndex(of: 0)
             else { return false }
-            path.removeLast(dropped)
-            path += bytes[offset..<end]
+            let stored = bytes[offset..<end]
+            // Only in version 4 does an entry need the path of the one before it.
+            if isCompressed { path.replaceSubrange((path.count - dropped)..., with: stored) }
             offset = isCompressed ? end + 1 : start + (end - start + 8) & ~7
             let mode = UInt32(number(start + 24, 4))
             let isAssumedUnchanged = flags & 0x8000 != 0
             // Conflicts, sparse and intended entries, and submodules are not decided by stat data.
             guard isAssumedUnchanged || number(start, 4) != number(start + 8, 4), flags & 0x3000 == 0,
-                extendedFlags == 0, !path.isEmpty, mode & S_IFMT == S_IFREG || mode & S_IFMT == S_IFLNK,
+                extendedFlags == 0, !(path.isEmpty && stored.isEmpty),
+                mode & S_IFMT == S_IFREG || mode & S_IFMT == S_IFLNK,
                 let id = ObjectID(bytes: bytes[start + 40..<start + 40 + idBytes])
             else { continue }
             candidates.append(
-                Entry(path: path, mode: mode, id: id, changed: number(start, 8), isAssumedUnchanged: isAssumedUnchanged)
+                Entry(
+                    path: isCompressed ? path : PathBytes(stored), mode: mode, id: id, changed: number(start, 8),
+                    isAssumedUnchanged: isAssumedUnchanged)
             )
         }
         while offset + 8 + idBytes <= bytes.count {

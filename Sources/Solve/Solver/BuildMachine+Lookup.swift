@@ -44,7 +44,10 @@ struct RepoKnowledge: Sendable {
         return candidates
     }
 
-    func repo(of id: StageID) -> Int { listings.firstIndex { $0.contains(id) && !$0.isRejected(id) } ?? 0 }
+    func repo(of id: StageID) -> Int {
+        guard listings.count > 1 else { return 0 }
+        return listings.firstIndex { $0.contains(id) && !$0.isRejected(id) } ?? 0
+    }
 
     /// Whether a candidate that was read has a record of its own.
     func hasRecords(of digest: StageDigest) -> Bool {

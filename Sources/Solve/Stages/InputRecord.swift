@@ -35,10 +35,11 @@ package struct InputRecord: Hashable, Sendable {
         guard let text = labels[Self.label] else { return nil }
         var (isKnown, isOwn) = (false, false)
         var (inputs, base, supersedes): (BlobDigest?, BlobDigest?, Int64?)
-        for field in text.utf8.split(separator: UInt8(ascii: " ")) {
+        // One is parsed for each reused stage, and a string's own indices are several times slower than an array's.
+        for field in Array(text.utf8).split(separator: UInt8(ascii: " ")) {
             guard let equals = field.firstIndex(of: UInt8(ascii: "=")) else { return nil }
-            let value = Substring(field[field.index(after: equals)...])
-            switch Substring(field[..<equals]) {
+            let value = String(decoding: field[(equals + 1)...], as: UTF8.self)
+            switch String(decoding: field[..<equals], as: UTF8.self) {
             case "version": isKnown = value == Self.version
             case "stage": isOwn = StageDigest(value) == digest
             case "inputs": inputs = BlobDigest(value)

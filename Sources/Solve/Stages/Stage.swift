@@ -38,7 +38,11 @@ package struct StageTitle: Hashable, Sendable, CustomStringConvertible {
     }
 
     /// The name without its number, as reports have it: `RUN`, `dockerfile`.
-    package var keyword: String { String(name.reversed().drop { ("0"..."9").contains($0) }.reversed()) }
+    package var keyword: String {
+        var bytes = name.utf8[...]
+        while let last = bytes.last, (UInt8(ascii: "0")...UInt8(ascii: "9")).contains(last) { bytes.removeLast() }
+        return String(decoding: bytes, as: UTF8.self)
+    }
 
     /// `IMAGE/STAGE`, the tag in front of a log line.
     package var description: String { (image.isEmpty ? "~" : image) + "/" + name }
