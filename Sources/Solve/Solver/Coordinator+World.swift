@@ -1,0 +1,50 @@
+// What a coordinator is given: a frontend, a repo, nodes and a clock.
+package import Reports
+package import Scheduling
+
+extension Coordinator {
+    /// What a coordinator needs of the world.
+    package struct World: Sendable {
+        package let frontend: any Frontend
+        package let repo: any StageRepo
+        package let nodes: Nodes
+        package let report: @Sendable (BuildEvent) -> Void
+        package let now: @Sendable () -> Scheduler.Moment
+        /// Uses the images once all are in the repo. Called again if it fails on a broken stage and the build starts over.
+        package let deliver: @Sendable ([ImageRecord]) async throws -> Void
+
+        package init(
+            frontend: any Frontend, repo: any StageRepo, nodes: Nodes,
+            report: @escaping @Sendable (BuildEvent) -> Void, now: @escaping @Sendable () -> Scheduler.Moment,
+            deliver: @escaping @Sendable ([ImageRecord]) async throws -> Void = { _ in }
+        ) {
+            self.frontend = frontend
+            self.repo = repo
+            self.nodes = nodes
+            self.report = report
+            self.now = now
+            self.deliver = deliver
+        }
+    }
+
+    /// The nodes that work for the build.
+    package struct Nodes: Sendable {
+        /// Those that are there when it begins; the coordinator's own process is one of them, if only to publish.
+        package let first: [NodeArrival]
+        package let changes: AsyncStream<NodeChange>?
+        package let sleep: @Sendable (Duration) async throws -> Void
+
+        /// - Parameter changes: nil where no other node can come or go.
+        package init(
+            _ first: [NodeArrival], changes: AsyncStream<NodeChange>? = nil,
+            sleep: @escaping @Sendable (Duration) async throws -> Void = { _ in }
+        ) {
+            self.first = first
+            self.changes = changes
+            self.sleep = sleep
+        }
+
+        /// Somebody else builds, too.
+        package var hasOthers: Bool { first.contains { $0.id != BuildMachine.ownNode && $0.capacity.run > 0 } }
+    }
+}
