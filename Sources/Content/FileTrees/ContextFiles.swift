@@ -48,7 +48,8 @@ package struct ContextFiles: Sendable {
     /// Adds a file, and the folders that lead to it; what stands in the way is replaced.
     package mutating func add(_ path: PathBytes, _ content: Content) {
         var place = 0
-        let elements = GoPath.clean([GoPath.slash] + path).split(separator: GoPath.slash).map { PathBytes($0) }
+        let cleaned = GoPath.isClean(path) ? path : GoPath.clean([GoPath.slash] + path)
+        let elements = cleaned.split(separator: GoPath.slash).map { PathBytes($0) }
         for (index, element) in elements.enumerated() {
             if let next = children(of: place)?[element] {
                 place = next

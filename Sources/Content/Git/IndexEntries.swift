@@ -10,10 +10,13 @@ struct IndexEntries {
     struct Entry {
         let path: PathBytes
         let mode: UInt32
-        let id: ObjectID
+        /// Few entries are ever asked for their id.
+        fileprivate let idBytes: ArraySlice<UInt8>
         /// Seconds in the upper half, nanoseconds in the lower.
         let changed: UInt64
         let isAssumedUnchanged: Bool
+
+        var id: ObjectID? { ObjectID(bytes: idBytes) }
     }
 
     /// Those whose ctime and mtime lie in different seconds, and those that git never checks. A fresh checkout has none.
@@ -85,12 +88,12 @@ struct IndexEntries {
             // Conflicts, sparse and intended entries, and submodules are not decided by stat data.
             guard isAssumedUnchanged || number(start, 4) != number(start + 8, 4), flags & 0x3000 == 0,
                 extendedFlags == 0, !(path.isEmpty && stored.isEmpty),
-                mode & S_IFMT == S_IFREG || mode & S_IFMT == S_IFLNK,
-                let id = ObjectID(bytes: bytes[start + 40..<start + 40 + idBytes])
+                mode & S_IFMT == S_IFREG || mode & S_IFMT == S_IFLNK
             else { continue }
             candidates.append(
                 Entry(
-                    path: isCompressed ? path : PathBytes(stored), mode: mode, id: id, changed: number(start, 8),
+                    path: isCompressed ? path : PathBytes(stored), mode: mode,
+                    idBytes: bytes[start + 40..<start + 40 + idBytes], changed: number(start, 8),
                     isAssumedUnchanged: isAssumedUnchanged)
             )
         }

@@ -34,7 +34,8 @@ final class PrivateIndex {
         if unreliable.isEmpty { return }
         // An entry that is set this way has no stat data and no flags.
         let lines = unreliable.flatMap { entry -> [UInt8] in
-            Array("\(String(entry.mode, radix: 8)) \(entry.id.hex)\t".utf8) + entry.path + [0]
+            guard let id = entry.id else { return [] }
+            return Array("\(String(entry.mode, radix: 8)) \(id.hex)\t".utf8) + entry.path + [0]
         }
         _ = try run(["update-index", "-z", "--index-info"], input: lines)
     }
