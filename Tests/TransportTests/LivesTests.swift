@@ -11,11 +11,14 @@ import Testing
 
 @testable import Transport
 
-/// Says when it was asked and when its task was cancelled; answers only then.
+/// Says when it was asked and when its task was cancelled; answers only then, or when it is released.
 private final class Waiting: HTTPService {
     let asked = Signal()
     let cancelled = Signal()
     let released = Signal()
+    private let answersWhenCancelled: Bool
+
+    init(answersWhenCancelled: Bool = true) { self.answersWhenCancelled = answersWhenCancelled }
 
     func answer(_ request: ServedRequest) async -> ServedResponse {
         await withTaskCancellationHandler {
@@ -23,7 +26,7 @@ private final class Waiting: HTTPService {
             await released.wait()
         } onCancel: {
             cancelled.fire()
-            released.fire()
+            if answersWhenCancelled { released.fire() }
         }
         return ServedResponse(HTTPResponse(status: .ok), body: .bytes(Array("late".utf8)))
     }
@@ -58,12 +61,14 @@ private let someone = PeerIdentity(name: "someone", role: .node, classes: [])
     }
 
     @Test func `a deadline ends the exchange on both sides`() async throws {
-        let service = Waiting()
+        // Both timers are due at once: an answer sent at the server's deadline could arrive before the client's fires.
+        let service = Waiting(answersWhenCancelled: false)
         try await withPeersListener(service) { listener in
             let peer = try await connect(to: listener)
             let failure = await failure { _ = try await peer.exchange(get("/"), deadline: .milliseconds(30)) }
             #expect(failure == .deadlineExceeded || failure == .reset(.internalError))
             await service.cancelled.wait()
+            service.released.fire()
         }
     }
 
