@@ -11,6 +11,11 @@ from world import SHELL, busybox, image, werf
 KINDS = {'plain': False, 'staged': True}
 
 
+def shell(kind):
+    """Each kind has its own. Two images that run one step at once each cache a layer for it, and only the last stays."""
+    return SHELL.replace('--chmod=755', '--chmod=555') if KINDS[kind] else SHELL
+
+
 def says(word):
     """A RUN that prints `word` when it runs, and writes other bytes each time."""
     return f'RUN echo ran-{word}; cat /proc/sys/kernel/random/uuid > /{word}\n'
@@ -52,7 +57,7 @@ def only_on(mesh, node):
 def dependent_project(world):
     documents, files = [], {'busybox': busybox(), 'Dockerfile.child': 'ARG BASE\nFROM $BASE\n' + says('child')}
     for kind, staged in KINDS.items():
-        files[f'Dockerfile.{kind}'] = SHELL + says(f'base-{kind}')
+        files[f'Dockerfile.{kind}'] = shell(kind) + says(f'base-{kind}')
         imports = [{'image': kind, 'imports': [{'type': 'ImageName', 'targetBuildArg': 'BASE'}]}]
         documents += [image(kind, f'Dockerfile.{kind}', staged=staged),
                       image(f'on-{kind}', 'Dockerfile.child', staged=staged, dependencies=imports)]
@@ -87,7 +92,7 @@ def test_a_base_counts_by_its_layers(world):
 
 def copying(kind):
     """The copied file is the first line of `source`, with the time and mode of the second and third."""
-    return (SHELL.replace('scratch', 'scratch AS shell') + 'FROM shell AS builder\nCOPY source /source\n'
+    return (shell(kind).replace('scratch', 'scratch AS shell') + 'FROM shell AS builder\nCOPY source /source\n'
             f'RUN echo ran-builder-{kind}; mkdir /out; sed -n 1p /source > /out/app; chmod $(sed -n 3p /source) /out/app; '
             'touch -d @$(sed -n 2p /source) /out/app\n'
             f'FROM shell\nCOPY --from=builder /out /{kind}\n' + says(f'top-{kind}') + says(f'last-{kind}'))
@@ -122,7 +127,7 @@ def test_steps_after_a_copy_of_unchanged_files_are_cache_hits_on_another_node(wo
 
 
 def check_cache_versions(world, flags):
-    project = project_of(world, lambda kind: SHELL + says(f'top-{kind}'))
+    project = project_of(world, lambda kind: shell(kind) + says(f'top-{kind}'))
     assert ran(world.build(project, *flags(0))) == both('top')
     for number, (version, expected) in enumerate([('1', both('top')), ('2', both('top')), ('1', [])], 1):
         project.write({'werf.yaml': config(cacheVersion=version)})
@@ -142,7 +147,7 @@ def test_a_new_cache_version_runs_the_steps_again_on_nodes(world):
 
 def check_no_cache(world, flags):
     """Each build has a repo of its own, so that only the step caches can give it a layer."""
-    project = project_of(world, lambda kind: SHELL + says(f'top-{kind}'))
+    project = project_of(world, lambda kind: shell(kind) + says(f'top-{kind}'))
     seen = []
     for number, (more, expected) in enumerate([([], both('top')), (['--no-cache'], both('top')), ([], [])]):
         project.write({'werf.yaml': config().replace('project: shop', f'project: shop-{number}')})
