@@ -159,7 +159,7 @@ class Relay:
 
     def __init__(self, registry, fault=lambda method, path: None, address='127.0.0.1'):
         relay = self
-        self.fault = fault
+        self.registry, self.fault = registry, fault
         self.failed = []  # path and body of each request that failed so
 
         class Handler(BaseHTTPRequestHandler):
@@ -167,13 +167,8 @@ class Relay:
 
             def forward(self):
                 body = self.rfile.read(int(self.headers['Content-Length'] or 0))
-                status, is_done = relay.fault(self.command, self.path) or (None, True)
                 headers = {name: ', '.join(self.headers.get_all(name)) for name in self.headers}
-                answer = registry.request(self.command, self.path, body or None, **headers) if is_done else None
-                if status:
-                    relay.failed.append((self.path, body))
-                    answer = status, {}, b''
-                self.give(*answer)
+                self.give(*relay.answer(self.command, self.path, headers, body))
 
             do_GET = do_HEAD = do_POST = do_PUT = do_PATCH = do_DELETE = forward
 
@@ -185,7 +180,8 @@ class Relay:
                 if status != 204:
                     self.send_header('Content-Length', headers.get('Content-Length', len(body)))
                 self.end_headers()
-                self.wfile.write(body)
+                if self.command != 'HEAD':
+                    self.wfile.write(body)
 
             def log_message(self, *arguments):
                 pass
@@ -195,6 +191,15 @@ class Relay:
         self.server.daemon_threads = True
         self.host = f'{address}:{self.server.server_address[1]}'
         threading.Thread(target=self.server.serve_forever, daemon=True).start()
+
+    def answer(self, method, path, headers, body):
+        """Status, headers and body for a request."""
+        status, is_done = self.fault(method, path) or (None, True)
+        answer = self.registry.request(method, path, body or None, **headers) if is_done else None
+        if not status:
+            return answer
+        self.failed.append((path, body))
+        return status, {}, b''
 
     def stop(self):
         self.server.shutdown()
