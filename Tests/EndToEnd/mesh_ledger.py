@@ -32,7 +32,8 @@ def project(world, base, pause=0.2):
     files = {'Dockerfile': STEPS.format(pause=pause), 'word': 'first\n',
              'Dockerfile.late': 'ARG APP\nFROM $APP\nRUN sleep 0.1; cat one two three > all\n'}
     files['werf.yaml'] = werf(
-        image('app', args={'BASE': base}, staged=True), image('plain', args={'BASE': base}),
+        # With a cacheVersion the staged image shares no step with the unstaged one.
+        image('app', args={'BASE': base}, staged=True, cacheVersion='1'), image('plain', args={'BASE': base}),
         image('late', dockerfile='Dockerfile.late', dependencies=[
             {'image': 'app', 'imports': [{'type': 'ImageName', 'targetBuildArg': 'APP'}]}]))
     return world.project(files)
