@@ -233,28 +233,36 @@ import Testing
         #expect(try world.tree("merged").isEmpty)
     }
 
-    @Test func `work on kernels that know the classic call only`() throws {
+    @Test func `take paths that mount options cannot spell`() throws {
         let world = try World()
-        for name in ["a:b", "c,d", "plain"] { try world.write("\(name)/\(name)-file", "x") }
+        let names = ["a:b", "c,d", "e\\f", "g h", "i=\"j", String(repeating: "k", count: 240)]
+        for name in names { try world.write("\(name)/\(name)-file", "x") }
+        for name in ["up,per", "wo:rk", "mer\\ged"] { try world.folder(name) }
+        var overlay = Overlay(lower: names.map { world.path + "/" + $0 })
+        overlay.writable = Overlay.Writable(upper: world.path + "/up,per", work: world.path + "/wo:rk")
+        try overlay.mount(at: world.path + "/mer\\ged")
+        defer { try? Overlay.unmount(world.path + "/mer\\ged") }
+        #expect(try world.tree("mer\\ged") == names.map { $0 + "-file" })
+        try world.write("mer\\ged/new", "written")
+        #expect(try world.read("up,per/new") == "written")
+    }
+
+    @Test func `take the most layers that the kernel stacks, in order, however long their paths are`() throws {
+        let world = try World()
+        let names = (0..<Overlay.lowerMax).map { String(repeating: "x", count: 100) + "-\($0)" }
+        for (number, name) in names.enumerated() { try world.write("\(name)/\(number / 2)", "\(number)") }
         for name in ["upper", "work", "merged"] { try world.folder(name) }
-        let lower = ["a:b", "c,d", "plain"].map { world.path + "/" + $0 }
-        var overlay = Overlay(lower: lower)
+        var overlay = Overlay(lower: names.map { world.path + "/" + $0 })
         overlay.writable = Overlay.Writable(upper: world.path + "/upper", work: world.path + "/work")
-        try overlay.mountClassic(lower, at: world.path + "/merged")
+        try overlay.mount(at: world.path + "/merged")
         defer { try? Overlay.unmount(world.path + "/merged") }
-        #expect(try world.tree("merged") == ["a:b-file", "c,d-file", "plain-file"])
-        let long = [String](repeating: String(repeating: "x", count: 100), count: 50)
-        #expect(throws: SandboxError.self) { try overlay.mountClassic(long, at: world.path + "/merged") }
+        for file in 0..<names.count / 2 { #expect(try world.read("merged/\(file)") == "\(file * 2)") }
     }
 
     @Test func `of no layers, or too many, are refused`() throws {
         #expect(throws: SandboxError.self) { try Overlay(lower: []).mount(at: "/nowhere") }
         let many = [String](repeating: "/tmp", count: 501)
         #expect(throws: SandboxError.self) { try Overlay(lower: many).mount(at: "/nowhere") }
-    }
-
-    @Test func `escape what the classic mount call splits at`() {
-        #expect(Overlay.escaped("/a:b,c\\d") == "/a\\:b\\,c\\\\d")
     }
 
     @Test func `are entered before a second thread exists, or not at all`() {

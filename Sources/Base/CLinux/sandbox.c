@@ -12,6 +12,7 @@
 #include <sys/mount.h>
 #include <sys/stat.h>
 #include <sys/statfs.h>
+#include <sys/statvfs.h>
 #include <sys/syscall.h>
 #include <sys/xattr.h>
 #include <unistd.h>
@@ -42,6 +43,21 @@ static int sys_fsmount(int fs, unsigned flags, unsigned attributes) {
     return (int)syscall(SYS_fsmount, fs, flags, attributes);
 }
 
+int linux_probe_mount_setattr(void) {
+    // The flags are checked before the caller's privileges: EINVAL says that the call is there.
+    return sys_mount_setattr(-1, "", ~0U, NULL, 0) && errno != EINVAL ? -errno : 0;
+}
+
+// Adds a flag to one mount where there is no mount_setattr(2). A remount clears the flags that it does not repeat, except
+// those about access times.
+static int remount(const char *mount_point, unsigned long flag) {
+    struct statvfs status;
+    if (statvfs(mount_point, &status)) return -errno;
+    // These four have the same values as ST_RDONLY and so on.
+    unsigned long kept = status.f_flag & (MS_RDONLY | MS_NOSUID | MS_NODEV | MS_NOEXEC);
+    return result(mount(NULL, mount_point, NULL, MS_REMOUNT | MS_BIND | kept | flag, NULL));
+}
+
 int linux_bind(int source, const char *target, int read_only, int users) {
     int tree = sys_open_tree(source, "", OPEN_TREE_CLONE | OPEN_TREE_CLOEXEC | AT_EMPTY_PATH);
     if (tree < 0) return -errno;
@@ -51,9 +67,10 @@ int linux_bind(int source, const char *target, int read_only, int users) {
         attributes.attr_set |= MOUNT_ATTR_IDMAP;
         attributes.userns_fd = users;
     }
-    if (attributes.attr_set && sys_mount_setattr(tree, "", AT_EMPTY_PATH, &attributes, sizeof attributes))
-        code = -errno;
-    if (!code && sys_move_mount(tree, "", AT_FDCWD, target, MOVE_MOUNT_F_EMPTY_PATH)) code = -errno;
+    if (attributes.attr_set) code = result(sys_mount_setattr(tree, "", AT_EMPTY_PATH, &attributes, sizeof attributes));
+    int needs_remount = code && users < 0 && linux_probe_mount_setattr();
+    if (!code || needs_remount) code = result(sys_move_mount(tree, "", AT_FDCWD, target, MOVE_MOUNT_F_EMPTY_PATH));
+    if (!code && needs_remount && (code = remount(target, MS_RDONLY))) linux_detach(target);
     close(tree);
     return code;
 }
@@ -106,7 +123,8 @@ int linux_set_attribute(int file, const char *name, const void *value, size_t co
 
 int linux_disable_devices(const char *mount_point) {
     struct mount_attr attributes = {.attr_set = MOUNT_ATTR_NODEV};
-    return result(sys_mount_setattr(AT_FDCWD, mount_point, AT_SYMLINK_NOFOLLOW, &attributes, sizeof attributes));
+    int code = result(sys_mount_setattr(AT_FDCWD, mount_point, AT_SYMLINK_NOFOLLOW, &attributes, sizeof attributes));
+    return code && linux_probe_mount_setattr() ? remount(mount_point, MS_NODEV) : code;
 }
 
 int linux_may_raise_limits(void) {
@@ -115,36 +133,6 @@ int linux_may_raise_limits(void) {
     struct __user_cap_data_struct data[_LINUX_CAPABILITY_U32S_3];
     if (syscall(SYS_capget, &header, data)) return -errno;
     return (data[0].effective >> CAP_SYS_RESOURCE) & 1;
-}
-
-static int configure_layers(int fs, const char *const *lower, int count, const char *upper, const char *work) {
-    for (int i = 0; i < count; i++)
-        if (sys_fsconfig(fs, FSCONFIG_SET_STRING, "lowerdir+", lower[i], 0)) return -errno;
-    // A layer must stand alone: no redirects into, and no metadata-only copies of, what lies below.
-    if (sys_fsconfig(fs, FSCONFIG_SET_STRING, "redirect_dir", upper ? "off" : "nofollow", 0)) return -errno;
-    if (sys_fsconfig(fs, FSCONFIG_SET_STRING, "metacopy", "off", 0)) return -errno;
-    if (upper) {
-        if (sys_fsconfig(fs, FSCONFIG_SET_STRING, "upperdir", upper, 0)) return -errno;
-        if (sys_fsconfig(fs, FSCONFIG_SET_STRING, "workdir", work, 0)) return -errno;
-        if (sys_fsconfig(fs, FSCONFIG_SET_STRING, "index", "off", 0)) return -errno;
-        // Without it the unmount syncs the whole file system that holds `upper`.
-        if (sys_fsconfig(fs, FSCONFIG_SET_FLAG, "volatile", NULL, 0)) return -errno;
-    }
-    return result(sys_fsconfig(fs, FSCONFIG_CMD_CREATE, NULL, NULL, 0));
-}
-
-int linux_mount_layers(const char *const *lower, int count, const char *upper, const char *work, const char *target) {
-    int fs = sys_fsopen("overlay", FSOPEN_CLOEXEC);
-    if (fs < 0) return -errno;
-    int code = configure_layers(fs, lower, count, upper, work);
-    int mounted = code < 0 ? -1 : sys_fsmount(fs, FSMOUNT_CLOEXEC, 0);
-    if (code >= 0) code = result(mounted);
-    if (mounted >= 0) {
-        code = result(sys_move_mount(mounted, "", AT_FDCWD, target, MOVE_MOUNT_F_EMPTY_PATH));
-        close(mounted);
-    }
-    close(fs);
-    return code;
 }
 
 int linux_cgroup_tree(const char *const *controllers, int count) {

@@ -10,7 +10,7 @@ extension LayerFolder {
     /// Layers are flattened in blocks of this many, so that a chain that grows by one does not flatten anew each time.
     static let flattenedBlock = 200
 
-    /// Paths for `lowerdir+`, top first. Layers below one whose top is opaque are left out, since overlayfs does not
+    /// Lower directories, top first. Layers below one whose top is opaque are left out, since overlayfs does not
     /// look at that mark on a top itself. Of equal layers only the upper one counts: it says the same about every path
     /// that the lower one touches, and overlayfs refuses a directory that is named twice (ELOOP).
     package func overlayLowerPaths(

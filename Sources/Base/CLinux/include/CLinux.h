@@ -96,16 +96,23 @@ ssize_t linux_attribute(int file, const char *name, void *value, size_t count);
 /// fsetxattr(2).
 int linux_set_attribute(int file, const char *name, const void *value, size_t count);
 
-/// Makes device files below a mount point unusable (mount_setattr(2) with nodev).
+/// 0 where mount_setattr(2) is available; changes nothing.
+int linux_probe_mount_setattr(void);
+
+/// Makes device files below a mount point unusable (nodev).
 int linux_disable_devices(const char *mount_point);
 
 /// 1 when this process may raise its hard limits, else 0.
 int linux_may_raise_limits(void);
 
-/// Mounts an overlay through the new mount API. `lower` holds `count` paths, top first; `upper` and `work` may be NULL
+/// Mounts an overlay (overlay.c). `lower` holds `count` paths, top first; `upper` and `work` may be NULL
 /// together for a read-only mount. What is written is never synced: a crash of the host may lose it, and `work` can't
 /// be used again. No redirect_dir, no metacopy, no index.
 int linux_mount_layers(const char *const *lower, int count, const char *upper, const char *work, const char *target);
+
+/// The name of a feature that an upper directory needs and the file system of `directory` lacks, or NULL. `directory` is
+/// empty, and is left with files in it.
+const char *linux_missing_upper_feature(int directory);
 
 /// A detached mount of the cgroup v1 tree that holds all of `controllers` and no other; for reading and writing below
 /// the descriptor, which keeps it. Only for trees that exist: it would take the controllers from v2.

@@ -9,8 +9,6 @@ import Linux
 package struct Overlay: Sendable {
     /// Lower layers that the kernel takes in one overlay (OVL_MAX_STACK).
     package static let lowerMax = 500
-    /// Bytes of options that the classic mount(2) takes: one page, with room for the fixed options.
-    static let classicOptionBytesMax = 4096 - 64
 
     /// Top first; never empty.
     package var lower: [String]
@@ -59,8 +57,6 @@ package struct Overlay: Sendable {
         defer { withExtendedLifetime(layers) {} }
         let code = unsafe linux_mount_layers(
             layers.pointers, CInt(lower.count), writable?.upper, writable?.work, target)
-        // Kernels before 6.7 do not know `lowerdir+`.
-        if code == -EINVAL || code == -ENOSYS { return try mountClassic(lower, at: target) }
         try Kernel.checkShim(code, "mount an overlay at", target)
     }
 
@@ -70,30 +66,6 @@ package struct Overlay: Sendable {
             throw SystemError(call: "create the directory", path: path, code: errno)
         }
         return path
-    }
-
-    /// mount(2): options are one page of text in which `,` and `:` mean something.
-    func mountClassic(_ lower: [String], at target: String) throws {
-        var options = "lowerdir=" + lower.map(Self.escaped).joined(separator: ":")
-        if let writable {
-            options += ",upperdir=\(Self.escaped(writable.upper)),workdir=\(Self.escaped(writable.work))"
-            options += ",index=off,metacopy=off,redirect_dir=off,volatile"
-        }
-        guard options.utf8.count <= Self.classicOptionBytesMax else {
-            throw SandboxError.host(
-                "this kernel limits overlay mount options to one page: \(lower.count) layers are too many; kernel "
-                    + "6.7 or newer supports \(Self.lowerMax)")
-        }
-        try Kernel.checkShim(unsafe linux_mount("overlay", target, 0, options), "mount an overlay at", target)
-    }
-
-    static func escaped(_ path: String) -> String {
-        var text = ""
-        for character in path {
-            if character == "\\" || character == ":" || character == "," { text.append("\\") }
-            text.append(character)
-        }
-        return text
     }
 
     /// Makes device files in the mount at `target` dead.
