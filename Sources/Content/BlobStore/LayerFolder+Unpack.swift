@@ -32,6 +32,7 @@ extension LayerFolder {
         _ blob: BlobDigest, _ diffID: BlobDigest, _ limits: LayerLimits, _ checkpoint: @escaping Checkpoint
     ) throws -> FilePath? {
         if contains(diffID) { return nil }
+        if let problem = Kernel.openat2Problem { throw problem }
         let lock = try lock(diffID, checkpoint)
         defer { lock.removeFile() }
         if contains(diffID) { return nil }

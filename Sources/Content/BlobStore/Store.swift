@@ -5,6 +5,7 @@ package import SystemPackage
 /// the same time. Everything is written to the work area first and then renamed, so a process that is killed leaves
 /// nothing half done elsewhere. All calls block; callers put them on threads of their own.
 package final class Store: Sendable {
+    /// Absolute, without links.
     package let root: FilePath
     package let blobs: BlobFolder
     package let layers: LayerFolder
@@ -15,9 +16,11 @@ package final class Store: Sendable {
 
     /// `log` hears of damaged records, which count as absent.
     package init(root: FilePath, log: @escaping @Sendable (String) -> Void = { _ in }) throws {
+        try Self.makeRoot(root)
+        let root = try Self.realPath(root)
         self.root = root
-        for path in ["", "blobs", "blobs/sha256", "partial", "layers", "steps", "repos", "run", "trash"] {
-            try Disk.makeDirectory(path.isEmpty ? root : root.appending(path))
+        for path in ["blobs", "blobs/sha256", "partial", "layers", "steps", "repos", "run", "trash"] {
+            try Disk.makeDirectory(root.appending(path))
         }
         work = try WorkArea.make(in: root.appending("run"))
         pins = Pins(root: root, work: work)

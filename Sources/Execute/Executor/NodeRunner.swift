@@ -9,6 +9,7 @@ import Sandbox
 package import Solver
 package import Stages
 import SystemPackage
+import Tasks
 
 package struct NodeRunner: StageRunner {
     let store: Store
@@ -21,6 +22,7 @@ package struct NodeRunner: StageRunner {
     let threads: BlockingThreads
     let stateRoot: String
     private let mountPoints: MountPoints
+    private let hostCheck: OnceValue<Void>
 
     package init(
         store: Store, supply: LayerSupply, runtimes: RuntimeChoice, inputs: any StageInputs,
@@ -35,11 +37,12 @@ package struct NodeRunner: StageRunner {
         self.threads = threads
         self.stateRoot = stateRoot
         mountPoints = MountPoints()
+        hostCheck = OnceValue()
     }
 
     private init(_ other: NodeRunner, inputs: any StageInputs, policy: StepPolicy, scope: StepScope) {
         (store, supply, runtimes) = (other.store, other.supply, other.runtimes)
-        memory = other.memory
+        (memory, hostCheck) = (other.memory, other.hostCheck)
         (threads, stateRoot, mountPoints) = (other.threads, other.stateRoot, other.mountPoints)
         self.inputs = inputs
         self.policy = policy
@@ -69,6 +72,7 @@ package struct NodeRunner: StageRunner {
         _ order: StageOrder, _ keys: StepKeys, peers: (any PeerStepCaches)?,
         report: @escaping @Sendable (BuildEvent) -> Void
     ) async throws -> StageResult {
+        try hostCheck.value { try store.requireHostForSteps() }
         let start = ContinuousClock.now
         let made: Made
         do {

@@ -62,6 +62,7 @@ package struct NodeProcess {
                 "the config has only one of `tls` and `peers`: a mesh node needs both, a standalone registry neither")
         }
         (self.settings, self.peers, self.logger) = (settings, peers, logger)
+        try HostProbes.requireForSteps(store: settings.store)
         try FileManager.default.createDirectory(atPath: settings.store, withIntermediateDirectories: true)
         let trust = try NodeTrust(settings, tls, logger)
         self.trust = trust

@@ -1,7 +1,6 @@
 // Who the steps of a node's builds are: users of their own, or the host's where the config lets them be.
 import BuildDriver
 import CommandSupport
-import FoundationEssentials
 import Logging
 import Sandbox
 package import Settings
@@ -34,15 +33,6 @@ package enum NodeUsers {
             warn("stages run as the host's root, without user namespaces: \(error)")
             return false
         }
-    }
-
-    /// The deepest folder of `path` that exists: a store is made when the node starts.
-    package static func existing(_ path: String) -> String {
-        var folder = URL(fileURLWithPath: path)
-        while !FileManager.default.fileExists(atPath: folder.path), folder.path != "/" {
-            folder.deleteLastPathComponent()
-        }
-        return folder.path
     }
 }
 

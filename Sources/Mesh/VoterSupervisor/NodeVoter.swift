@@ -90,6 +90,7 @@ package struct NodeVoter: Sendable {
             certificate: FilePath(own.files.certificate), key: FilePath(own.files.key),
             authorities: FilePath(own.files.authority))
         (configuration.clientTLS, configuration.peerTLS) = (files, files)
+        configuration.executable = try EtcdProgram.find()
         configuration.quotaBytes = Int64(own.quota)
         return configuration
     }

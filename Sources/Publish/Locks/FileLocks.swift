@@ -1,10 +1,7 @@
 // Locks as files, which werf on the same host takes, too.
 package import Digests
-import Glibc
 import Linux
 package import SystemPackage
-
-// Safety: paths are passed to system calls for the length of the call only.
 
 /// werf's own lock files (Locks.md): `HOME/service/locks/MURMUR(project.digest)`, flock(2). werf on the same host
 /// waits for us, and we for it.
@@ -19,17 +16,9 @@ package struct FileLocks: PublishLock {
     /// `home` is werf's home directory, usually ~/.werf.
     package init(home: FilePath) throws {
         directory = home.appending("service").appending("locks")
-        var path = home
-        try Self.make(path)
-        for name in ["service", "locks"] {
-            path = path.appending(name)
-            try Self.make(path)
-        }
-    }
-
-    private static func make(_ path: FilePath) throws {
-        guard unsafe mkdir(path.string, 0o755) == 0 || errno == EEXIST else {
-            throw LockError("create the lock directory \(path): \(Errno(rawValue: errno))")
+        do { try Kernel.ensureDirectoryAndParents(directory, mode: 0o755) } catch {
+            throw LockError(
+                "create the lock directory \(directory): \(error.reason); choose a writable one with --home-dir")
         }
     }
 

@@ -1,4 +1,5 @@
 // A project as a command finds it: the repository, the files that count, and the checked configuration.
+import BlobStore
 import CommandSupport
 import Digests
 package import DockerfileFrontend
@@ -45,6 +46,8 @@ package struct OpenedProject {
             from: directory, workTree: flags.gitWorkTree.map { FilePath($0) })
         // The loose mode reads configuration from the disk; contexts come from the commit all the same, as in werf.
         let isChecked = !flags.dev && !flags.looseGiterminism
+        // Before git looks for changes: the store may be in the project. Opening the store reports a failure.
+        if let store { try? Store.makeRoot(FilePath(store.backendStoragePath)) }
         let changes = SeenChanges(repository)
         if isChecked { try changes.ask() }
         let commit =

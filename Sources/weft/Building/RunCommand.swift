@@ -57,6 +57,7 @@ struct RunCommand: AsyncParsableCommand {
         let built: BaseImage
         let records: [ImageRecord]
         do {
+            try parts.store.requireHostForSteps()
             let result = try await BuildSession(opened: opened, parts: parts, flags: build.options)
                 .build([image], copyingTo: finals.finalRepo) { try await brought($0, by: $1, parts.report) }
             (built, records) = (try result.value(), result.records)

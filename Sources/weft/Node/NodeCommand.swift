@@ -5,6 +5,7 @@ import Logging
 import MeshAccess
 import NodeDaemon
 import PKI
+import Sandbox
 import Settings
 import SystemPackage
 
@@ -35,7 +36,8 @@ struct NodeCommand: AsyncParsableCommand {
         let logger = Logger(label: "weft") { NodeLog(label: $0, log) }
         if check {
             try await Self.checkCertificates(settings)
-            let own = try NodeUsers.areOwn(settings, tryingIn: NodeUsers.existing(settings.store)) {
+            try NodeRequirements.check(settings)
+            let own = try NodeUsers.areOwn(settings, tryingIn: HostProbes.nearestExisting(settings.store)) {
                 logger.warning("\($0)")
             }
             Output.line(

@@ -1,7 +1,7 @@
 // System calls relative to an open directory: creating, renaming, removing, and setting metadata.
 import CLinux
 import Glibc
-import SystemPackage
+package import SystemPackage
 
 // Safety: names and times are passed to system calls for the length of the call only.
 
@@ -37,6 +37,18 @@ extension Kernel {
     /// Makes a directory of the host that may exist already; its parent must exist.
     package static func ensureDirectory(_ path: String, mode: UInt32 = 0o700) throws(SystemError) {
         try makeDirectoryIfAbsent(try FileName(path), at: workingDirectory, mode: mode)
+    }
+
+    /// As `mkdir -p`: missing parents get mode 0755. False when something has the name already.
+    @discardableResult
+    package static func ensureDirectoryAndParents(_ path: FilePath, mode: UInt32) throws(SystemError) -> Bool {
+        let name = try FileName(path.string)
+        do { return try makeDirectoryIfAbsent(name, at: workingDirectory, mode: mode) } catch {
+            let parent = path.removingLastComponent()
+            guard error.code == ENOENT, !parent.isEmpty, parent != path else { throw error }
+            try ensureDirectoryAndParents(parent, mode: 0o755)
+            return try makeDirectoryIfAbsent(name, at: workingDirectory, mode: mode)
+        }
     }
 
     package static func makeSymbolicLink(_ name: FileName, at: Handle, to target: FileName) throws(SystemError) {

@@ -81,6 +81,11 @@ package enum Kernel {
             if raw >= 0 { return FileDescriptor(rawValue: raw) }
             if raw != -EAGAIN, raw != -EINTR { break }
         }
+        if openat2Problem != nil {
+            let opened = try openWithoutOpenat2(path, at: at, flags: flags, confinement)
+            defer { withExtendedLifetime(opened) {} }
+            return FileDescriptor(rawValue: try check(fcntl(opened.raw, F_DUPFD_CLOEXEC, 3), "open", name: path))
+        }
         throw SystemError(call: "open", name: path, code: -raw)
     }
 

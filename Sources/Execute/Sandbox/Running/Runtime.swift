@@ -76,7 +76,8 @@ package struct Runtime: Sendable {
     /// The runtime's command line up to its verb.
     func command(stateRoot: String, log: String? = nil) -> [String] {
         var command = [path, "--root", stateRoot + "/" + kind.rawValue]
-        if let log { command += ["--log", log, "--log-format", "json"] }
+        // crun takes what precedes the first colon as the type of the log.
+        if let log { command += ["--log", kind == .crun ? "file:" + log : log, "--log-format", "json"] }
         if kind == .crun { command.append("--cgroup-manager=cgroupfs") }
         return command
     }

@@ -40,6 +40,7 @@ package final class StepUsers: Sendable {
         let mounted = unsafe linux_bind(shown.raw, place, 0, namespace.raw)
         guard mounted >= 0 else {
             isMounted.withLock { $0 = false }
+            if let problem = HostProbes.mountSetattr() { throw problem }
             throw SandboxError.host(
                 "the file system of \(folder) does not support ID-mapped mounts: \(SystemError.text(-mounted)) "
                     + "(requires Linux 5.19 with ext4, XFS or Btrfs)")
