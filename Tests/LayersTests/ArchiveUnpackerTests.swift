@@ -128,6 +128,54 @@ import Testing
         #expect(try scratch.status("root/bin")?.kind == .symbolicLink)
     }
 
+    @Test(arguments: ["..", "../..", "/"])
+    func `links are resolved inside the destination`(_ target: String) throws {
+        let scratch = try Scratch()
+        try scratch.makeDirectory("root/etc")
+        let archive = TarBytes.of {
+            $0.add("l", type: "2", link: target)
+            $0.add("l/etc/f", data: [1])
+            $0.add("second", type: "1", link: "l/etc/f")
+        }
+        try unpack(scratch, archive, at: "/d")
+        #expect(try scratch.read("root/d/etc/f") == [1])
+        #expect(try scratch.read("root/d/second") == [1])
+        #expect(try scratch.listing("root/etc") == [])
+    }
+
+    @Test(arguments: ["0", "2", "5"] as [Character])
+    func `an entry with an empty name is skipped`(_ type: Character) throws {
+        let scratch = try Scratch()
+        let archive = TarBytes.of {
+            $0.add("", type: type, data: type == "0" ? [1, 2] : [], mode: 0o600, link: type == "2" ? "a" : "")
+            $0.add("a", data: [3])
+        }
+        try unpack(scratch, archive, at: "/d")
+        try scratch.extract(archive, into: "layer")
+        let file = try scratch.open("archive")
+        defer { try? file.close() }
+        #expect(try ArchiveUnpacker().isArchive(file))
+        for top in ["root/d", "layer"] {
+            #expect(try scratch.listing(top, times: false) == ["a f 644 0:0 "])
+            #expect(try scratch.status(top)?.permissions == 0o755)
+        }
+    }
+
+    @Test(arguments: [(true, true), (true, false), (false, true)])
+    func `capabilities stay on a file with two names`(_ onFile: Bool, _ onLink: Bool) throws {
+        let scratch = try Scratch()
+        let archive = TarBytes.of {
+            if onFile { $0.addPax([("SCHILY.xattr.security.capability", netRawCapability)]) }
+            $0.add("file", data: [1])
+            if onLink { $0.addPax([("SCHILY.xattr.security.capability", netRawCapability)]) }
+            $0.add("name", type: "1", link: "file")
+        }
+        try unpack(scratch, archive, at: "/")
+        try scratch.extract(archive, into: "layer")
+        #expect(try scratch.attribute("root/file", "security.capability") == netRawCapability)
+        #expect(try scratch.attribute("layer/file", "security.capability") == netRawCapability)
+    }
+
     @Test func `what is there is merged with, files are replaced and not written through`() throws {
         let scratch = try Scratch()
         try scratch.makeDirectory("root/d")

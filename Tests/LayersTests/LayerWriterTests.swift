@@ -27,6 +27,19 @@ import Testing
         return unsafe try LayerWriter(times: times).write(scratch["upper"]) { _ = try unsafe file.writeAll($0) }
     }
 
+    @Test func `every name of a file carries its capabilities`() throws {
+        let scratch = try Scratch()
+        try scratch.makeDirectory("upper")
+        try scratch.write("upper/first", "x")
+        try run("/bin/ln", scratch["upper/first"].string, scratch["upper/second"].string)
+        try scratch.setAttribute("upper/first", "security.capability", netRawCapability)
+        _ = try write(scratch)
+        let lines = try members(of: scratch["out.tar"])
+        let value = #"\x01\x00\x00\x02\x00 "# + String(repeating: #"\x00"#, count: 14)
+        #expect(lines.map { $0.split(separator: " ").prefix(2).joined(separator: " ") } == ["first 0", "second 1"])
+        #expect(lines.allSatisfy { $0.hasSuffix("[('SCHILY.xattr.security.capability', '\(value)')]") }, "\(lines)")
+    }
+
     @Test func `every kind of file is written as Python reads it`() throws {
         let scratch = try Scratch()
         try scratch.makeDirectory("upper/dir")

@@ -14,6 +14,9 @@ enum Privilege {
     static let trait: ConditionTrait = .enabled(if: isExpected, "needs root: devices and trusted.* attributes")
 }
 
+/// `cap_net_raw=ep` as the value of `security.capability`.
+let netRawCapability: [UInt8] = [1, 0, 0, 2, 0, 0x20] + repeatElement(0, count: 14)
+
 final class Scratch {
     let path: FilePath
     /// What `main` does at its first line.

@@ -25,9 +25,9 @@ package struct ArchiveUnpacker {
         }
     }
 
-    /// Unpacks into `path` below the directory `root`, both resolved inside the root, missing directories made. What is
-    /// there is merged with and, where it is no directory, replaced. An error leaves a part behind. The count of
-    /// entries.
+    /// Unpacks into `path`, which is resolved inside the directory `root` and made if it is missing. For the entries that
+    /// directory is `/`, as in BuildKit's chroot: no link leads out of it. What is there is merged with and, where it is
+    /// no directory, replaced. An error leaves a part behind. The count of entries.
     @discardableResult
     package func extract(
         _ descriptor: FileDescriptor, into root: FileDescriptor, at path: [UInt8], owner: FileOwner? = nil
@@ -37,11 +37,13 @@ package struct ArchiveUnpacker {
         guard let names = EntryPath.names(path) else {
             throw LayerError.refused(entry: PathText.printable(path), reason: "its path escapes the root")
         }
-        let unpacker = Unpacker(
-            root: try Directory(duplicating: root), base: EntryPath.joined(names),
-            form: .plain(owner: owner), limits: limits, checkpoint: checkpoint)
-        _ = try unpacker.root.inside(unpacker.base) ?? unpacker.makeDirectories(unpacker.base, for: entry)
-        return try unpacker.run(open(descriptor))
+        func unpacker(in directory: Directory) -> Unpacker {
+            Unpacker(root: directory, form: .plain(owner: owner), limits: limits, checkpoint: checkpoint)
+        }
+        let (outer, cleaned) = (unpacker(in: try Directory(duplicating: root)), EntryPath.joined(names))
+        let destination = try outer.root.inside(cleaned) ?? outer.makeDirectories(cleaned, for: entry)
+        try outer.setPendingTimes()
+        return try unpacker(in: destination).run(open(descriptor))
     }
 
     private func open(_ descriptor: FileDescriptor) throws -> TarReader {

@@ -13,7 +13,7 @@ package struct ExtendedAttribute: Hashable, Sendable {
         self.value = value
     }
 
-    private static let capability = Array("security.capability".utf8)
+    static let capability = Array("security.capability".utf8)
     private static let userPrefix = Array("user.".utf8)
 
     /// A layer carries file capabilities and the user's own attributes, as containerd's do; never `trusted.`, with
@@ -82,6 +82,12 @@ extension OpenFile {
             carried.append(ExtendedAttribute(name: name, value: value))
         }
         return carried
+    }
+
+    /// Empty, or `security.capability`: the one attribute that a change of owner clears.
+    func capabilities() throws(LayerError) -> [ExtendedAttribute] {
+        let name = ExtendedAttribute.capability
+        return try attribute(name).map { [ExtendedAttribute(name: name, value: $0)] } ?? []
     }
 
     package var isOpaque: Bool {

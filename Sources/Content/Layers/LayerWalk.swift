@@ -117,10 +117,14 @@ import Linux
     }
 
     /// Writes a hard link when a name of the same file was written; false when this is the first one.
-    private func writeLink(to status: FileStatus, path: [UInt8]) throws -> Bool {
+    ///
+    /// The link repeats the capabilities of `file`: container engines chown every entry, which clears them.
+    private func writeLink(to status: FileStatus, path: [UInt8], file: OpenFile? = nil) throws -> Bool {
         guard status.linkCount > 1 else { return false }
         if let first = firstPaths[status.identity] {
-            try begin(describe(status, path: path, kind: .hardLink(target: first)))
+            var entry = describe(status, path: path, kind: .hardLink(target: first))
+            entry.attributes = try file?.capabilities() ?? []
+            try begin(entry)
             return true
         }
         if status.kind != .socket { firstPaths[status.identity] = path }
@@ -131,7 +135,7 @@ import Linux
         let file = try directory.openFile(name)
         let status = try file.status()
         guard status.kind == .regular else { throw changed(path) }
-        if try writeLink(to: status, path: path) { return }
+        if try writeLink(to: status, path: path, file: file) { return }
         var entry = describe(status, path: path, kind: .regular)
         entry.size = status.size
         entry.attributes = try file.carriedAttributes()

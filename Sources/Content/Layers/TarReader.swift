@@ -10,6 +10,8 @@ import Linux
     private let archive: OpaquePointer
     private let bridge: InputBridge
     private let limits: LayerLimits
+    /// The size of the current entry, until its data is read to the end.
+    private var unreadSize: Int64?
 
     /// `source` gives uncompressed bytes.
     init(_ source: ByteSource, limits: LayerLimits) throws {
@@ -28,7 +30,7 @@ import Linux
 
     /// The next entry, or nil at the archive's end. The rest of the entry before is skipped.
     func next() throws -> TarEntry? {
-        if bridge.hasEntry { try check(unsafe archive_read_data_skip(archive)) }
+        try unsafe forEachPiece { _, _ in }
         bridge.beginHeader()
         defer { bridge.endHeader() }
         var entry: OpaquePointer?
@@ -36,11 +38,15 @@ import Linux
         if code == ARCHIVE_EOF, bridge.failure == nil { return nil }
         try check(code)
         guard let entry = unsafe entry else { throw LayerError.damaged(reason: "an entry without a header") }
-        return try unsafe describe(entry)
+        let described = try unsafe describe(entry)
+        unreadSize = described.size
+        return described
     }
 
     /// The data of the entry that `next` returned: pieces and where they belong; what lies between them is a hole.
     func forEachPiece(_ body: (UnsafeRawBufferPointer, Int64) throws -> Void) throws {
+        guard let size = unreadSize.take() else { return }
+        defer { bridge.isInPadding = false }
         while true {
             var start: UnsafeRawPointer?
             var count = 0
@@ -49,6 +55,7 @@ import Linux
             if code == ARCHIVE_EOF, bridge.failure == nil { return }
             try check(code)
             try unsafe body(UnsafeRawBufferPointer(start: start, count: count), offset)
+            bridge.isInPadding = offset >= size &- Int64(count)
         }
     }
 
@@ -62,9 +69,7 @@ import Linux
     }
 
     private func describe(_ entry: OpaquePointer) throws -> TarEntry {
-        guard let path = unsafe bytes(archive_entry_pathname(entry)) else {
-            throw LayerError.damaged(reason: "an entry without a name")
-        }
+        let path = unsafe bytes(archive_entry_pathname(entry)) ?? []
         return TarEntry(
             path: path, kind: try unsafe kind(of: entry, at: path),
             permissions: UInt32(unsafe archive_entry_perm(entry)) & 0o7777,
@@ -136,7 +141,9 @@ private func readForArchive(
 /// What libarchive's read callback is given.
 @safe private final class InputBridge {
     private(set) var failure: (any Error)?
-    private(set) var hasEntry = false
+    /// All data of an entry has been read, and the zeros that fill its last block are next.
+    var isInPadding = false
+    private var byteCount = 0
     private let source: ByteSource
     private let headerBytesMax: Int64
     private let buffer: UnsafeMutableRawBufferPointer
@@ -145,6 +152,7 @@ private func readForArchive(
     private var headerBytes: Int64?
 
     private static let bufferBytes = 256 << 10
+    private static let blockBytes = 512
 
     init(_ source: ByteSource, headerBytesMax: Int64) {
         self.source = source
@@ -156,17 +164,27 @@ private func readForArchive(
 
     func beginHeader() { headerBytes = headerBytesMax }
 
-    func endHeader() {
-        headerBytes = nil
-        hasEntry = true
-    }
+    func endHeader() { headerBytes = nil }
 
     func fill(_ bytes: UnsafeMutablePointer<UnsafeRawPointer?>) -> Int {
         unsafe bytes.pointee = UnsafeRawPointer(buffer.baseAddress)
-        do { return try pull() } catch {
+        do {
+            let pulled = try pull()
+            let count = pulled == 0 && isInPadding ? missingPadding() : pulled
+            byteCount += count
+            return count
+        } catch {
             failure = error
             return -1
         }
+    }
+
+    /// Go's reader accepts an archive that ends inside the padding, and umoci has written such layers; libarchive does
+    /// not. These zeros are no part of the digest.
+    private func missingPadding() -> Int {
+        let count = (Self.blockBytes - byteCount % Self.blockBytes) % Self.blockBytes
+        unsafe buffer.copyBytes(from: repeatElement(0, count: count))
+        return count
     }
 
     private func pull() throws -> Int {

@@ -14,7 +14,7 @@ extension Unpacker {
         if isLayer, try placeMark(entry, names) { return }
         let owner = try owner(of: entry)
         let directory = try parent(of: names, for: entry)
-        let path = path(below: names)
+        let path = EntryPath.joined(names)
         switch entry.kind {
         case .directory: try placeDirectory(entry, owner, name, in: directory, path: path)
         case .regular: try placeFile(entry, owner, name, in: directory, reader)
@@ -33,14 +33,13 @@ extension Unpacker {
         }
     }
 
-    /// An entry for the root itself, as `./`.
+    /// An entry for the root itself: `./`, `/` or an empty name.
     private func placeTop(_ entry: TarEntry) throws {
+        // As in BuildKit, only the name `/` describes the destination of ADD.
+        guard !entry.path.isEmpty, isLayer || entry.path.first == Directory.slash else { return }
         guard entry.kind == .directory else { throw refused(entry, "it would replace the root") }
-        // ADD unpacks into a directory, which stays as it is.
-        guard isLayer else { return }
-        guard let top = try root.inside(base) else { return }
-        try setMetadata(entry, owner(of: entry), on: top.file())
-        try setTimeLater(base, entry.modified)
+        try setMetadata(entry, owner(of: entry), on: root.file())
+        try setTimeLater([], entry.modified)
     }
 
     private func placeDirectory(
@@ -85,7 +84,7 @@ extension Unpacker {
         guard let names = EntryPath.names(target), let last = names.last else {
             throw refused(entry, "its hard link escapes the root")
         }
-        let holder = try root.inside(path(below: names.dropLast()))
+        let holder = try root.inside(EntryPath.joined(names.dropLast()))
         guard let holder, let status = try holder.status(of: last), !(isLayer && status.isWhiteout) else {
             throw refused(entry, "its hard link's target \(PathText.printable(target)) is not in the archive")
         }
@@ -93,7 +92,11 @@ extension Unpacker {
         guard try directory.status(of: name)?.identity != status.identity else { return }
         try makeRoom(name, in: directory)
         try directory.makeHardLink(name, to: last, in: holder)
+        let file = status.kind == .regular ? try directory.openFile(name) : nil
+        // The change of owner would clear them, and GNU tar does not repeat them for a link.
+        let capabilities = try isLayer ? [] : file?.capabilities() ?? []
         if !isLayer { try takeOver(entry, status, name, in: directory) }
+        for attribute in capabilities + entry.attributes { try file?.set(attribute) }
     }
 
     /// What a link's own entry says holds for the file: it comes later than the file's.

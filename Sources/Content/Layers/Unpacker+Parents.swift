@@ -5,14 +5,8 @@ extension Unpacker {
     /// Permissions of a directory that the archive does not describe.
     private static let impliedPermissions: UInt32 = 0o755
 
-    func path(below names: some Sequence<[UInt8]>) -> [UInt8] {
-        let below = EntryPath.joined(names)
-        if base.isEmpty { return below }
-        return below.isEmpty ? base : base + [Directory.slash] + below
-    }
-
     func parent(of names: [[UInt8]], for entry: TarEntry) throws(LayerError) -> Directory {
-        let path = path(below: names.dropLast())
+        let path = EntryPath.joined(names.dropLast())
         if let lastParent, lastParent.path == path { return lastParent.directory }
         let found = try root.inside(path)
         let directory = if let found { found } else { try makeDirectories(path, for: entry) }
@@ -49,7 +43,8 @@ extension Unpacker {
 
     private func existing(_ path: [UInt8], for entry: TarEntry) throws(LayerError) -> Directory {
         guard let directory = try root.inside(path) else {
-            throw refused(entry, "\(PathText.printable(path)) is a link that does not resolve inside the root")
+            let top = isLayer ? "the root" : "the destination, which is `/` for the links of an archive"
+            throw refused(entry, "\(PathText.printable(path)) is a link that does not resolve inside \(top)")
         }
         return directory
     }

@@ -29,8 +29,6 @@ final class Unpacker {
     let form: Form
     let limits: LayerLimits
     let checkpoint: Checkpoint
-    /// Path below the root under which all entries go; no slash at either end, empty for the root.
-    let base: [UInt8]
     /// The directory of the entry before, since entries of one directory stand together.
     var lastParent: (path: [UInt8], directory: Directory)?
     /// Directories that entries lie in and no entry describes.
@@ -41,11 +39,8 @@ final class Unpacker {
     private var hardLinkCount: Int64 = 0
     private var fileBytes: Int64 = 0
 
-    init(
-        root: Directory, base: [UInt8] = [], form: Form, limits: LayerLimits, checkpoint: @escaping Checkpoint
-    ) {
+    init(root: Directory, form: Form, limits: LayerLimits, checkpoint: @escaping Checkpoint) {
         self.root = root
-        self.base = base
         self.form = form
         self.limits = limits
         self.checkpoint = checkpoint
@@ -111,8 +106,9 @@ final class Unpacker {
         try setTimeLater(path, max(before, entry.modified), before: before)
     }
 
-    private func setPendingTimes() throws {
-        for (path, pending) in pendingTimes {
+    func setPendingTimes() throws {
+        // In a fixed order: through links, two paths may name one directory.
+        for (path, pending) in pendingTimes.sorted(by: { $0.key.precedes($1.key) }) {
             try checkpoint()
             // A later entry may have put something else there: then there is no time to set.
             guard let directory = try root.inside(path, followingLast: pending.before != nil) else { continue }
