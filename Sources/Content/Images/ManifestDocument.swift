@@ -22,6 +22,13 @@ package enum ManifestDocument: Hashable, Sendable {
             : .image(try written.manifest(type, keepsForeign: keepsForeign))
     }
 
+    package var mediaType: MediaType {
+        switch self {
+        case .image(let manifest): manifest.mediaType
+        case .index(let index): index.mediaType
+        }
+    }
+
     fileprivate static let schema1 = DocumentKind.manifest.refused(
         "it uses the obsolete schema 1, which has no layer sizes and is unsupported: push the image again with a "
             + "current client")

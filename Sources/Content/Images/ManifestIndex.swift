@@ -18,15 +18,21 @@ package struct ManifestIndex: Hashable, Sendable {
     /// Platforms with an image, in the order of the index.
     package var platforms: [Platform] { manifests.filter { !$0.isAttestation }.compactMap(\.platform) }
 
-    /// The entry that runs best on `platform`: the same one, else the newest older variant; the first of equals.
+    /// The manifest that is declared to run best on `platform`.
     package func manifest(for platform: Platform) throws(ImageError) -> Descriptor {
-        var best: (distance: Int, entry: Descriptor)?
-        for entry in manifests where !entry.isAttestation && entry.mediaType.isManifest {
-            guard let offered = entry.platform, let distance = platform.distance(to: offered) else { continue }
-            if best.map({ distance < $0.distance }) ?? true { best = (distance, entry) }
+        guard let best = candidates(for: platform).first(where: { $0.mediaType.isManifest && $0.platform != nil })
+        else { throw .noSuchPlatform(wanted: platform, available: platforms) }
+        return best
+    }
+
+    /// The manifests and nested indexes that may hold an image for `platform`, in containerd's order: the same platform,
+    /// older variants from the newest on, then entries that declare none. Equals keep their order.
+    package func candidates(for platform: Platform) -> [Descriptor] {
+        let entries = manifests.filter { !$0.isAttestation && ($0.mediaType.isManifest || $0.mediaType.isIndex) }
+        let declared = entries.compactMap { entry in
+            entry.platform.flatMap(platform.distance).map { (distance: $0, entry: entry) }
         }
-        guard let best else { throw .noSuchPlatform(wanted: platform, available: platforms) }
-        return best.entry
+        return declared.sorted { $0.distance < $1.distance }.map(\.entry) + entries.filter { $0.platform == nil }
     }
 
     /// The same bytes for the same value. Docker's form has no annotations: they are left out.

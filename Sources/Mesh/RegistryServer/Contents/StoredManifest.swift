@@ -16,12 +16,7 @@ package struct StoredManifest: Hashable, Sendable {
         digest = BlobDigest(of: bytes)
     }
 
-    package var mediaType: MediaType {
-        switch document {
-        case .image(let manifest): manifest.mediaType
-        case .index(let index): index.mediaType
-        }
-    }
+    package var mediaType: MediaType { document.mediaType }
 
     /// What has to be there before it: blobs of an image, manifests of an index.
     package var parts: [Descriptor] {
