@@ -31,7 +31,8 @@ import Testing
 
     /// These fail at files of the context, at a server's answer or in a process: nothing of that is known here.
     private static let refusedLater: Set = [
-        "err-add-404", "err-add-checksum", "err-chown-name-on-scratch", "err-copy-dir-over-file",
+        "err-add-404", "err-add-archive-cut", "err-add-archive-link", "err-add-checksum", "err-chown-name-on-scratch",
+        "err-copy-dir-over-file",
         "err-copy-escaped-space", "err-copy-file-over-dir", "err-copy-file-then-dir", "err-copy-ignored",
         "err-copy-missing", "err-copy-outside", "err-copy-symlink-escape", "err-mount-readonly-write",
         "err-network-none", "err-run-fails", "err-run-no-program", "err-user-unknown",

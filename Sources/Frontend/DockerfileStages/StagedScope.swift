@@ -53,14 +53,14 @@ struct StagedScope {
         guard case .arg(let arg) = first else {
             let inputs = try self.inputs(of: first, located, lowering)
             if case .env(let pairs) = first {
-                for pair in pairs { try remember(pair.key, pair.value, located.location) }
+                for pair in pairs { remember(pair.key, pair.value) }
             }
             return inputs
         }
         let given = recipe.buildArguments
         for argument in arg.arguments where recipe.dependencyArguments[argument.key] == nil {
             if let value = given[argument.key] ?? argument.value ?? globals[argument.key] {
-                try remember(argument.key, value, located.location)
+                remember(argument.key, value)
             }
         }
         return []
@@ -69,10 +69,16 @@ struct StagedScope {
     private func inputs(
         of first: Instruction, _ located: LocatedInstruction, _ lowering: DockerfileLowering
     ) throws -> [NameInput] {
-        let second = try expand(first, located, secondPass, environment)
-        return try StagedInputs(
-            instruction: second, located: located, environment: environment, lowering: lowering
-        ).inputs()
+        func inputs(expanding instruction: Instruction) throws -> [NameInput] {
+            try StagedInputs(
+                instruction: try expand(instruction, located, secondPass, environment), located: located,
+                environment: environment, lowering: lowering
+            ).inputs()
+        }
+        // What the first pass has unescaped can fail the second, or name a file that does not exist. werf has no digest
+        // then, and one pass over the instruction as written counts.
+        if let twice = try? inputs(expanding: first) { return twice }
+        return try inputs(expanding: located.instruction)
     }
 
     private func expand(
@@ -85,11 +91,9 @@ struct StagedScope {
         }
     }
 
-    private mutating func remember(
-        _ name: String, _ value: String, _ location: SourceLocation
-    ) throws(StagingError) {
+    private mutating func remember(_ name: String, _ value: String) {
         table[name] = value
         guard recipe.dependencyArguments[name] == nil else { return }
-        environment[name] = try secondPass.expand(value, base, at: location)
+        environment[name] = (try? secondPass.word(value, base)) ?? value
     }
 }

@@ -10,8 +10,7 @@ struct UnstagedInputs {
     private let names: any ContextNames
     private let globals: [String: String]
     private let given: [String: String]
-    /// werf reads words with the default escape token, whatever the file says.
-    private let expander = Expander()
+    private let expander: WerfExpander
     private var arguments: [String: String] = [:]
     private var variables: [String: String] = [:]
     /// Both, as instructions see them.
@@ -22,6 +21,7 @@ struct UnstagedInputs {
         self.names = names
         self.globals = globals
         given = recipe.givenArguments
+        expander = WerfExpander(recipe.dockerfile)
     }
 
     /// The stage's own inputs, and those that its ONBUILD triggers give to stages on top of it.
@@ -83,15 +83,11 @@ struct UnstagedInputs {
     /// The instruction as one word. What a shell is to expand need not be a word for werf, which fails then: such an
     /// instruction goes into the name as it is written.
     private func text(_ located: LocatedInstruction, _ values: [String: String]) throws(StagingError) -> NameInput {
-        do {
-            return input(located, try expander.word(located.original, values))
-        } catch {
-            switch located.instruction {
-            case .run, .cmd, .entrypoint, .healthcheck, .maintainer, .shell:
-                return NameInput(
-                    located.location.description, words: [.text(located.original), .text("as it is written")])
-            default: throw StagingError(place: located.location.description, reason: error.description)
-            }
+        switch located.instruction {
+        case .run, .cmd, .entrypoint, .healthcheck, .maintainer, .shell:
+            if let word = try? expander.werf.word(located.original, values) { return input(located, word) }
+            return NameInput(located.location.description, words: [.text(located.original), .text("as it is written")])
+        default: return input(located, try expander.expand(located.original, values, at: located.location))
         }
     }
 
@@ -108,7 +104,7 @@ struct UnstagedInputs {
     ) throws -> [NameInput] {
         // As it was parsed it knows of each mount only the stage that it shows.
         guard run.mounts.contains(where: \.from.isEmpty),
-            case .run(let run)? = try? located.instruction.expanded(with: expander, values).instruction
+            case .run(let run)? = try? located.instruction.expanded(with: expander.werf, values).instruction
         else { return [] }
         let bound = run.mounts.filter { $0.kind == .bind && $0.from.isEmpty }
         guard !bound.isEmpty else { return [] }

@@ -45,7 +45,7 @@ package struct UnstagedName {
     /// werf's table of ARGs before FROM: a name without a value is the empty text, that of a platform argument, too.
     private static func globals(_ recipe: ImageRecipe) throws(StagingError) -> [String: String] {
         var resolved: [String: String] = [:]
-        let expander = Expander()
+        let expander = WerfExpander(recipe.dockerfile)
         let given = recipe.givenArguments
         for instruction in recipe.dockerfile.metaArgs {
             for argument in instruction.arguments {
