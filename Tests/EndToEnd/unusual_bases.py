@@ -1,5 +1,6 @@
 """Bases that BuildKit reads and few tools write: nested indexes, entries without a platform, unpadded layers."""
 import json
+
 from images import MANIFEST_TYPE, HandMade, entry, sha256, shell_layer, tar
 from world import busybox, image, werf
 
