@@ -150,7 +150,9 @@ private final class Counter: Sendable {
     }
 
     /// Longer than any other answer may take.
-    @Test(.tags(.slow)) func `may take their time to end an upload`() async throws {
+    @Test(.tags(.slow), arguments: ["PATCH", "PUT"]) func `may take their time to end an upload`(method: String)
+        async throws
+    {
         var configuration = RegistryConfiguration.test()
         configuration.timeouts.idle = .seconds(4)
         configuration.timeouts.document = .seconds(4)
@@ -158,12 +160,13 @@ private final class Counter: Sendable {
         let timeouts = Counter()
         try await ScriptedServer.run({ request, number in
             if request.path == "/silent" { return .silence }
-            return request.method == "PUT" ? .when({ timeouts.value > 0 }, .answer(201)) : upload(request, number)
+            let reply = upload(request, number)
+            return request.method == method ? .when({ timeouts.value > 0 }, reply) : reply
         }) { server in
             try await withClient(configuration) { client in
                 let repository = try RepositoryName("\(server.host)/app")
                 async let way = client.pushBlob(digest, size: 300_000, to: repository, source: source(blob))
-                try await server.waitForRequest("PUT")
+                try await server.waitForRequest(method)
                 let later = Request(.get, try #require(WebAddress("http://\(server.host)/silent")))
                 let failure = await #expect(throws: LinkFailure.self) {
                     try await client.exchange.send(later, Asked(what: "x", host: "x"))
@@ -171,9 +174,29 @@ private final class Counter: Sendable {
                 #expect(failure?.reason == "timed out waiting for a response")
                 timeouts.add()
                 #expect(try await way == .uploaded)
-                #expect(server.requests.count { $0.method == "PUT" } == 1)
+                #expect(server.requests.count { $0.method == method } == 1)
             }
         }
+    }
+
+    /// The gateway gives up at once, and the registry behind it goes on for 20 s.
+    @Test(arguments: ["PATCH", "PUT"]) func `behind a gateway that times out get a blob once`(method: String)
+        async throws
+    {
+        let clock = JumpingClock()
+        var configuration = RegistryConfiguration.test(clock)
+        configuration.bounds.storedBytesPerSecondMin = 10_000
+        let requests = try await push(configuration) { request, number in
+            let isStored = clock.now.offset >= .seconds(20)
+            switch request.method {
+            case method: return .answer(504)
+            case "HEAD" where method == "PUT": return .answer(isStored ? 200 : 404)
+            case "GET" where request.path == "/up":
+                return method == "PUT" ? .answer(404) : .answer(204, ["Range": isStored ? "0-299999" : "0-99"])
+            default: return upload(request, number)
+            }
+        }
+        #expect(requests.map(\.body.count).reduce(0, +) == blob.count)
     }
 
     /// Each has a connection of its own: none waits for another, which would count as a failure to connect.

@@ -29,6 +29,8 @@ package struct ClientRequest: Sendable {
     package var headTimeout: Duration
     /// Without a byte sent or received. Time in which the response's reader is behind does not count.
     package var idleTimeout: Duration
+    /// Replaces a shorter `idleTimeout` between the last byte of the content and the response's head.
+    package var processingTimeout = Duration.zero
 
     package init(_ method: HTTPRequest.Method, _ url: String, headTimeout: Duration, idleTimeout: Duration) {
         self.method = method

@@ -38,7 +38,9 @@ package final class ConnectionPool: Sendable {
         let upload = if case .bytes(let bytes) = request.content { Body(bytes) } else { Body() }
         let transfer = Transfer(
             prepared, tls: prepared.isTLS ? tls(prepared.origin) : nil,
-            timeouts: .init(connect: connectTimeout, head: request.headTimeout, idle: request.idleTimeout),
+            timeouts: .init(
+                connect: connectTimeout, head: request.headTimeout, idle: request.idleTimeout,
+                processing: request.processingTimeout),
             upload: upload, events: sink, queue: queue)
         // The closures retain the pool: a body can be read after its caller has dropped it.
         let download = Body(

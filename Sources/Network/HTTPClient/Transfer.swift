@@ -18,6 +18,7 @@ import TLS
         let connect: Duration
         let head: Duration
         let idle: Duration
+        let processing: Duration
     }
 
     private enum Phase { case connecting, handshaking, connected }
@@ -128,17 +129,22 @@ import TLS
         phase == .handshaking ? .handshakeTimeout : request.proxy.isEmpty ? .connectTimeout : .proxyTimeout
     }
 
+    private var idleTimeout: Duration {
+        head.isComplete || isUploading ? timeouts.idle : max(timeouts.idle, timeouts.processing)
+    }
+
     /// libcurl's own connect timeout does not run while a transfer waits for a free connection.
     func timeout(at now: ContinuousClock.Instant) -> ClientFailure? {
         if phase != .connected, now >= started + timeouts.connect { return connectTimeout }
         if !head.isComplete, now >= started + timeouts.head { return .readTimeout }
-        guard phase == .connected, !isPaused, now >= lastActivity + timeouts.idle else { return nil }
+        guard phase == .connected, !isPaused, now >= lastActivity + idleTimeout else { return nil }
         return !head.isComplete && isUploading ? .writeTimeout : .readTimeout
     }
 
     /// No timeout comes earlier, whatever happens meanwhile.
     func nextCheck(after now: ContinuousClock.Instant) -> ContinuousClock.Instant {
-        var next = (phase == .connected && !isPaused ? lastActivity : now) + timeouts.idle
+        var next = now + timeouts.idle
+        if phase == .connected, !isPaused { next = min(next, lastActivity + idleTimeout) }
         if phase != .connected { next = min(next, started + timeouts.connect) }
         return head.isComplete ? next : min(next, started + timeouts.head)
     }

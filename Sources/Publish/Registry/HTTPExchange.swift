@@ -14,7 +14,7 @@ struct Request: Sendable {
     var mayLeaveTLS = false
     /// False where the body is a secret: a redirect would hand it to whoever is named there.
     var followsRedirects = true
-    /// The registry may be busy for long before it answers: it puts together what was uploaded.
+    /// The registry may be busy for long before it answers: it stores or puts together what was uploaded.
     var endsUpload = false
 
     init(_ method: HTTPRequest.Method, _ address: WebAddress) { (self.method, self.address) = (method, address) }
@@ -81,7 +81,8 @@ final class HTTPExchange: Sendable {
         var prepared = ClientRequest(
             request.method, request.address.text,
             headTimeout: answering + request.body.duration(slowest: bytesPerSecondMin),
-            idleTimeout: request.endsUpload ? timeouts.commit : timeouts.idle)
+            idleTimeout: timeouts.idle)
+        if request.endsUpload { prepared.processingTimeout = timeouts.commit }
         prepared.headers = request.headers
         prepared.headers[.userAgent] = userAgent
         prepared.content = request.body.content

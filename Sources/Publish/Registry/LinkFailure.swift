@@ -32,7 +32,9 @@ struct LinkFailure: Error {
                 "Add its CA to the system's certificates, or allow it with --skip-tls-verify-registry."
             case .none: nil
             }
-        return RegistryError(.unreachable, asked, reason: reason, advice: advice)
+        var error = RegistryError(.unreachable, asked, reason: reason, advice: advice)
+        error.isTLSFailure = tls != .none
+        return error
     }
 }
 

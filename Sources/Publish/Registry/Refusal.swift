@@ -7,6 +7,8 @@ struct Refusal {
     let status: Int
     let codes: [String]
     let message: String
+    /// The first `detail` that says more than the message; often the only cause that a registry gives.
+    let detail: String
     /// Blobs of a manifest that the registry does not know, as far as it names them.
     let unknownBlobs: [BlobDigest]
 
@@ -19,8 +21,13 @@ struct Refusal {
         codes = written.prefix(RegistryError.codesMax).compactMap {
             $0.code.map { PrintableText.escaped($0, charactersMax: 64) }
         }
-        message = written.lazy.compactMap(\.message).first { !$0.isEmpty }.map { PrintableText.escaped($0) } ?? ""
-        unknownBlobs = written.filter { $0.code == "MANIFEST_BLOB_UNKNOWN" }.compactMap { $0.detail?.digest }
+        let first = written.lazy.compactMap(\.message).first { !$0.isEmpty } ?? ""
+        message = PrintableText.escaped(first)
+        detail = PrintableText.escaped(
+            written.lazy.compactMap(\.detail?.text).first { !$0.isEmpty && $0 != first } ?? "")
+        unknownBlobs = written.filter { $0.code == "MANIFEST_BLOB_UNKNOWN" }.compactMap {
+            $0.detail.flatMap { BlobDigest($0.text) }
+        }
     }
 
     /// werf's classes (its registry codes for broken and for missing images).
@@ -38,6 +45,8 @@ struct Refusal {
     }
 
     private func kind(_ asked: Asked) -> RegistryError.Kind {
+        // zot says MANIFEST_INVALID with it, of an image that is whole.
+        if status == 415 { return .refused }
         if codes.contains(where: Self.missingCodes.contains) { return .notFound }
         if codes.contains(where: Self.brokenCodes.contains) { return .broken }
         switch status {
@@ -57,13 +66,15 @@ struct Refusal {
             case .unauthorized: "authentication required, or the credentials were rejected"
             case .forbidden: "permission denied for these credentials"
             case .notFound: "not found"
+            case .broken where codes == ["MANIFEST_INVALID"]: "the registry considers the manifest invalid"
             case .broken: asked.isForBlob ? "a part of the image is missing or damaged" : "the image is damaged"
             case .tooLarge: "it exceeds the registry's size limit"
             case .refused where status == 405: "method not allowed: the registry may be read-only"
+            case .refused where status == 415: "the registry does not accept this media type"
             case .rateLimited: "too many requests"
             default: "the registry rejected the request"
             }
-        let own = [codes.joined(separator: ", "), message].filter { !$0.isEmpty }.joined(separator: ": ")
+        let own = [codes.joined(separator: ", "), message, detail].filter { !$0.isEmpty }.joined(separator: ": ")
         return own.isEmpty ? usual : "\(usual): \(own)"
     }
 
@@ -88,12 +99,28 @@ private struct WrittenError: Decodable {
     let detail: WrittenDetail?
 }
 
-/// May be anything; Docker's registry gives the digest of an unknown blob.
+/// Any JSON value, as one line. Docker's registry gives the digest of an unknown blob, Quay an object with a message.
 private struct WrittenDetail: Decodable {
-    let digest: BlobDigest?
+    let text: String
+
+    private static let depthMax = 8
 
     init(from decoder: any Decoder) throws {
-        let text = try? decoder.singleValueContainer().decode(String.self)
-        digest = text.flatMap { BlobDigest($0) }
+        let value = try decoder.singleValueContainer()
+        if let string = try? value.decode(String.self) {
+            text = string
+        } else if let number = try? value.decode(Int64.self) {
+            text = "\(number)"
+        } else if let flag = try? value.decode(Bool.self) {
+            text = "\(flag)"
+        } else if decoder.codingPath.count >= Self.depthMax {
+            text = ""
+        } else if let members = try? value.decode([String: WrittenDetail].self) {
+            text = members.filter { !$0.value.text.isEmpty }.map { "\($0.key)=\($0.value.text)" }.sorted()
+                .joined(separator: ", ")
+        } else {
+            let items = (try? value.decode([WrittenDetail].self)) ?? []
+            text = items.map(\.text).filter { !$0.isEmpty }.joined(separator: "; ")
+        }
     }
 }

@@ -1,8 +1,7 @@
-// Manifests: get, ask for the digest, put, delete. Bytes are believed by their digest, never by a header.
+// Manifests: get, ask for the digest, delete. Bytes are believed by their digest, never by a header.
 package import Digests
 import HTTPTypes
 package import Images
-import Logging
 
 /// A manifest's name in a repository.
 package enum ManifestTarget: Hashable, Sendable, CustomStringConvertible {
@@ -42,9 +41,11 @@ extension RegistryClient {
         let asked = Asked(what: "get the manifest \(target) of \(repository)", host: repository.registry)
         try check(target, asked)
         return try await reading(repository, asked) { endpoint in
-            let (answer, bytes) = try await performWhole(
-                request(.get, target, repository, endpoint, types), endpoint, Scope(repository.path, .pull), asked,
-                bytesMax: Manifest.bytesMax)
+            let (answer, bytes) = try await afterScan(endpoint) {
+                try await performWhole(
+                    request(.get, target, repository, endpoint, types), endpoint, Scope(repository.path, .pull), asked,
+                    bytesMax: Manifest.bytesMax)
+            }
             let digest = BlobDigest(of: bytes)
             if case .digest(let wanted) = target, wanted != digest {
                 throw RegistryError(
@@ -52,6 +53,30 @@ extension RegistryClient {
                     reason: "the bytes that came have the digest \(digest)")
             }
             return FetchedManifest(bytes: bytes, mediaType: Self.mediaType(answer), digest: digest)
+        }
+    }
+
+    /// Harbor answers 412 for a manifest until it has scanned it, and for good if it found too much.
+    private func afterScan<Value>(_ endpoint: Endpoint, _ get: () async throws -> Value) async throws -> Value {
+        let bounds = configuration.patience(with: endpoint).bounds
+        let limit = min(bounds.scanWaitMax, bounds.retryWaitMax)
+        let value: Value? = try await configuration.polling(upTo: limit) {
+            do {
+                return try await get()
+            } catch let error as RegistryError where error.status == 412 && limit > .zero {
+                if manifestNotes.noteScan(at: endpoint.name) {
+                    configuration.warn(
+                        "waiting up to \(limit.components.seconds) s for \(endpoint.name) to scan an image: \(error)")
+                }
+                return nil
+            }
+        }
+        if let value { return value }
+        do {
+            return try await get()
+        } catch var error as RegistryError where error.status == 412 {
+            error.advice = "Waited \(limit.components.seconds) s for a scan; check the registry's pull policy."
+            throw error
         }
     }
 
@@ -69,9 +94,11 @@ extension RegistryClient {
         let endpoint = try await endpoint(repository.registry, asked)
         let answer = try await perform(
             request(.head, target, repository, endpoint, MediaType.manifests), endpoint,
-            Scope(repository.path, .pull), asked)
+            Scope(repository.path, .pull), asked, accepting: [412])
         await exchange.discard(answer)
-        guard let digest = answer.header("Docker-Content-Digest").flatMap({ BlobDigest($0) }) else {
+        // Only the answer to a GET has the reason for a 412.
+        guard answer.status != 412, let digest = answer.header("Docker-Content-Digest").flatMap({ BlobDigest($0) })
+        else {
             return try await manifest(target, of: repository).digest
         }
         if case .digest(let wanted) = target, wanted != digest {
@@ -79,56 +106,6 @@ extension RegistryClient {
                 .broken, asked, status: answer.status, reason: "the registry reports its digest as \(digest)")
         }
         return digest
-    }
-
-    /// Stores `document` under `target` and gives its digest. A tag that exists is moved.
-    @discardableResult
-    package func putManifest(
-        _ document: EncodedDocument, at target: ManifestTarget, of repository: RepositoryName
-    ) async throws -> BlobDigest {
-        let asked = Asked(what: "put the manifest \(target) into \(repository)", host: repository.registry)
-        try check(target, asked)
-        if case .digest(let wanted) = target, wanted != document.digest {
-            throw RegistryError(.unusable, asked, reason: "the content has the digest \(document.digest)")
-        }
-        let endpoint = try await endpoint(repository.registry, asked)
-        var request = Request(.put, endpoint.api("\(repository.path)/manifests/\(target)"))
-        request.headers[.contentType] = document.mediaType.name
-        request.body = .bytes(document.bytes)
-        let answer = try await perform(request, endpoint, Scope(repository.path, .push), asked)
-        await exchange.discard(answer)
-        if let claimed = answer.header("Docker-Content-Digest"), claimed != document.digest.description {
-            throw RegistryError(
-                .broken, asked, status: answer.status,
-                reason: "the registry stored it under a different digest (\(PrintableText.escaped(claimed)))")
-        }
-        return document.digest
-    }
-
-    /// The same for a manifest whose blobs were pushed before. A registry may not know one of them all the same, as while
-    /// another client pushes it, too: `push` then sends those again, without asking, and the manifest is put once more.
-    @discardableResult
-    package func putManifest(
-        _ document: EncodedDocument, at target: ManifestTarget, of repository: RepositoryName,
-        pushingAgain push: (Descriptor) async throws -> Void
-    ) async throws -> BlobDigest {
-        do {
-            return try await putManifest(document, at: target, of: repository)
-        } catch let error as RegistryError where error.isForUnknownBlob {
-            configuration.logger.info("pushing the blobs of a manifest again", metadata: ["reason": "\(error)"])
-            for blob in Self.blobs(of: document, named: error.unknownBlobs) { try await push(blob) }
-            return try await putManifest(document, at: target, of: repository)
-        }
-    }
-
-    /// All of them where none of `names` is among them.
-    private static func blobs(of document: EncodedDocument, named names: [BlobDigest]) -> [Descriptor] {
-        guard case .image(let manifest)? = try? ManifestDocument(document.bytes, contentType: document.mediaType) else {
-            return []
-        }
-        let all = [manifest.config] + manifest.layers
-        let named = all.filter { names.contains($0.digest) }
-        return named.isEmpty ? all : named
     }
 
     /// Deletes by digest, and so every tag of it. Registries may refuse: Docker's does unless it is configured.
@@ -141,7 +118,7 @@ extension RegistryClient {
     }
 
     /// A tag goes into the request's path: nothing but a tag may stand there.
-    private func check(_ target: ManifestTarget, _ asked: Asked) throws {
+    func check(_ target: ManifestTarget, _ asked: Asked) throws {
         guard case .tag(let tag) = target, !ImageReference.isTag(tag) else { return }
         throw RegistryError(.unusable, asked, reason: "\(PrintableText.quoted(tag)) isn't a tag")
     }

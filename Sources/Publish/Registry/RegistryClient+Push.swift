@@ -111,11 +111,31 @@ extension RegistryClient {
             guard let delay = plan.delay(afterBringing: brought, jitter: configuration.jitter()) else { throw failure }
             try await configuration.pause(delay, "an upload was interrupted", upload.asked, failure.reason)
             // The answer to the last PUT may be what was lost.
-            if try await hasBlob(upload.digest, upload.repository, upload.endpoint, upload.scope, upload.asked) {
-                return .uploaded
-            }
+            let wasCommitting = session.offset == upload.size && failure.isOutage && failure.status != 503
+            if try await arrives(upload, within: wasCommitting ? storingTime(upload) : .zero) { return .uploaded }
+            // A gateway gave up waiting for the answer to the PATCH.
+            if failure.status == 504, session.offset < upload.size { try await awaitAllBytes(upload, session) }
             // After a 416 the session's own word isn't believed: Quay counts one byte more than it has.
             session = try await failure.status == 416 ? begin(upload) : resumed(upload, session)
+        }
+    }
+
+    /// How long a registry may go on storing an upload whose answer was lost.
+    private func storingTime(_ upload: BlobUpload) -> Duration {
+        min(.seconds(upload.size / configuration.bounds.storedBytesPerSecondMin), configuration.timeouts.commit)
+    }
+
+    private func arrives(_ upload: BlobUpload, within limit: Duration) async throws -> Bool {
+        try await configuration.polling(upTo: limit) {
+            try await hasBlob(upload.digest, upload.repository, upload.endpoint, upload.scope, upload.asked) ? () : nil
+        } != nil
+    }
+
+    /// Until the session has the whole blob, or is gone.
+    private func awaitAllBytes(_ upload: BlobUpload, _ session: UploadSession) async throws {
+        try await configuration.polling(upTo: storingTime(upload)) {
+            guard let state = try await state(of: session, upload) else { return () }
+            return state.offset == upload.size ? () : nil
         }
     }
 
@@ -158,6 +178,7 @@ extension RegistryClient {
                 patch.headers[.contentRange] = "\(session.offset)-\(upload.size - 1)"
             }
             patch.body = upload.range(from: session.offset)
+            patch.endsUpload = true
             let answer = try await sendOnce(patch, upload)
             session.location = try location(answer, upload)
             session.offset = Self.end(answer) ?? upload.size
@@ -175,12 +196,17 @@ extension RegistryClient {
     /// The state of the session on the registry, or a new session where it forgot the old one: Docker's registry 2.8
     /// forgets every session whose PATCH was cut.
     private func resumed(_ upload: BlobUpload, _ session: UploadSession) async throws -> UploadSession {
+        if let state = try await state(of: session, upload) { return state }
+        return try await begin(upload)
+    }
+
+    private func state(of session: UploadSession, _ upload: BlobUpload) async throws -> UploadSession? {
         let answer = try await perform(
             Request(.get, session.location), upload.endpoint, upload.scope, upload.asked,
             accepting: [400, 404, 405, 416])
         await exchange.discard(answer)
         guard answer.status == 204 || answer.status == 202, let end = Self.end(answer), end <= upload.size else {
-            return try await begin(upload)
+            return nil
         }
         return UploadSession(location: (try? location(answer, upload)) ?? session.location, offset: end)
     }

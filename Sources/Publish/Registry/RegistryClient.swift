@@ -8,6 +8,8 @@ package final class RegistryClient: Sendable {
     let configuration: RegistryConfiguration
     let exchange: HTTPExchange
     let pushes = KeyedGate<PushedBlob>()
+    let manifestNotes = ManifestNotes()
+    let outages: Outages
     private let finder: EndpointFinder
     private let authorizer: Authorizer
     private let rests: MirrorRests
@@ -15,6 +17,7 @@ package final class RegistryClient: Sendable {
     package init(_ configuration: RegistryConfiguration) {
         self.configuration = configuration
         exchange = HTTPExchange(configuration)
+        outages = Outages(configuration)
         finder = EndpointFinder(exchange, configuration)
         authorizer = Authorizer(exchange, configuration)
         rests = MirrorRests(configuration.timing)
@@ -31,6 +34,14 @@ package final class RegistryClient: Sendable {
         await exchange.discard(answer)
     }
 
+    /// From now on requests to the registry of `repository` are retried for up to `timeout` while it is unavailable, provided
+    /// that it has answered this client or `wasUsedBefore`.
+    package func waitOutOutages(
+        of repository: RepositoryName, upTo timeout: Duration, wasUsedBefore: @escaping @Sendable () -> Bool
+    ) {
+        outages.register(repository.registry, timeout: timeout, wasUsedBefore: wasUsedBefore)
+    }
+
     /// How far our clock is from that of the repository's registry, as its last answer said; nil when none said it.
     package func clockReading(of repository: RepositoryName) async throws -> ClockReading? {
         let asked = Asked(what: "get the time", host: repository.registry)
@@ -38,10 +49,16 @@ package final class RegistryClient: Sendable {
     }
 
     func endpoint(_ host: String, _ asked: Asked) async throws -> Endpoint {
-        do {
-            return try await finder.endpoint(host, asked)
-        } catch let failure as LinkFailure {
-            throw failure.error(asked)
+        var failures = Outages.Failures()
+        while true {
+            let sent = configuration.timing.now()
+            do {
+                return try await finder.endpoint(host, asked)
+            } catch let failure as LinkFailure {
+                let error = failure.error(asked)
+                guard let delay = try outages.delay(after: error, of: host, sent: sent, &failures) else { throw error }
+                try await configuration.pause(delay, "a connection failed", asked, failure.reason)
+            }
         }
     }
 
@@ -117,7 +134,7 @@ package final class RegistryClient: Sendable {
         _ endpoint: Endpoint, _ asked: Asked, _ attempt: () async throws -> Attempt<Value>
     ) async throws -> Value {
         try await configuration.patience(with: endpoint).repeating(
-            "a registry returned a transient error", asked, attempt)
+            "a registry returned a transient error", asked, outages: endpoint.isMirror ? nil : outages, attempt)
     }
 
     /// One sending of `request`, repeated only to authorize it: at most `authorizationRoundsMax` times.

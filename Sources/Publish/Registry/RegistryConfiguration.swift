@@ -26,6 +26,8 @@ package struct RegistryConfiguration: Sendable {
     /// A number from 0 up to 1, another at each call: spreads the retries of many clients.
     package var jitter: @Sendable () -> Double
     package var logger: Logger
+    /// Tells the user of long waits.
+    package var warn: @Sendable (String) -> Void = { _ in }
 
     /// `environment` may name proxies and certificates.
     package init(
@@ -47,7 +49,7 @@ package struct RegistryTimeouts: Sendable {
     package var idle = Duration.seconds(60)
     /// From the request to the first byte of the answer, and again to the last byte of a document (not of a blob).
     package var document = Duration.seconds(120)
-    /// The same for the request that ends an upload: object stores copy gigabytes before they answer.
+    /// The same for the requests of an upload session: object stores copy gigabytes before they answer.
     package var commit = Duration.seconds(900)
     /// A credential helper's time to answer.
     package var credentialHelper = Duration.seconds(30)
@@ -71,6 +73,12 @@ package struct RegistryBounds: Sendable {
     package var attemptsMax = 5
     /// Longest that one request waits in all because the registry said so (429, 503): 5 minutes, as werf does.
     package var retryWaitMax = Duration.seconds(300)
+    /// Longest wait for a manifest that is held back until it is scanned (412), within `retryWaitMax`: as in werf.
+    package var scanWaitMax = Duration.seconds(120)
+    /// Longest wait for a tag that the registry has to become readable: replicas and caches lag.
+    package var tagLagMax = Duration.seconds(60)
+    /// A registry whose answer to a complete upload was lost gets a second for so many bytes to finish storing them.
+    package var storedBytesPerSecondMin: Int64 = 4 << 20
     /// Connections lost in the middle of one blob, in either direction, one after the other without progress: then it
     /// is given up.
     package var blobLossesInRowMax = 3

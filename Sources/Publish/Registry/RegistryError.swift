@@ -1,5 +1,5 @@
 // What went wrong with a registry, as a sentence: what was asked, of whom, the answer, and what to do.
-import Digests
+package import Digests
 import Images
 
 package struct RegistryError: Error, Sendable, CustomStringConvertible {
@@ -27,7 +27,7 @@ package struct RegistryError: Error, Sendable, CustomStringConvertible {
         case refused
     }
 
-    package let kind: Kind
+    package internal(set) var kind: Kind
     /// What was asked, to be read after "Can't": `get the manifest latest of docker.io/library/alpine`.
     package let request: String
     package let host: String
@@ -37,8 +37,11 @@ package struct RegistryError: Error, Sendable, CustomStringConvertible {
     package let codes: [String]
     /// Blobs of a manifest that the registry named as unknown; it may name none.
     let unknownBlobs: [BlobDigest]
-    package let reason: String
-    package let advice: String?
+    package internal(set) var reason: String
+    package internal(set) var advice: String?
+    /// Of a rejected manifest: the other one that its tag points to.
+    package internal(set) var existingManifest: BlobDigest?
+    var isTLSFailure = false
 
     /// Most error codes kept from one answer.
     static let codesMax = 8
@@ -68,6 +71,12 @@ package struct RegistryError: Error, Sendable, CustomStringConvertible {
 
     /// The registry refused a manifest because it does not know a blob of it.
     var isForUnknownBlob: Bool { codes.contains("MANIFEST_BLOB_UNKNOWN") || codes.contains("BLOB_UNKNOWN") }
+
+    /// The registry does not take manifests of this media type.
+    package var isForMediaType: Bool { status == 415 }
+
+    /// No connection, or a gateway without the registry behind it. A 500 comes from a registry that runs.
+    var isOutage: Bool { kind == .unreachable || (502...504).contains(status ?? 0) }
 
     package var description: String {
         let answer = status.map { " (HTTP \($0))" } ?? ""

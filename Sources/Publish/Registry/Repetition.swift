@@ -19,34 +19,65 @@ extension RegistryConfiguration {
         return configuration
     }
 
-    /// The value of the first attempt that has one, as long as the bounds allow to try.
+    /// The value of the first attempt that has one, as long as the bounds allow to try, or `outages` waits for the host.
     ///
     /// Throws `RegistryError` and whatever `attempt` throws but `LinkFailure`. `refused` is what the log says.
     func repeating<Value>(
-        _ refused: Logger.Message, _ asked: Asked, _ attempt: () async throws -> Attempt<Value>
+        _ refused: Logger.Message, _ asked: Asked, outages: Outages? = nil,
+        _ attempt: () async throws -> Attempt<Value>
     ) async throws -> Value {
         var plan = RetryPlan(bounds)
+        var failures = Outages.Failures()
         while true {
-            do {
-                switch try await attempt() {
-                case .done(let value): return value
-                case .refused(let error, let outcome):
-                    guard let outcome, let delay = next(&plan, outcome) else { throw error }
-                    try await pause(delay, refused, asked, error.status.map { "\($0)" } ?? error.reason)
-                }
-            } catch let failure as LinkFailure {
-                guard failure.tls == .none, let delay = next(&plan, .failed) else { throw failure.error(asked) }
-                try await pause(delay, "a connection failed", asked, failure.reason)
+            let sent = timing.now()
+            switch try await Self.result(of: attempt, asked) {
+            case .done(let value):
+                outages?.noteAnswer(of: asked.host)
+                return value
+            case .refused(let error, let outcome):
+                if !error.isOutage { outages?.noteAnswer(of: asked.host) }
+                let delay =
+                    try outages?.delay(
+                        after: error, of: asked.host, sent: sent, retryAfter: outcome?.retryAfter, &failures)
+                    ?? outcome.flatMap { plan.delay(after: $0, jitter: jitter()) }
+                guard let delay else { throw error }
+                let message = error.status == nil ? "a connection failed" : refused
+                try await pause(delay, message, asked, error.status.map { "\($0)" } ?? error.reason)
             }
         }
     }
 
+    private static func result<Value>(
+        of attempt: () async throws -> Attempt<Value>, _ asked: Asked
+    ) async throws -> Attempt<Value> {
+        do {
+            return try await attempt()
+        } catch let failure as LinkFailure {
+            return .refused(failure.error(asked), failure.tls == .none ? .failed : nil)
+        } catch let error as RegistryError where error.isOutage {
+            // Of a token server, which has had its own retries.
+            return .refused(error, nil)
+        }
+    }
+
+    /// The first value that `look` gives, with growing pauses; nil when there is none within `limit`.
+    func polling<Value>(upTo limit: Duration, _ look: () async throws -> Value?) async throws -> Value? {
+        var waited = Duration.zero
+        var round = 0
+        while true {
+            if let value = try await look() { return value }
+            guard waited < limit else { return nil }
+            round += 1
+            let delay = min(RetryPlan.backoff(round: round, upTo: Self.pollDelayMax, jitter: jitter()), limit - waited)
+            try await timing.sleep(delay)
+            waited += delay
+        }
+    }
+
+    private static let pollDelayMax = Duration.seconds(4)
+
     func pause(_ delay: Duration, _ message: Logger.Message, _ asked: Asked, _ reason: String) async throws {
         logger.info(message, metadata: ["host": "\(asked.host)", "reason": "\(reason)", "delay": "\(delay)"])
         try await timing.sleep(delay)
-    }
-
-    private func next(_ plan: inout RetryPlan, _ outcome: RetryPlan.Outcome) -> Duration? {
-        plan.delay(after: outcome, jitter: jitter())
     }
 }

@@ -16,6 +16,8 @@ struct RetryPlan {
             default: return nil
             }
         }
+
+        var retryAfter: Duration? { if case .toldToWait(let duration) = self { duration } else { nil } }
     }
 
     private let bounds: RegistryBounds
@@ -32,7 +34,7 @@ struct RetryPlan {
     /// The next delay; nil to give up. `jitter` is from 0 up to 1.
     mutating func delay(after outcome: Outcome, jitter: Double) -> Duration? {
         rounds += 1
-        let usual = backoff(jitter)
+        let usual = Self.backoff(round: rounds, upTo: Self.delayMax, jitter: jitter)
         switch outcome {
         case .failed:
             failures += 1
@@ -46,9 +48,10 @@ struct RetryPlan {
         }
     }
 
-    private func backoff(_ jitter: Double) -> Duration {
-        let doubled = Self.delayFirst * (1 << min(rounds - 1, 10))
-        return min(doubled, Self.delayMax) * (0.5 + 0.5 * min(max(jitter, 0), 1))
+    /// - Parameter round: from 1.
+    static func backoff(round: Int, upTo greatest: Duration, jitter: Double) -> Duration {
+        let doubled = delayFirst * (1 << min(round - 1, 10))
+        return min(doubled, greatest) * (0.5 + 0.5 * min(max(jitter, 0), 1))
     }
 }
 

@@ -1,0 +1,146 @@
+// Puts manifests: under tags that may be immutable, and in the form that the registry takes.
+package import Digests
+import HTTPTypes
+package import Images
+import Logging
+
+extension RegistryClient {
+    /// What registries answer for a tag that may not be moved: ECR and Nexus 400, Artifactory 403, ACR 405, Harbor 412.
+    private static let immutableTagStatuses: Set<Int> = [400, 403, 405, 409, 412]
+
+    /// Stores `document` under `target` and gives its digest. A tag that exists is moved. If the registry rejects that, a tag
+    /// that points to `document` already is a success; for another manifest the error has `existingManifest`.
+    @discardableResult
+    package func putManifest(
+        _ document: EncodedDocument, at target: ManifestTarget, of repository: RepositoryName
+    ) async throws -> BlobDigest {
+        do {
+            try await send(document, to: target, of: repository)
+        } catch var error as RegistryError {
+            guard let existing = try await existingManifest(at: target, of: repository, after: error) else {
+                throw error
+            }
+            guard existing != document.digest else { return existing }
+            if !error.isForbidden { error.kind = .refused }
+            error.existingManifest = existing
+            error.reason = "the tag points to \(existing) and can't be moved to \(document.digest): \(error.reason)"
+            error.advice = "Use another tag, or allow overwriting this one in the registry."
+            throw error
+        }
+        return document.digest
+    }
+
+    private func send(_ document: EncodedDocument, to target: ManifestTarget, of repository: RepositoryName)
+        async throws
+    {
+        let asked = Asked(what: "put the manifest \(target) into \(repository)", host: repository.registry)
+        try check(target, asked)
+        if case .digest(let wanted) = target, wanted != document.digest {
+            throw RegistryError(.unusable, asked, reason: "the content has the digest \(document.digest)")
+        }
+        let endpoint = try await endpoint(repository.registry, asked)
+        var request = Request(.put, endpoint.api("\(repository.path)/manifests/\(target)"))
+        request.headers[.contentType] = document.mediaType.name
+        request.body = .bytes(document.bytes)
+        let answer = try await perform(request, endpoint, Scope(repository.path, .push), asked, accepting: [415])
+        if document.mediaType == .dockerManifest {
+            manifestNotes.note(repository, acceptsDockerForm: answer.status != 415)
+        }
+        guard answer.status != 415 else { throw try await refusal(answer, asked) }
+        await exchange.discard(answer)
+        if let claimed = answer.header("Docker-Content-Digest"), claimed != document.digest.description {
+            throw RegistryError(
+                .broken, asked, status: answer.status,
+                reason: "the registry stored it under a different digest (\(PrintableText.escaped(claimed)))")
+        }
+    }
+
+    /// Registries share no code for an immutable tag, so the tag is read. Nil when it has nothing that can be read.
+    private func existingManifest(
+        at target: ManifestTarget, of repository: RepositoryName, after error: RegistryError
+    ) async throws -> BlobDigest? {
+        guard case .tag = target, Self.immutableTagStatuses.contains(error.status ?? 0), !error.isForUnknownBlob else {
+            return nil
+        }
+        let reason = error.reason.lowercased()
+        let isSaidToExist = reason.contains("immutab") || reason.contains("already exists")
+        let limit = min(configuration.bounds.tagLagMax, configuration.bounds.retryWaitMax)
+        do {
+            return try await configuration.polling(upTo: isSaidToExist ? limit : .zero) {
+                do {
+                    return try await manifestDigest(target, of: repository)
+                } catch let error as RegistryError where error.isNotFound { return nil }
+            }
+        } catch is RegistryError { return nil }
+    }
+
+    /// The same for a manifest whose blobs were pushed before. A registry may not know one of them all the same, as while
+    /// another client pushes it, too: `push` then sends those again, without asking, and the manifest is put once more.
+    @discardableResult
+    package func putManifest(
+        _ document: EncodedDocument, at target: ManifestTarget, of repository: RepositoryName,
+        pushingAgain push: (Descriptor) async throws -> Void
+    ) async throws -> BlobDigest {
+        do {
+            return try await putManifest(document, at: target, of: repository)
+        } catch let error as RegistryError where error.isForUnknownBlob {
+            configuration.logger.info("pushing the blobs of a manifest again", metadata: ["reason": "\(error)"])
+            for blob in Self.blobs(of: document, named: error.unknownBlobs) { try await push(blob) }
+            return try await putManifest(document, at: target, of: repository)
+        }
+    }
+
+    /// All of them where none of `names` is among them.
+    private static func blobs(of document: EncodedDocument, named names: [BlobDigest]) -> [Descriptor] {
+        guard case .image(let manifest)? = try? ManifestDocument(document.bytes, contentType: document.mediaType) else {
+            return []
+        }
+        let all = [manifest.config] + manifest.layers
+        let named = all.filter { names.contains($0.digest) }
+        return named.isEmpty ? all : named
+    }
+
+    // MARK: Docker's and OCI's form
+
+    /// Puts an image's manifest, in OCI's form if the registry rejects Docker's with 415, as zot does. Gives what was stored:
+    /// the other form has another digest. `push` is as for `putManifest`.
+    @discardableResult
+    package func putImage(
+        _ document: EncodedDocument, at target: ManifestTarget, of repository: RepositoryName,
+        pushingAgain push: (Descriptor) async throws -> Void = { _ in }
+    ) async throws -> EncodedDocument {
+        let first = knownForm(of: document, in: repository)
+        do {
+            try await putManifest(first, at: target, of: repository, pushingAgain: push)
+            return first
+        } catch let error as RegistryError where error.isForMediaType {
+            let second = knownForm(of: document, in: repository)
+            guard second != first else { throw error }
+            try await putManifest(second, at: target, of: repository, pushingAgain: push)
+            return second
+        }
+    }
+
+    /// The form in which `repository` takes an image whose blobs it has, for a caller that must know the bytes before it makes
+    /// a tag. Until a manifest in Docker's form was put there, this one is put by its digest to find out.
+    package func acceptedForm(
+        of document: EncodedDocument, in repository: RepositoryName
+    ) async throws -> EncodedDocument {
+        if document.mediaType == .dockerManifest, manifestNotes.acceptsDockerForm(repository) == nil {
+            do {
+                try await send(document, to: .digest(document.digest), of: repository)
+            } catch let error as RegistryError where !error.isOutage {
+                // Any cause but the form comes up again at the tag, where it is handled.
+                configuration.logger.info("a manifest was rejected by digest", metadata: ["reason": "\(error)"])
+            }
+        }
+        return knownForm(of: document, in: repository)
+    }
+
+    private func knownForm(of document: EncodedDocument, in repository: RepositoryName) -> EncodedDocument {
+        guard document.mediaType == .dockerManifest, manifestNotes.acceptsDockerForm(repository) == false,
+            case .image(let image)? = try? ManifestDocument(document.bytes, contentType: document.mediaType)
+        else { return document }
+        return ImageForm.oci.manifest(config: image.config, layers: image.layers).encoded()
+    }
+}
