@@ -1,6 +1,7 @@
 // Everybody chooses the oldest stage: who publishes by a wrong clock would displace others, and is refused.
 import LedgerTesting
 import MeshSimulation
+import Synchronization
 import Testing
 
 @testable import Publishing
@@ -31,5 +32,20 @@ import Testing
         let words = try #require(refusal)
         #expect(words.contains("clock is \(side) at least half") && words.contains("(registry: \(found))"))
         #expect(words.contains("Correct the wrong clock"))
+    }
+
+    @Test(arguments: [(0, nil), (5_000, "ahead of"), (-60_000, "behind")] as [(Int64, String?)])
+    func `without a mesh is only warned of a clock that differs from the registry's`(offset: Int64, side: String?)
+        throws
+    {
+        let (stages, warnings) = try CalmStory.tell { mesh in
+            let world = mesh.world
+            let ledger = SimulatedLedger(random: SeededGenerator(seed: 1), clock: world.clock, faults: LedgerFaults())
+            let builder = SimulatedBuilder("a", SimulatedRegistry(world, ledger), offset: offset)
+            _ = try await builder.publish(CalmStory.order("a"))
+            return (world.stageIDs.count, builder.own.warnings.texts.withLock { $0 })
+        }
+        #expect(stages == 1)
+        #expect(warnings.map { $0.contains("clock is \(side ?? "") the registry's") } == (side == nil ? [] : [true]))
     }
 }

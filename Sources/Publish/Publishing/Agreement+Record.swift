@@ -9,16 +9,28 @@ extension Agreement {
     /// Milliseconds that this host's clock may be off half of the others (Publishing.md).
     private static let clockOffsetMax: Int64 = 2_000
 
-    /// Of equal stages the oldest is chosen: one that bears a wrong time would displace others, or never be chosen.
-    func requireRightClock() async throws {
+    /// For a tag that was accepted to become readable: replicas and caches of registries lag.
+    static let tagLagMax = Duration.seconds(60)
+    private static let lagDelayMin = Duration.milliseconds(100)
+    private static let lagDelayMax = Duration.seconds(2)
+
+    /// Of equal stages the oldest is chosen: one that bears a wrong time would displace others, or never be chosen. A
+    /// host without a mesh has only the registry's clock to compare with, which nothing promises to be right: it is warned.
+    func checkClock() async throws {
         let offsets = try await tags.clockOffsets()
         let offset = ClockOffset.median(Array(offsets.values))
         guard abs(offset) > Self.clockOffsetMax else { return }
         let others = offsets.sorted { $0.key < $1.key }.map {
             "\($0.key): \($0.value > 0 ? "+" : "")\($0.value / 1_000) s"
         }
+        let side = offset > 0 ? "ahead of" : "behind"
+        guard try await ledger.epoch() != nil else {
+            return tags.warnOfClock(
+                "this host's clock is \(side) the registry's (\(others.joined(separator: ", "))). Stages are selected "
+                    + "by publication time: if this host's clock is the wrong one, correct it (NTP)")
+        }
         throw PublishingError(
-            "this host's clock is \(offset > 0 ? "ahead of" : "behind") at least half of the reference clocks "
+            "this host's clock is \(side) at least half of the reference clocks "
                 + "(\(others.joined(separator: ", "))): stages are selected by publication time, so nothing is "
                 + "published. Correct the wrong clock (NTP) and build again")
     }
@@ -67,16 +79,10 @@ extension Agreement {
     func putTag(_ publication: Publication, _ manifest: EncodedDocument) async throws -> Bool {
         let id = publication.id
         // A tag that exists is somebody's: it is never overwritten.
-        if let found = try await tags.tagged(id), found != manifest.digest {
+        let found = try await tags.tagged(id)
+        guard found == nil || found == manifest.digest, try await makeTag(id, manifest) else {
             try await ledger.mark(publication, as: .rejected)
             return false
-        }
-        try await makeTag(id, manifest)
-        let stored = try await tags.tagged(id)
-        guard stored == manifest.digest else {
-            throw PublishingError(
-                "the tag \(tags.name):\(id) points to \(stored?.description ?? "nothing") instead of the pushed "
-                    + "manifest \(manifest.digest)")
         }
         let state = try await ledger.mark(publication, as: .tagged)
         guard state != .tagged else { return true }
@@ -85,12 +91,36 @@ extension Agreement {
         return false
     }
 
-    /// A registry may fail when it has done what it was asked: what the tag holds counts then.
-    func makeTag(_ id: StageID, _ manifest: EncodedDocument) async throws {
+    /// Returns when the tag can be read; false when it is immutable and another build's. A registry may fail when it has done
+    /// what it was asked: what the tag holds counts then.
+    func makeTag(_ id: StageID, _ manifest: EncodedDocument) async throws -> Bool {
         do {
             try await tags.put(manifest, at: id)
+        } catch is TagTaken {
+            return false
         } catch {
             guard let found = try? await tags.tagged(id), found == manifest.digest else { throw error }
+            return true
+        }
+        let stored = try await readBack(id)
+        guard stored == manifest.digest else {
+            throw PublishingError(
+                "the tag \(tags.name):\(id) points to \(stored) instead of the pushed manifest \(manifest.digest)")
+        }
+        return true
+    }
+
+    private func readBack(_ id: StageID) async throws -> BlobDigest {
+        var (waited, delay) = (Duration.zero, Self.lagDelayMin)
+        while true {
+            if let stored = try await tags.tagged(id) { return stored }
+            guard waited < Self.tagLagMax else {
+                throw PublishingError(
+                    "the registry accepted the tag \(tags.name):\(id), but does not serve it after "
+                        + "\(Self.tagLagMax.components.seconds) s. Check the registry and build again")
+            }
+            try await clock.sleep(for: delay)
+            (waited, delay) = (waited + delay, min(delay * 2, Self.lagDelayMax))
         }
     }
 

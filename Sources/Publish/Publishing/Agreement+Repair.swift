@@ -49,8 +49,8 @@ extension Agreement {
         if let found = try await tags.tagged(publication.id) { return found == publication.manifest }
         guard let manifest = try await completed(publication) else { return false }
         do {
-            try await makeTag(publication.id, manifest)
-        } catch let error as RegistryError where error.isBroken || error.kind == .tooLarge {
+            guard try await makeTag(publication.id, manifest) else { return false }
+        } catch let error as RegistryError where error.isBroken || error.isForMediaType || error.kind == .tooLarge {
             // It takes these bytes from nobody, and they would stand in the way of all others.
             return false
         }
@@ -70,18 +70,21 @@ extension Agreement {
     /// Nil when the stage is gone or can't be used; it is marked as cleaned or rejected then. docker-registry lists a tag
     /// before it holds anything, and who plans has no lock: such a tag has the time of a publication that is under way.
     func describe(_ id: StageID) async throws -> PublishedStage? {
-        var looks = 0
+        var (looks, looksMax) = (0, Self.looksMax)
         while true {
             do {
                 return try await tags.summary(id).published(id, repo: tags.name, isRemote: true, added: nil)
             } catch let error as UnusableStage {
-                guard error.isEmpty, looks < Self.looksMax else {
+                guard error.isEmpty, looks < looksMax else {
                     try await reject(id, reason: error.description)
                     return nil
                 }
             }
-            if looks == 0, try await noteIfGone(id, try await ledger.publications(of: id.digest).find(id)) {
-                return nil
+            if looks == 0 {
+                let known = try await ledger.publications(of: id.digest).find(id)
+                if try await noteIfGone(id, known) { return nil }
+                // Its publisher waits as long to read it back.
+                if known?.state == .won { looksMax = Int(Self.tagLagMax / Self.lookInterval) }
             }
             try await clock.sleep(for: Self.lookInterval)
             looks += 1

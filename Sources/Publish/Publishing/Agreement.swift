@@ -55,7 +55,10 @@ struct Agreement: Sendable {
             case .listChanged: continue
             case .nothing: break
             }
-            try await requireRightClock()
+            try await checkClock()
+            // The record names the bytes, so their form is settled before it.
+            let manifest = try await tags.acceptedForm(of: manifest)
+            let image = Publication.Image(manifestBytes: manifest.bytes, config: image.config, diffIDs: image.diffIDs)
             guard await held.isHeld() else { return nil }
             if let published = try await record(order, manifest, image, list, listing) {
                 let isSure = await held.isHeld() && !isSharedUnknown && !tags.hasStrangers(listing)
@@ -100,6 +103,7 @@ struct Agreement: Sendable {
             guard try await adoption.isStillChosen(beside: rivals, reading: { try await read($0, list) }) else {
                 return nil
             }
+            let manifest = try await tags.acceptedForm(of: manifest)
             let image = Publication.Image(
                 manifestBytes: manifest.bytes, config: summary.configDigest, diffIDs: summary.diffIDs)
             let publication = Publication(

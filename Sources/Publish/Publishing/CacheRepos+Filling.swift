@@ -55,10 +55,15 @@ extension CacheRepos {
                 progress: { [report] in report(.transferred(transfer, byteCount: $0, total: blob.size)) },
                 source: { offset, count in try file.read(offset, count) })
         }
-        guard isWhole else { return }
+        // A manifest without layers has nothing for a cache, and some registries reject it.
+        guard isWhole, !image.manifest.layers.isEmpty else { return }
         let bytes = try store.blobs.read(image.manifestDigest, atMost: Manifest.bytesMax)
         let document = EncodedDocument(bytes: bytes, mediaType: image.manifest.mediaType)
-        try await client.putManifest(document, at: .tag(id.description), of: repository)
+        do {
+            try await client.putImage(document, at: .tag(id.description), of: repository)
+        } catch let error as RegistryError where error.existingManifest != nil {
+            // Another build was faster, and the tag is immutable.
+        }
     }
 
     private func hasTag(_ id: StageID, _ repository: RepositoryName) async throws -> Bool {

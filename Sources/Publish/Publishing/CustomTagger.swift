@@ -27,7 +27,11 @@ package struct CustomTagger: Sendable {
         guard let held = try await images.client.digest(at: tag, of: images.repository),
             held == record.facts.manifestDigest
         else { return false }
-        return try await markers.labels(at: ServiceTags.customTag(tag))?[Self.stageLabel] == record.facts.id.description
+        return try await isMarked(tag, record)
+    }
+
+    private func isMarked(_ tag: String, _ record: ImageRecord) async throws -> Bool {
+        try await markers.labels(at: ServiceTags.customTag(tag))?[Self.stageLabel] == record.facts.id.description
     }
 
     /// Whether the tag has the image, in whatever manifest: a check asks for no more, as in werf (Tags.md#custom-tags).
@@ -36,11 +40,14 @@ package struct CustomTagger: Sendable {
     }
 
     /// Moves the tag where another image has it, and then the marker, as werf does. After a build that ended between the
-    /// two the marker is missing or names another stage: `has` says no, and the next build writes both.
-    func put(_ tag: String, _ record: ImageRecord) async throws {
+    /// two the marker is missing or names another stage: `has` says no, and the next build writes both. False when the
+    /// marker is immutable and names another stage.
+    func put(_ tag: String, _ record: ImageRecord) async throws -> Bool {
         let id = record.facts.id
         try await images.client.putManifest(
             try await images.document(id), at: .tag(tag), of: images.repository)
-        try await markers.put(ServiceTags.customTag(tag), labels: [Self.stageLabel: id.description, "tag": tag])
+        let labels = [Self.stageLabel: id.description, "tag": tag]
+        if try await markers.put(ServiceTags.customTag(tag), labels: labels) { return true }
+        return try await isMarked(tag, record)
     }
 }

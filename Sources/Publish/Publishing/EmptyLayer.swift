@@ -1,4 +1,4 @@
-// The one layer of service images: a tar without entries, compressed.
+// The one layer of service images and of images without files: a tar without entries, compressed.
 import Digests
 import Images
 import Layers
@@ -17,6 +17,29 @@ struct EmptyLayer {
         let stream = try members.finish()
         return EmptyLayer(
             document: EncodedDocument(bytes: collected.bytes, mediaType: .dockerLayerGzip), diffID: stream.content)
+    }
+
+    /// Marks the history entry of a layer that is there only because ECR rejects a manifest without one.
+    private static let placeholderComment = "weft: placeholder layer"
+
+    /// Gives an image without layers this one. It goes to the first history entry, so the list of instructions stays.
+    func addAsPlaceholder(to config: inout ImageConfig) {
+        config.diffIDs = [diffID]
+        if config.history.isEmpty { config.history = [HistoryEntry(created: config.created)] }
+        config.history[0].isEmptyLayer = false
+        config.history[0].comment = Self.placeholderComment
+        config.alignHistory()
+    }
+
+    /// Undoes `addAsPlaceholder`; any other image is left as it is.
+    static func removePlaceholder(from config: inout ImageConfig) {
+        guard config.diffIDs == [BlobDigest(of: tar)], let first = config.history.first,
+            first.comment == placeholderComment
+        else { return }
+        config.diffIDs = []
+        config.history[0] = HistoryEntry(
+            created: first.created, createdBy: first.createdBy, comment: "weft", isEmptyLayer: true)
+        if first.createdBy.isEmpty { config.history.removeFirst() }
     }
 
     private final class Collected {

@@ -15,6 +15,7 @@ package struct ExportedImage: Sendable {
         var config = origin.config
         config.config.labels = config.config.labels.filter { !StageLabel.isService($0.key) }
         config.config.labels.merge(addedLabels) { $1 }
+        if !config.history.isEmpty { config.alignHistory() }
         self.config = config
         self.layers = layers
         self.origin = origin

@@ -45,7 +45,7 @@ package struct FinalImages: Sendable {
         guard !isCheck else {
             throw PublishingError("\(title) is not in the final repo: \(repo.name):\(record.facts.tag) not found")
         }
-        let facts = try await timed(title) { try await repo.copy(record.facts.id, subject: title.description) }
+        let facts = try await timed(title) { try await repo.copy(record.facts, subject: title.description) }
         return record.copied(to: repo.name, as: facts)
     }
 
@@ -58,7 +58,12 @@ package struct FinalImages: Sendable {
         }
         guard try await !tagger.has(tag, record) else { return }
         try await timed(Self.title(record)) {
-            try await tagger.put(tag, record)
+            if try await !tagger.put(tag, record) {
+                report(
+                    .warning(
+                        "the service tag of \(name) can't be overwritten and names another stage, so werf's cleanup "
+                            + "may delete \(name) with that stage"))
+            }
             return record.facts.named(name)
         }
     }

@@ -42,26 +42,28 @@ package struct FinalRepo: Sendable {
         summary.published(id, repo: name, isRemote: true, added: nil).facts
     }
 
-    func copy(_ id: StageID, subject: String) async throws -> StageFacts {
+    func copy(_ stage: StageFacts, subject: String) async throws -> StageFacts {
+        let id = stage.id
         let origin = try await export.images.image(of: id)
-        let (manifest, document) = try export.whole(origin)
-        let config = EncodedDocument(
-            bytes: try export.store.blobs.read(manifest.config.digest, atMost: ImageConfig.bytesMax),
-            mediaType: manifest.config.mediaType)
-        try await export.push(
-            document, at: .tag(id.description), manifest.layers, of: origin, config, to: images.repository, subject)
-        return facts(of: id, try images.remember(id, document.digest).summary)
+        do {
+            let (manifest, config) = try await export.push(
+                export.whole(origin), at: .tag(id.description), of: origin, to: images.repository, subject)
+            try StoredImage.write([config, manifest], to: export.store)
+            return facts(of: id, try images.remember(id, manifest.digest).summary)
+        } catch let error as RegistryError where error.existingManifest != nil {
+            // Another build was faster, and the tag is immutable.
+            try images.forget(id)
+            guard let found = try await facts(of: stage) else { throw error }
+            return found
+        }
     }
 }
 
 extension ImageExport {
     /// An image with all its labels, byte for byte as the repo has it. One that lies on this host only gets a manifest of
     /// packed layers; its config stays what it is, and so does the image id.
-    fileprivate func whole(_ origin: BaseImage) throws -> (Manifest, EncodedDocument) {
-        guard images.isLocal else {
-            let bytes = try store.blobs.read(origin.manifestDigest, atMost: Manifest.bytesMax)
-            return (origin.manifest, EncodedDocument(bytes: bytes, mediaType: origin.manifest.mediaType))
-        }
-        return try repacked(origin, layers: packedLayers(of: origin))
+    fileprivate func whole(_ origin: BaseImage) throws -> PushedImage {
+        guard images.isLocal else { return try PushedImage(origin.manifest, digest: origin.manifestDigest, in: store) }
+        return PushedImage(try PushedImage.config(of: origin.manifest, in: store), layers: try packedLayers(of: origin))
     }
 }

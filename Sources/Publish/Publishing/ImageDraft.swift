@@ -20,18 +20,17 @@ struct ImageDraft: Sendable {
     /// `created` (RFC 3339) stamps the history, and the image unless a change gives it another time.
     init(_ order: PublishOrder, root: BaseImage?, platform: Platform, created: String) {
         var config = root?.config ?? ImageConfig(platform: platform)
+        config.alignHistory()
+        if !order.content.layers.isEmpty { EmptyLayer.removePlaceholder(from: &config) }
+        let inherited = config.diffIDs
         config.created = created
         for change in order.content.changes { change.apply(to: &config, created: created) }
-        // Buildah refuses a history that lists only some layers, as one would that begins after `clearHistory`.
-        if let below = root?.config, below.history.isEmpty, !config.history.isEmpty {
-            config.history.insert(contentsOf: below.diffIDs.map { _ in HistoryEntry(created: below.created) }, at: 0)
-        }
         for (name, value) in order.labels { config.config.labels[name] = value }
         // A parent that came with the base is not this stage's.
         if order.parent == nil { config.config.labels["werf.io/parent-stage-id"] = nil }
         var layers: [DraftLayer] = []
         if let root {
-            for (descriptor, diffID) in zip(root.manifest.layers, root.config.diffIDs) {
+            for (descriptor, diffID) in zip(root.manifest.layers, inherited) {
                 layers.append(DraftLayer(diffID: diffID, inherited: descriptor, byteCount: nil))
             }
         }
@@ -39,6 +38,8 @@ struct ImageDraft: Sendable {
             layers.append(DraftLayer(diffID: layer.diffID, inherited: nil, byteCount: layer.byteCount))
         }
         config.diffIDs = layers.map(\.diffID)
+        // It is empty only after `clearHistory`, which leaves none in werf either.
+        if !config.history.isEmpty { config.alignHistory() }
         self.config = config
         self.layers = layers
     }

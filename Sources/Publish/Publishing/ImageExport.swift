@@ -48,38 +48,33 @@ package struct ImageExport: Sendable {
         return Descriptor(mediaType: type, digest: blob.digest, size: blob.byteCount)
     }
 
-    /// The manifest of a local image with its packed `layers`, written to the store. The config stays what it is.
-    func repacked(_ origin: BaseImage, layers: [Descriptor]) throws -> (Manifest, EncodedDocument) {
-        let manifest = ImageForm(for: layers).manifest(config: origin.manifest.config, layers: layers)
-        let document = manifest.encoded()
-        try StoredImage.write([document], to: store)
-        return (manifest, document)
-    }
-
     /// Pushes `image` and puts it under `target`: blobs that the registry has are mounted, not sent.
     package func push(_ image: ExportedImage, to target: ImageReference, subject: String) async throws {
-        let (config, manifest) = image.documents(ImageForm(for: image.layers))
         try await push(
-            manifest, at: ManifestTarget(target), image.layers, of: image.origin, config, to: target.repository,
-            subject)
+            PushedImage(image.config.encoded(), layers: image.layers), at: ManifestTarget(target), of: image.origin,
+            to: target.repository, subject)
     }
 
-    /// A manifest, after everything that it names.
+    /// A manifest, after everything that it names. Gives the documents that the registry has stored.
+    @discardableResult
     func push(
-        _ manifest: EncodedDocument, at target: ManifestTarget, _ layers: [Descriptor], of origin: BaseImage,
-        _ config: EncodedDocument, to repository: RepositoryName, _ subject: String
-    ) async throws {
-        for layer in layers {
+        _ image: PushedImage, at target: ManifestTarget, of origin: BaseImage, to repository: RepositoryName,
+        _ subject: String
+    ) async throws -> (manifest: EncodedDocument, config: EncodedDocument) {
+        for layer in image.manifest.layers {
             try await push(layer, of: origin, to: repository, mountFrom: origin.reference.repository, subject)
         }
+        let image = try await image.withLayer(in: repository, client, store)
+        let config = image.config
         try await client.push(config, to: repository)
-        try await client.putManifest(manifest, at: target, of: repository) { blob in
+        let manifest = try await client.putImage(image.document, at: target, of: repository) { blob in
             if blob.digest == config.digest {
                 try await client.push(config, to: repository, asksFirst: false)
             } else {
                 try await push(blob, of: origin, to: repository, mountFrom: nil, subject, asksFirst: false)
             }
         }
+        return (manifest, config)
     }
 
     private func push(

@@ -23,21 +23,26 @@ package struct MarkerImages: Sendable {
         self.now = now
     }
 
-    /// One empty layer; the label `werf` is added.
-    func put(_ tag: String, labels: [String: String]) async throws {
+    /// One empty layer; the label `werf` is added. False when the tag is immutable and exists: it says the same by being there.
+    @discardableResult
+    func put(_ tag: String, labels: [String: String]) async throws -> Bool {
         let layer = try EmptyLayer.make()
         try await client.push(layer.document, to: repository)
         var config = ImageConfig(platform: platform)
         config.config.labels = labels.merging(["werf": project]) { given, _ in given }
         config.created = Timestamp.text(milliseconds: now())
         config.diffIDs = [layer.diffID]
+        config.alignHistory()
         let encoded = config.encoded()
         try await client.push(encoded, to: repository)
         let manifest = Manifest(config: encoded.descriptor, layers: [layer.document.descriptor]).encoded()
-        try await client.putManifest(manifest, at: .tag(tag), of: repository) { blob in
-            let document = blob.digest == encoded.digest ? encoded : layer.document
-            try await client.push(document, to: repository, asksFirst: false)
-        }
+        do {
+            try await client.putImage(manifest, at: .tag(tag), of: repository) { blob in
+                let document = blob.digest == encoded.digest ? encoded : layer.document
+                try await client.push(document, to: repository, asksFirst: false)
+            }
+            return true
+        } catch let error as RegistryError where error.existingManifest != nil { return false }
     }
 
     /// What the marker at `tag` says; nil where there is none that can be read.

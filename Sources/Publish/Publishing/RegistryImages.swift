@@ -33,7 +33,7 @@ package struct RegistryImages: PublishedLayers, OwnStages {
         }
         let image = try await stored(id)
         if let known, known.labels == nil, image.summary.storesLabels {
-            try store.tags.remove(id.description, of: cache)
+            try forget(id)
             try remember(id, image.manifestDigest)
         }
         return image.summary
@@ -80,8 +80,25 @@ package struct RegistryImages: PublishedLayers, OwnStages {
         guard let image = try StoredImage.read(digest, from: store.blobs) else {
             throw PublishingError("the manifest of \(repository):\(id) vanished from \(store.root)")
         }
-        _ = try store.tags.create(id.description, of: cache, Array(image.summary.text.utf8))
+        let text = Array(image.summary.text.utf8)
+        // A tag that was deleted may come back with the same image in another form.
+        if case .exists(let old) = try store.tags.create(id.description, of: cache, text),
+            StageSummary(old)?.manifestDigest != digest
+        {
+            try forget(id)
+            _ = try store.tags.create(id.description, of: cache, text)
+        }
         return image
+    }
+
+    func forget(_ id: StageID) throws { try store.tags.remove(id.description, of: cache) }
+
+    /// Has requests retried for up to `timeout` while the registry is unavailable. A store that knows stages of the repo
+    /// proves that its address is right, so the registry is waited for even if it is down from the start.
+    package func waitOutOutages(upTo timeout: Duration) {
+        client.waitOutOutages(of: repository, upTo: timeout) { [store, cache] in
+            (try? store.tags.list(cache).isEmpty) == false
+        }
     }
 
     private func fetch(_ config: Descriptor) async throws {

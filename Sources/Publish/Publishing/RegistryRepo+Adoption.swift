@@ -32,7 +32,9 @@ extension RegistryRepo: AdoptingRepo {
             case .registry(let images): try await copy(id, from: images)
             case .local(let images): try await copy(id, from: images)
             }
-        guard let (manifest, summary) = copied else { return nil }
+        guard let image = try await copied?.withLayer(in: repository, client, store) else { return nil }
+        try await client.push(image.config, to: repository)
+        let (manifest, summary) = (image.document, try image.keep(in: store).summary)
         let adoption = Adoption(id: id, summary: summary, selection: selection, listed: own)
         guard let stage = try await agreement.adopt(adoption, manifest) else { return nil }
         supply.caches?.note(id)
@@ -40,16 +42,18 @@ extension RegistryRepo: AdoptingRepo {
         return stage
     }
 
-    private typealias Copied = (manifest: EncodedDocument, summary: StageSummary)
-
-    private func copy(_ id: StageID, from other: RegistryImages) async throws -> Copied? {
-        let stored = try await other.stored(id)
-        try await copy(stored, try await other.image(of: id), id)
-        return (try await other.document(id), stored.summary)
+    /// Copies the layers.
+    private func copy(_ id: StageID, from other: RegistryImages) async throws -> PushedImage? {
+        let image = try await other.image(of: id)
+        let layers = Array(zip(image.manifest.layers, image.config.diffIDs))
+        _ = try await mapBounded(layers, atOnce: Self.layersAtOnce) { [self] layer, diffID in
+            try await copy(layer, diffID, of: image, id.description)
+        }
+        return try PushedImage(image.manifest, digest: image.manifestDigest, in: store)
     }
 
     /// Layers are compressed, which changes the manifest; the config, and so the image ID, stay.
-    private func copy(_ id: StageID, from other: LocalImages) async throws -> Copied? {
+    private func copy(_ id: StageID, from other: LocalImages) async throws -> PushedImage? {
         guard try other.summary(id) != nil else { return nil }
         let image = try await other.image(of: id)
         let export = ImageExport(store: store, client: client, supply: supply, images: other, report: report)
@@ -59,19 +63,6 @@ extension RegistryRepo: AdoptingRepo {
             try await push(layer.digest, layer.size, subject: id.description)
             return layer
         }
-        let (manifest, document) = try export.repacked(image, layers: layers)
-        try await push(manifest.config.digest, manifest.config.size, subject: id.description)
-        let stored = StoredImage(
-            manifest: manifest, manifestDigest: document.digest, config: image.config,
-            configDigest: manifest.config.digest)
-        return (document, stored.summary)
-    }
-
-    private func copy(_ stored: StoredImage, _ image: BaseImage, _ id: StageID) async throws {
-        let layers = Array(zip(stored.manifest.layers, stored.config.diffIDs))
-        _ = try await mapBounded(layers, atOnce: Self.layersAtOnce) { [self] layer, diffID in
-            try await copy(layer, diffID, of: image, id.description)
-        }
-        try await push(stored.configDigest, stored.manifest.config.size, subject: id.description)
+        return PushedImage(try PushedImage.config(of: image.manifest, in: store), layers: layers)
     }
 }

@@ -7,6 +7,8 @@ import Ledgers
 import Locks
 import Registry
 import Solver
+import Synchronization
+import Tasks
 
 extension RegistryRepo: StageTags {
     func listed() async throws -> TagListing { try await list().listing }
@@ -32,15 +34,32 @@ extension RegistryRepo: StageTags {
         try await client.digest(at: id.description, of: repository)
     }
 
-    func put(_ manifest: EncodedDocument, at id: StageID) async throws {
-        try await client.putManifest(manifest, at: .tag(id.description), of: repository) { blob in
-            // One that the registry mounted, or had, may be nowhere else.
-            guard try await bring(blob, of: manifest.digest) else { return }
-            try await push(blob.digest, blob.size, subject: id.description, asksFirst: false)
-        }
+    func acceptedForm(of manifest: EncodedDocument) async throws -> EncodedDocument {
+        let accepted = try await client.acceptedForm(of: manifest, in: repository)
+        guard accepted != manifest else { return manifest }
+        try StoredImage.write([accepted], to: store)
+        try store.blobs.sync([accepted.digest])
+        return accepted
     }
 
-    func putMarker(_ tag: String) async throws { try await markers.put(tag, labels: [:]) }
+    func put(_ manifest: EncodedDocument, at id: StageID) async throws {
+        do {
+            try await client.putManifest(manifest, at: .tag(id.description), of: repository) { blob in
+                // One that the registry mounted, or had, may be nowhere else.
+                guard try await bring(blob, of: manifest.digest) else { return }
+                try await push(blob.digest, blob.size, subject: id.description, asksFirst: false)
+            }
+        } catch let error as RegistryError where error.existingManifest != nil { throw TagTaken() }
+    }
+
+    /// Once in a build, however many stages ask for it.
+    func putMarker(_ tag: String) async throws {
+        try await markerWrites.run(tag) {
+            guard !writtenMarkers.withLock({ $0.contains(tag) }) else { return }
+            try await markers.put(tag, labels: [:])
+            writtenMarkers.withLock { _ = $0.insert(tag) }
+        }
+    }
 
     func summary(_ id: StageID) async throws -> StageSummary {
         do {

@@ -37,6 +37,10 @@ package final class RegistryRepo: RejectingRepo {
     let nodesClockOffsets: @Sendable () -> [String: Int64]
     let report: @Sendable (BuildEvent) -> Void
     let seen = SeenTags()
+    let markerWrites = KeyedFlights<String>()
+    /// Tags that `putMarker` has written.
+    let writtenMarkers = Mutex<Set<String>>([])
+    private let isClockReported = Atomic(false)
 
     package struct Place: Sendable {
         package let client: RegistryClient
@@ -116,6 +120,10 @@ package final class RegistryRepo: RejectingRepo {
                     + "lock server with --synchronization, or :local if only this host publishes"))
     }
 
+    func warnOfClock(_ warning: String) {
+        if !isClockReported.exchange(true, ordering: .relaxed) { report(.warning(warning)) }
+    }
+
     var images: RegistryImages { RegistryImages(client: client, repository: repository, store: store) }
 
     var agreement: Agreement {
@@ -153,16 +161,17 @@ package final class RegistryRepo: RejectingRepo {
             try await upload($0, of: root, order)
         }
         let pulledFrom: BaseSource? = layers.contains(where: \.isPulled) ? .registry : nil
-        let config = draft.config.encoded()
-        try await client.push(config, to: repository)
         let descriptors = layers.map(\.descriptor)
-        let manifest = ImageForm(for: descriptors).manifest(config: config.descriptor, layers: descriptors).encoded()
-        try StoredImage.write([config, manifest], to: store)
+        let pushed = try await PushedImage(draft.config.encoded(), layers: descriptors)
+            .withLayer(in: repository, client, store)
+        let (config, manifest) = (pushed.config, pushed.document)
+        try await client.push(config, to: repository)
+        let diffIDs = try pushed.keep(in: store).config.diffIDs
         // The ledger's record names them: whoever finishes the publication after a crash must find them.
         try store.blobs.sync([config.digest, manifest.digest])
         do {
             let image = Publication.Image(
-                manifestBytes: manifest.bytes, config: config.digest, diffIDs: draft.config.diffIDs)
+                manifestBytes: manifest.bytes, config: config.digest, diffIDs: diffIDs)
             let (published, isAdopted) = try await agreement.decide(order, manifest, image)
             await warnOfVariants(of: published.id, parent: order.parent, title: order.title)
             let isAsMade = try await isAdopted ? summary(published.id).diffIDs == image.diffIDs : true

@@ -17,7 +17,9 @@ protocol StageTags: Sendable {
     func hasStrangers(_ listing: TagListing) -> Bool
     /// What the tag of `id` holds; nil when there is none.
     func tagged(_ id: StageID) async throws -> BlobDigest?
-    /// Makes the tag; the repo has the manifest's blobs.
+    /// The manifest in the form that the repo takes; the repo has its blobs.
+    func acceptedForm(of manifest: EncodedDocument) async throws -> EncodedDocument
+    /// Makes the tag; the repo has the manifest's blobs. Throws `TagTaken` where it is immutable and has another manifest.
     func put(_ manifest: EncodedDocument, at id: StageID) async throws
     /// Makes a tag that says something and holds no stage.
     func putMarker(_ tag: String) async throws
@@ -33,4 +35,8 @@ protocol StageTags: Sendable {
 
     /// Milliseconds by which this host's clock is off others for certain, by their names.
     func clockOffsets() async throws -> [String: Int64]
+    /// Tells the user, once in a build.
+    func warnOfClock(_ warning: String)
 }
+
+struct TagTaken: Error {}

@@ -63,6 +63,7 @@ extension BuildSession {
         do {
             repository = try RepositoryName(written)
         } catch { throw UsageError("--final-repo=\(written): \(error)") }
+        try waitOutOutages(of: repository)
         return FinalRepo(
             name: written, repository: repository, export: try parts.export(of: opened.project, from: supply))
     }

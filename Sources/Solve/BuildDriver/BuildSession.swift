@@ -66,12 +66,19 @@ package struct BuildSession {
         try refuseDigestsOfLocalImages(reading.images.map(\.image))
         try reading.table.checkSecrets()
         try reading.table.checkNoCache()
+        if !parts.isLocal { try waitOutOutages(of: parts.repository()) }
         parts.report(.planned(sets: reading.sets, limit: limit))
         for warning in reading.table.warnings + reading.specs.warnings { parts.report(.warning(warning)) }
         let mode: BuildRequest.Mode = flags.checkBuiltImages ? .check : .build
         let outcome = try await withBackend(reading, mode) { try await build(reading, mode, on: $0, deliver) }
         await parts.fillCaches()
         return outcome
+    }
+
+    /// Requests to the registry of a repo that is written to are retried until --publish-timeout.
+    func waitOutOutages(of repository: RepositoryName) throws {
+        RegistryImages(client: parts.client, repository: repository, store: parts.store)
+            .waitOutOutages(upTo: try flags.publishPatience())
     }
 
     /// A dry run of the same machine on the same repos and nodes.

@@ -1,5 +1,6 @@
 // The copying of one `weft export`: everything is built, and every name is known.
 package import Digests
+import Images
 package import Publishing
 
 package struct ExportJob: Sendable {
@@ -30,13 +31,15 @@ package struct ExportJob: Sendable {
     }
 
     /// Cancelled it removes half a file, and a push leaves no tag.
-    package func run() async throws {
+    package func run(in session: BuildSession) async throws {
         var images: [(item: Item, image: ExportedImage)] = []
         for item in items { images.append((item, try await export.image(of: item.stage, adding: labels))) }
         switch target {
         case .registry:
             for (item, image) in images {
-                try await export.push(image, to: target.reference(item.name), subject: item.image)
+                let reference = try target.reference(item.name)
+                try session.waitOutOutages(of: reference.repository)
+                try await export.push(image, to: reference, subject: item.image)
             }
         case .layout(let path, _):
             let entries = images.map { OCILayout.Entry(image: $0.image, name: $0.item.name) }

@@ -74,7 +74,9 @@ package struct NodeParts {
         try Self.endDead(of: store, report)
         // What may throw comes first: a client must be closed.
         others = try OtherRepos(flags, Self.configuration(flags), report: report)
-        client = RegistryClient(Self.configuration(flags))
+        var configuration = Self.configuration(flags)
+        configuration.warn = { report(.warning($0)) }
+        client = RegistryClient(configuration)
         remotes = RemoteFiles(store: store, sharing: client)
         threads = BlockingThreads(count: Self.blockingThreads)
     }

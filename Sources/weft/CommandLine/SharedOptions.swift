@@ -221,7 +221,8 @@ struct BuildFlags: ParsableArguments {
 
     @Option(
         help: ArgumentHelp(
-            "How long publishing waits while the ledger is unavailable, such as 30s, 5m or 1h.", valueName: "time"))
+            "How long publishing waits while the registry or the ledger is unavailable, such as 30s, 5m or 1h.",
+            valueName: "time"))
     var publishTimeout = "5m"
 
     func validate() throws {

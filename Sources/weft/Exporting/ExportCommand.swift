@@ -54,12 +54,12 @@ struct ExportCommand: AsyncParsableCommand {
         for target in targets { try target.check(names, project: opened.project.name) }
         let parts = try NodeParts(repo.options, network: network.backendNetwork) { console.show($0) }
         do {
-            let result: BuildResult<[String]> = try await BuildSession(
-                opened: opened, parts: parts, flags: build.options
-            ).build(names, copyingTo: finals.finalRepo) { records, supply in
+            let session = BuildSession(opened: opened, parts: parts, flags: build.options)
+            let result: BuildResult<[String]> = try await session.build(names, copyingTo: finals.finalRepo) {
+                records, supply in
                 let export = try parts.export(of: opened.project, from: supply)
                 let jobs = try targets.map { try job(names, records, labels, to: $0, export, opened.project) }
-                for job in jobs { try await job.run() }
+                for job in jobs { try await job.run(in: session) }
                 return jobs.flatMap(\.summary)
             }
             let (summary, records) = (try result.value(), result.records)

@@ -24,6 +24,7 @@ final class SimulatedRegistry: Sendable {
         let manifest: BlobDigest?
         /// Listings have it from then on.
         let listedAt: Duration
+        var readableAt = Duration.zero
     }
 
     private struct State {
@@ -32,6 +33,9 @@ final class SimulatedRegistry: Sendable {
         var images: [BlobDigest: Image] = [:]
         /// What builds were told to be published.
         var reported: Set<StageID> = []
+        var readLag = Duration.zero
+        /// Another publisher's manifest, which gets the next stage tag first.
+        var rival: BlobDigest?
     }
 
     /// Listings of some registries lag behind.
@@ -61,13 +65,31 @@ final class SimulatedRegistry: Sendable {
 
     func manifest(at tag: String) -> BlobDigest? { state.withLock { $0.tags[tag]?.manifest } }
 
+    func readable(at id: StageID) -> BlobDigest? {
+        let now = world.clock.now.elapsed
+        return state.withLock { $0.tags[id.description].flatMap { $0.readableAt <= now ? $0.manifest : nil } }
+    }
+
+    /// Stage tags that are made from now on can be read only after `lag`.
+    func delayReads(by lag: Duration) { state.withLock { $0.readLag = lag } }
+
+    func giveNextTag(to rival: BlobDigest) { state.withLock { $0.rival = rival } }
+
+    /// True when the rival has just made the tag.
+    func loseRace(for id: StageID) -> Bool {
+        guard let rival = state.withLock({ $0.rival.take() }) else { return false }
+        put(rival, at: id)
+        return true
+    }
+
     func image(_ manifest: BlobDigest) -> Image? { state.withLock { $0.images[manifest] } }
 
     func push(_ image: Image) { state.withLock { $0.images[image.summary.manifestDigest] = image } }
 
     func put(_ manifest: BlobDigest, at id: StageID) {
         let lag = world.chance(20) ? Duration.milliseconds(world.below(Self.lagMax)) : .zero
-        let tag = Tag(manifest: manifest, listedAt: world.clock.now.elapsed + lag)
+        let now = world.clock.now.elapsed
+        let tag = Tag(manifest: manifest, listedAt: now + lag, readableAt: now + state.withLock { $0.readLag })
         let before = state.withLock { state in
             let before = state.tags[id.description]?.manifest
             if before == nil { state.tags[id.description] = tag }

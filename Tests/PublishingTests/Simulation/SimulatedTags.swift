@@ -18,6 +18,10 @@ final class Listings: Sendable {
     func note(_ listing: TagListing) { told.withLock { $0 = (listing, $0.count + 1) } }
 }
 
+final class Warnings: Sendable {
+    let texts = Mutex<[String]>([])
+}
+
 struct SimulatedTags: StageTags {
     let builder: String
     let simulated: SimulatedRegistry
@@ -26,6 +30,7 @@ struct SimulatedTags: StageTags {
     /// How long whoever has the parts of a publication takes to give them.
     var partsTime = Duration.zero
     let listings = Listings()
+    let warnings = Warnings()
 
     let name = DrawnProject.repo
     /// Builds have left it that ask no ledger.
@@ -55,9 +60,13 @@ struct SimulatedTags: StageTags {
     }
     func lastListed() async -> TagListing? { listings.last }
     func hasStrangers(_ listing: TagListing) -> Bool { listing.others.contains(Self.strangersTag) }
-    func tagged(_ id: StageID) async throws -> BlobDigest? { try await ask { simulated.manifest(at: id.description) } }
+    func tagged(_ id: StageID) async throws -> BlobDigest? { try await ask { simulated.readable(at: id) } }
+    func acceptedForm(of manifest: EncodedDocument) async throws -> EncodedDocument { manifest }
     func put(_ manifest: EncodedDocument, at id: StageID) async throws {
-        try await ask { simulated.put(manifest.digest, at: id) }
+        try await ask {
+            if simulated.loseRace(for: id) { throw TagTaken() }
+            simulated.put(manifest.digest, at: id)
+        }
         if world.chance(Self.unsaidPuts) { throw Unsaid() }
     }
     func putMarker(_ tag: String) async throws { try await ask { simulated.putMarker(tag) } }
@@ -66,7 +75,7 @@ struct SimulatedTags: StageTags {
     func image(of id: StageID) async throws -> Publication.Image { try await ask { try image(id).recorded } }
 
     private func image(_ id: StageID) throws -> SimulatedRegistry.Image {
-        guard let image = simulated.manifest(at: id.description).flatMap(simulated.image) else {
+        guard let image = simulated.readable(at: id).flatMap(simulated.image) else {
             throw UnusableStage(description: "it is not there", isEmpty: true)
         }
         return image
@@ -90,4 +99,5 @@ struct SimulatedTags: StageTags {
     }
 
     func clockOffsets() async throws -> [String: Int64] { try await ask { ["registry": offset] } }
+    func warnOfClock(_ warning: String) { warnings.texts.withLock { $0.append(warning) } }
 }

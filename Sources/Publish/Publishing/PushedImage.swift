@@ -1,0 +1,53 @@
+// An image on its way into a registry: its documents, changed where registries would reject them.
+import BlobStore
+import Digests
+import Images
+import Registry
+
+struct PushedImage: Sendable {
+    let manifest: Manifest
+    let document: EncodedDocument
+    let config: EncodedDocument
+
+    /// With new documents, in Docker's form where the layers allow it.
+    init(_ config: EncodedDocument, layers: [Descriptor]) {
+        manifest = ImageForm(for: layers).manifest(config: config.descriptor, layers: layers)
+        document = manifest.encoded()
+        self.config = config
+    }
+
+    /// Byte for byte as the store has it.
+    init(_ manifest: Manifest, digest: BlobDigest, in store: Store) throws {
+        self.manifest = manifest
+        document = EncodedDocument(
+            bytes: try store.blobs.read(digest, atMost: Manifest.bytesMax), mediaType: manifest.mediaType)
+        config = try Self.config(of: manifest, in: store)
+    }
+
+    static func config(of manifest: Manifest, in store: Store) throws -> EncodedDocument {
+        EncodedDocument(
+            bytes: try store.blobs.read(manifest.config.digest, atMost: ImageConfig.bytesMax),
+            mediaType: manifest.config.mediaType)
+    }
+
+    /// Itself if it has layers. Otherwise the same with a placeholder layer, which is pushed to `repository` and kept in the
+    /// store; its config, and so its image ID, is another.
+    func withLayer(in repository: RepositoryName, _ client: RegistryClient, _ store: Store) async throws -> PushedImage
+    {
+        guard manifest.layers.isEmpty else { return self }
+        let layer = try EmptyLayer.make()
+        var decoded = try ImageConfig(config.bytes)
+        layer.addAsPlaceholder(to: &decoded)
+        try StoredImage.write([layer.document], to: store)
+        try await client.push(layer.document, to: repository)
+        return PushedImage(decoded.encoded(), layers: [layer.document.descriptor])
+    }
+
+    /// Writes its documents to the store.
+    func keep(in store: Store) throws -> StoredImage {
+        try StoredImage.write([config, document], to: store)
+        return StoredImage(
+            manifest: manifest, manifestDigest: document.digest, config: try ImageConfig(config.bytes),
+            configDigest: config.digest)
+    }
+}
