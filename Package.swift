@@ -169,15 +169,22 @@ let modules: [Target] = [
             "RemoteExecution", "Reports", "Sandbox", "Settings", "Stages", "TLS", "Tasks", "Transport",
             "VoterSupervisor", .httpTypes, .logging, .system,
         ]),
+    module(
+        "HostChecks", in: .execute,
+        uses: [
+            "BlobStore", "BuildDriver", "Etcd", "Executor", "Git", "Gossip", "HTTPClient", "Images", "Linux",
+            "MeshAccess", "Registry", "Reports", "Sandbox", "Settings", "TLS", .system,
+        ]),
 
     // The command line, and the one place that joins the parts.
     .executableTarget(
         name: "weft",
         dependencies: [
             "BlobStore", "BuildDriver", "CommandSupport", "Commit", "Digests", "Executor", "Fetching", "FileTrees",
-            "Gossip", "ImageSpecFrontend", "Images", "LedgerRPC", "Ledgers", "Linux", "LockServer", "MeshAccess",
+            "Gossip", "HostChecks", "ImageSpecFrontend", "Images", "LedgerRPC", "Ledgers", "Linux", "LockServer",
+            "MeshAccess",
             "MeshAdmin", "MeshProtocol", "NodeDaemon", "NodeState", "PKI", "PeerConnections", "Projects", "Publishing",
-            "Reports", "Sandbox", "Settings", "Solver", "Stages", "TLS", "Tasks", "Templates", "Transport",
+            "Registry", "Reports", "Sandbox", "Settings", "Solver", "Stages", "TLS", "Tasks", "Templates", "Transport",
             "VoterSupervisor", .arguments, .logging, .system,
         ],
         swiftSettings: .house, linkerSettings: .program

@@ -21,6 +21,9 @@ enum Main {
                 Failure.print("\(error)")
                 exit(1)
             }
+        } else if arguments.first == DoctorCommand.configuration.commandName {
+            // A failure is one of its findings.
+            try? HostMounts.enterOwn()
         }
         await Weft.run(arguments)
     }

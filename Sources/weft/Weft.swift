@@ -22,6 +22,7 @@ struct Weft: AsyncParsableCommand {
               weft ca init --node a=10.0.0.1 …         create certificates for a mesh
               weft node --config a.yaml                run a mesh node
               weft mesh status                         show the status of the nodes
+              weft doctor                              check this host
               weft host cleanup --budget 20GiB         free disk space on this host
               weft synchronization --host 0.0.0.0      run a lock server for werf
 
@@ -33,7 +34,7 @@ struct Weft: AsyncParsableCommand {
         subcommands: [
             BuildCommand.self, RunCommand.self, ExportCommand.self, ExplainCommand.self, ConfigCommand.self,
             StageCommand.self, DigestCommand.self, NodeCommand.self, MeshCommand.self, CACommand.self,
-            HostCommand.self, SynchronizationCommand.self,
+            HostCommand.self, DoctorCommand.self, SynchronizationCommand.self,
         ])
 
     /// Parses and runs; errors go to standard error, with the exit code that scripts expect.

@@ -21,7 +21,8 @@ import Testing
 
     /// The executable and the modules that carry out its commands: they may use FoundationEssentials anywhere.
     static let commands: Set = [
-        "weft", "BuildDriver", "CommandSupport", "MeshAccess", "MeshAdmin", "NodeDaemon", "VoterSupervisor",
+        "weft", "BuildDriver", "CommandSupport", "HostChecks", "MeshAccess", "MeshAdmin", "NodeDaemon",
+        "VoterSupervisor",
     ]
 
     /// Where else Foundation is used, and for what.

@@ -2,9 +2,9 @@
 import CCurl
 import TLS
 
-enum Libcurl {
+package enum Libcurl {
     /// Nil when it is loaded.
-    static let failure = load("libcurl.so.4")
+    package static let failure = load("libcurl.so.4")
 
     static func load(_ file: String) -> ClientFailure? {
         OpenSSLLibrary.staysUntilTheEnd()

@@ -1,13 +1,10 @@
 // `weft node`: runs a node of a mesh until it is asked to end.
 import ArgumentParser
-import CommandSupport
 import Logging
 import MeshAccess
 import NodeDaemon
-import PKI
 import Sandbox
 import Settings
-import SystemPackage
 
 struct NodeCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
@@ -35,7 +32,7 @@ struct NodeCommand: AsyncParsableCommand {
         let log = settings.log
         let logger = Logger(label: "weft") { NodeLog(label: $0, log) }
         if check {
-            try await Self.checkCertificates(settings)
+            try await NodeCertificates.check(settings)
             try NodeRequirements.check(settings)
             let own = try NodeUsers.areOwn(settings, tryingIn: HostProbes.nearestExisting(settings.store)) {
                 logger.warning("\($0)")
@@ -48,17 +45,5 @@ struct NodeCommand: AsyncParsableCommand {
         }
         guard settings.tls != nil || settings.peers != nil else { return try await SoleNode(settings, logger).run() }
         try await NodeProcess(settings, logger).run()
-    }
-
-    /// They are this node's, fit each other, and count now.
-    private static func checkCertificates(_ settings: NodeSettings) async throws {
-        guard let tls = settings.tls else { return }
-        let files = MeshFiles(tls)
-        let read = try files.read(ofNode: settings.name)
-        _ = try files.signer(read)
-        let authority = try AuthorityCertificate(file: FilePath(tls.authority))
-        if let problem = try await authority.problem(read.leaf, now: Clock.seconds) {
-            throw UsageError("\(tls.certificate) is not valid: \(problem)")
-        }
     }
 }

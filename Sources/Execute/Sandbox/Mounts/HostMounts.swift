@@ -32,6 +32,8 @@ package enum HostMounts {
 
     private static let isOwn = Mutex(false)
 
+    package static var hasOwnNamespace: Bool { isOwn.withLock { $0 } }
+
     /// On hosts with hybrid cgroups puts a plain cgroup2 tree at /sys/fs/cgroup, which crun insists on; only in a
     /// namespace of our own. The mount takes milliseconds: it is made when the first step needs a runtime.
     package static func prepareForRuntime() throws {

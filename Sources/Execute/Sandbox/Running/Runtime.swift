@@ -17,7 +17,7 @@ package struct Runtime: Sendable {
     package let version: String
     /// Whether this runtime can filter the use of devices here. crun raises its memlock limit for it, which takes
     /// CAP_SYS_RESOURCE: containers and some virtual machines lack that.
-    let filtersDevices: Bool
+    package let filtersDevices: Bool
     let filters = CompiledFilters()
     /// Gets sentences about what a run had to leave out, as limits that the host can't enforce.
     package var warn: @Sendable (String) -> Void = { _ in }

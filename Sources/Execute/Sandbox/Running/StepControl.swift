@@ -71,6 +71,9 @@ struct StepControl {
 }
 
 extension StepLimits {
+    /// The cgroup controllers that this host has, in v2 or in a v1 tree.
+    package static var hostControllers: Set<String> { Set(Cgroup.controllers() + LegacyGroups.controllers().keys) }
+
     /// CPU time is given out per tenth of a second, the kernel's default.
     private static let period: Int64 = 100_000
 

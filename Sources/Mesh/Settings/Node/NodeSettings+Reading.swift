@@ -124,8 +124,8 @@ extension CapacitySettings {
         memory =
             try section.size("memory", in: Self.memoryRange) ?? max(Self.memoryRange.lowerBound, host.memory / 5 * 4)
         disk = try section.size("disk", in: Self.diskRange)
-        reserve = try section.size("reserve", in: Self.reserveRange) ?? 5 << 30
-        users = try section.integer("users", in: Self.userRange) ?? 0x7000_0000
+        reserve = try section.size("reserve", in: Self.reserveRange) ?? Self.defaultReserve
+        users = try section.integer("users", in: Self.userRange) ?? Self.defaultUsers
     }
 }
 

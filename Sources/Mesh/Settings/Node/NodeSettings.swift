@@ -60,6 +60,9 @@ package struct PeerSettings: Equatable, Sendable {
 }
 
 package struct CapacitySettings: Equatable, Sendable {
+    package static let defaultReserve = 5 << 30
+    package static let defaultUsers = 0x7000_0000
+
     /// Stages at once.
     package let slots: Int
     /// Layers that come at once.

@@ -70,8 +70,7 @@ struct HostCleanupCommand: AsyncParsableCommand, EnvironmentCommand {
 }
 
 enum HostSizes {
-    /// As a node's `capacity.reserve`.
-    static let reserve: Int64 = 5 << 30
+    static let reserve = Int64(CapacitySettings.defaultReserve)
 
     @Sendable static func bytes(_ text: String) throws -> Int64 {
         guard let size = ByteSize(text) else {

@@ -1,0 +1,63 @@
+// Runs all checks of a host, in an order in which one failure does not hide an unrelated one.
+import Linux
+import Sandbox
+package import Settings
+
+package struct Doctor: Sendable {
+    private let store: String
+    private let settings: NodeSettings?
+    private let repo: RepoCheck?
+    private let environment: [String: String]
+
+    /// With `settings`, what that node needs is required, and its store is checked in place of `store`.
+    package init(store: String, node settings: NodeSettings?, repo: RepoCheck?, environment: [String: String]) {
+        self.store = settings?.store ?? store
+        (self.settings, self.repo, self.environment) = (settings, repo, environment)
+    }
+
+    package func run() async -> HostReport {
+        let node = NodeChecks(settings: settings)
+        var build: [CheckResult] = []
+        var trial: TrialContainer?
+        defer { trial?.remove() }
+        if node.runsSteps {
+            build = [StepChecks.privileges(), StepChecks.kernel()]
+            let isUsable = build.allSatisfy { $0.status == .ok }
+            let (result, opened) = isUsable ? openStore() : (.skipped("store", needs: "root and openat2"), nil)
+            trial = opened
+            build += [result] + (await steps(in: trial))
+        }
+        // Clients send the files of a project to a node.
+        if settings == nil { build.append(ProgramChecks.git(searchPath: environment["PATH"] ?? "")) }
+        build.append(ProgramChecks.https(environment: environment))
+        build += await repo?.run() ?? []
+        return HostReport(build: build, node: await node.run(trial: trial))
+    }
+
+    private func openStore() -> (CheckResult, TrialContainer?) {
+        if let problem = HostProbes.overlayUpper(in: store) { return (.problem("store", problem), nil) }
+        do {
+            let trial = try TrialContainer(in: HostProbes.nearestExisting(store))
+            return (.ok("store", "\(store) can hold overlays"), trial)
+        } catch {
+            let fix = "free disk space, or choose another directory with --backend-storage-path (`store` for a node)"
+            return (.failed("store", "cannot write to \(store): \(error)", fix: fix), nil)
+        }
+    }
+
+    private func steps(in trial: TrialContainer?) async -> [CheckResult] {
+        guard let trial else {
+            return ["disk space", "runtime", "network"].map { .skipped($0, needs: "root and a usable store") }
+        }
+        let reserve = Int64(settings?.capacity.reserve ?? CapacitySettings.defaultReserve)
+        let disk = StepChecks.diskSpace(trial.freeBytes, reserve: reserve, isRequired: settings != nil)
+        let preferred = environment["WEFT_OCI_RUNTIME"].flatMap { $0.isEmpty ? nil : $0 }
+        let (result, runtime) = await StepChecks.runtime(preferred: preferred, trial: trial)
+        guard let runtime else { return [disk, result, .skipped("network", needs: "a runtime")] }
+        var results = [disk, result, StepChecks.devices(runtime)]
+        if settings?.classes.contains(where: { $0.network == .nat }) ?? true {
+            results.append(await StepChecks.network(runtime, trial: trial, isRequired: settings != nil))
+        }
+        return results
+    }
+}

@@ -1,0 +1,66 @@
+// What a node needs beyond a build. Without a config the defaults are checked, and a miss is a warning.
+import MeshAccess
+import Sandbox
+import Settings
+
+struct NodeChecks {
+    let settings: NodeSettings?
+
+    /// A standalone registry runs no steps.
+    var runsSteps: Bool { settings.map { $0.peers != nil } ?? true }
+
+    var isVoter: Bool {
+        guard let settings, case .voters(let names, _) = settings.ledger else { return false }
+        return names.contains(settings.name)
+    }
+
+    /// `trial` is nil where steps cannot run at all.
+    func run(trial: TrialContainer?) async -> [CheckResult] {
+        var results: [CheckResult] = []
+        if let settings {
+            if settings.tls != nil { results.append(await certificates(settings)) }
+            results.append(ListenCheck.run(settings))
+        }
+        guard runsSteps else { return results }
+        if settings?.classes.contains(where: { $0.users != .host }) ?? true {
+            results.append(trial.map(userNamespaces) ?? .skipped("user namespaces", needs: "root and a usable store"))
+        }
+        results.append(trial == nil ? .skipped("cgroups", needs: "root and a usable store") : cgroups())
+        if settings == nil || isVoter { results.append(await ProgramChecks.etcd(isRequired: isVoter)) }
+        return results
+    }
+
+    private func certificates(_ settings: NodeSettings) async -> CheckResult {
+        do {
+            try await NodeCertificates.check(settings)
+            return .ok("certificates", "valid for node \(settings.name)")
+        } catch {
+            return .failed(
+                "certificates", "\(error)",
+                fix: "correct the files under `tls`, or get new ones with `weft ca issue node` or `weft ca renew`")
+        }
+    }
+
+    private func userNamespaces(_ trial: TrialContainer) -> CheckResult {
+        let isRequired = settings?.classes.contains { $0.users == .own } ?? false
+        if let problem = HostProbes.mountSetattr() { return .problem("user namespaces", problem, isFatal: isRequired) }
+        do {
+            let first = settings?.capacity.users ?? CapacitySettings.defaultUsers
+            try StepUsers.trial(UserMap(root: UInt32(clamping: first)), in: trial.path)
+            return .ok("user namespaces", "steps get users of their own")
+        } catch {
+            return .problem(
+                "user namespaces", "\(error)",
+                fix: "use Linux 5.19 with a store on ext4, XFS or Btrfs, or set `users: auto` under `classes`",
+                isFatal: isRequired)
+        }
+    }
+
+    private func cgroups() -> CheckResult {
+        let missing = ["memory", "pids"].filter { !StepLimits.hostControllers.contains($0) }
+        guard !missing.isEmpty else { return .ok("cgroups", "memory and pids controllers") }
+        return .warning(
+            "cgroups", "no \(missing.joined(separator: " and no ")) controller, so these limits are not enforced",
+            fix: "boot without cgroup_disable, or delegate the controllers to the container")
+    }
+}

@@ -1,0 +1,19 @@
+// Checks a node's certificates without starting the node.
+import CommandSupport
+import PKI
+package import Settings
+import SystemPackage
+
+package enum NodeCertificates {
+    /// Throws unless they belong to this node, match each other and are valid now.
+    package static func check(_ settings: NodeSettings) async throws {
+        guard let tls = settings.tls else { return }
+        let files = MeshFiles(tls)
+        let read = try files.read(ofNode: settings.name)
+        _ = try files.signer(read)
+        let authority = try AuthorityCertificate(file: FilePath(tls.authority))
+        if let problem = try await authority.problem(read.leaf, now: Clock.seconds) {
+            throw UsageError("\(tls.certificate) is not valid: \(problem)")
+        }
+    }
+}
