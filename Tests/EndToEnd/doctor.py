@@ -80,7 +80,8 @@ def test_a_store_on_overlayfs(world):
     lower, upper, work, merged = (world.path(name) for name in ('lower', 'upper', 'work', 'merged'))
     for directory in (lower, upper, work, merged):
         os.makedirs(directory)
-    subprocess.run(['mount', '-t', 'overlay', 'overlay', '-o', f'lowerdir={lower},upperdir={upper},workdir={work}', merged], check=True)
+    options = f'lowerdir={lower},upperdir={upper},workdir={work}'
+    subprocess.run(['mount', '-t', 'overlay', 'overlay', '-o', options, merged], check=True)
     store = doctor(world, f'--backend-storage-path={merged}/weft', failed=['store'])['store']
     assert 'overlayfs' in store['detail'] and 'volume' in store['fix'], store
 
@@ -127,8 +128,9 @@ def test_a_repo_and_its_clock(world):
     repo = f'--repo={registry.host}/shop'
     assert f'docker login {registry.host}' in doctor(world, repo, failed=['repo'])['repo']['fix']
     os.makedirs(world.path('docker'))
+    auth = base64.b64encode(f'{registry.USER}:{registry.PASSWORD}'.encode()).decode()
     with open(world.path('docker/config.json'), 'w') as file:
-        json.dump({'auths': {registry.host: {'auth': base64.b64encode(f'{registry.USER}:{registry.PASSWORD}'.encode()).decode()}}}, file)
+        json.dump({'auths': {registry.host: {'auth': auth}}}, file)
     results = doctor(world, repo, DOCKER_CONFIG=world.path('docker'))
     assert 'does not exist yet' in results['repo']['detail'] and results['clock']['status'] == 'ok', results
 
