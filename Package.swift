@@ -63,7 +63,9 @@ let modules: [Target] = [
     // Before Publishing: voters keep the records of repos that they publish nothing to.
     module("Ledgers", in: .publish, uses: ["Digests", "Etcd", "Linux", "Settings", .system]),
     module("Kubernetes", in: .publish, uses: ["Linux", "TLS", "YAML"]),
-    module("Locks", in: .publish, uses: ["Digests", "HTTPClient", "Kubernetes", "Linux", "TLS", .httpTypes, .system]),
+    module(
+        "Locks", in: .publish,
+        uses: ["Digests", "HTTPClient", "Kubernetes", "Linux", "Registry", "TLS", .httpTypes, .system]),
     module(
         "Fetching", in: .content,
         uses: [
@@ -319,7 +321,8 @@ let modules: [Target] = [
         dependencies: [
             "BlobStore", "Digests", "DockerfileStages", "Dockerfiles", "GoCompat", "Gossip", "HTTP2", "HTTPMessages",
             "Images", "Layers", "LinkTesting", "Linux", "MeshProtocol", "MeshSimulation", "Projects", "RPC",
-            "RegistryServer", "Reports", "Settings", "Solver", "Stages", "TLS", "Templates", .httpTypes, .system,
+            "Registry", "RegistryServer", "Reports", "Settings", "Solver", "Stages", "TLS", "Templates", .httpTypes,
+            .system,
         ],
         path: "Tests/FuzzTargets", swiftSettings: .house),
     tests(of: "FuzzTargets"),

@@ -19,6 +19,7 @@ from world import Missing, Skipped, World, need
 CLONE_NEWNS, CLONE_NEWNET, PR_SET_PDEATHSIG = 0x20000, 0x40000000, 1
 # For a test that blocks where it has no deadline of its own. The longest takes ten minutes.
 TEST_SECONDS_MAX = 1500
+HOST_REGISTRY_CONFIG = ('/etc/docker', '/etc/containers/registries.conf', '/etc/containers/registries.conf.d', '/run/containers')
 
 # `result` is passed, failed, skipped, or timeout; `retried` is the reason of a first try that timed out.
 Outcome = collections.namedtuple('Outcome', 'result reason seconds retried', defaults=(0.0, ''))
@@ -31,6 +32,11 @@ def isolate(has_host_network):
     # Private first, so that nothing reaches the host; then shared as under systemd, so that a mount that weft leaks is seen.
     commands = [['mount', '--make-rprivate', '/'], ['mount', '--make-rshared', '/'],
                 ['mount', '-t', 'tmpfs', 'tmpfs', '/run/netns']]
+    # The host's own mirrors, logins and CAs for registries.
+    for path in HOST_REGISTRY_CONFIG:
+        if os.path.exists(path):
+            source = ['-t', 'tmpfs', 'tmpfs'] if os.path.isdir(path) else ['--bind', '/dev/null']
+            commands.append(['mount', *source, path])
     if not has_host_network:
         commands.append([need('ip'), 'link', 'set', 'lo', 'up'])
     for command in commands:

@@ -29,7 +29,7 @@ private final class CountingCredentials: CredentialSource {
 
     var count: Int { asked.withLock { $0 } }
 
-    func credential(for host: String) async -> Credential? {
+    func credential(for host: String, repository: String?) async -> Credential? {
         let number = asked.withLock { count in
             count += 1
             return count

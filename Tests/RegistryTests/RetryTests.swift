@@ -154,6 +154,12 @@ extension RegistryConfiguration {
     }
 }
 
+extension RegistryClient {
+    fileprivate func endpointsForReading(_ repository: RepositoryName, _ asked: Asked) async throws -> [Endpoint] {
+        try await mirrors(of: repository, asked) + [endpoint(repository.registry, asked)]
+    }
+}
+
 @Suite(.tags(.io)) struct `Mirrors` {
     @Test func `with wrong bytes are passed over, and the blob begins anew`() async throws {
         let blob = noise(3_000)

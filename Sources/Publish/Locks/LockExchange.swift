@@ -1,10 +1,12 @@
 // Requests to whoever keeps leases: bounded, asked once.
 import HTTPClient
 import HTTPTypes
+import Registry
 import TLS
 
 final class LockExchange: Sendable {
     private let pool: ConnectionPool
+    private let proxies: ProxySettings
 
     /// Bytes of one answer; a ConfigMap has at most 1 MiB, and its JSON some more.
     private static let answerBytesMax = 4 << 20
@@ -15,7 +17,9 @@ final class LockExchange: Sendable {
     /// Bytes of a stranger's text in a message.
     private static let shownMax = 200
 
-    init(tls: ClientTLS = ClientTLS()) {
+    /// `environment` may name proxies.
+    init(tls: ClientTLS = ClientTLS(), environment: [String: String] = [:]) {
+        proxies = ProxySettings(environment)
         pool = ConnectionPool(connectTimeout: Self.connectTime, connectionsPerHostMax: Self.connectionsMax) { _ in tls }
     }
 
@@ -39,6 +43,9 @@ final class LockExchange: Sendable {
     ) async throws -> Answer {
         var request = ClientRequest(method, address, headTimeout: limit, idleTimeout: Self.silenceTime)
         request.headers = headers
+        do {
+            request.proxy = try proxies.route(to: address)
+        } catch { throw LockTrouble("\(error.reason). \(InvalidProxy.advice.dropLast())", isLasting: true) }
         if let body {
             request.headers[.contentType] = "application/json"
             request.content = .bytes(body)
@@ -52,7 +59,9 @@ final class LockExchange: Sendable {
         } catch let failure as ClientFailure {
             try Task.checkCancellation()
             if case .noLibrary = failure { throw LockTrouble("\(failure)", isLasting: true) }
-            throw LockTrouble(Self.shown(Array("\(failure)".utf8)))
+            let route = request.proxy == nil ? "" : " (through a proxy; NO_PROXY lists hosts that bypass it)"
+            let isLasting = if case .proxyAuthentication = failure { true } else { false }
+            throw LockTrouble(Self.shown(Array("\(failure)".utf8)) + route, isLasting: isLasting)
         }
     }
 

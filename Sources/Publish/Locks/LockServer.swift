@@ -7,15 +7,16 @@ package struct LockServer: Sendable {
     let name: String
     let isMesh: Bool
     private let addresses: LockAddresses
-    private let exchange = LockExchange()
+    private let exchange: LockExchange
 
     /// A server that waits for its own quorum may take a while to answer.
     private static let answerTime = Duration.seconds(10)
     /// Who renews has to know before the lease ends, and nobody should wait for a release.
     private static let quickAnswerTime = Duration.seconds(4)
 
-    /// `address`: as `SynchronizationAddress` gives it.
-    package init(_ address: String) {
+    /// `address`: as `SynchronizationAddress` gives it. `environment` may name proxies.
+    package init(_ address: String, environment: [String: String] = [:]) {
+        exchange = LockExchange(environment: environment)
         name = "the lock server \(address)"
         isMesh = false
         addresses = LockAddresses { [address] }
@@ -26,6 +27,8 @@ package struct LockServer: Sendable {
     package init(ofMesh addresses: @escaping @Sendable () async throws -> [String]) {
         name = "the mesh"
         isMesh = true
+        // Like every connection to a node, without a proxy.
+        exchange = LockExchange()
         self.addresses = LockAddresses(addresses)
     }
 

@@ -70,6 +70,6 @@ extension CacheRepos {
         do {
             _ = try await client.manifestDigest(.tag(id.description), of: repository)
             return true
-        } catch let error as RegistryError where error.status == 404 { return false }
+        } catch let error as RegistryError where error.status == 404 || error.isNotFound { return false }
     }
 }

@@ -22,12 +22,15 @@ actor Authorizer {
     private var challenges: [String: Challenge] = [:]
     private var kept: [TokenKey: Token] = [:]
     private let gate = KeyedGate<TokenKey>()
-    /// By the registry's name.
-    private var passwords: [String: Token] = [:]
-    private let passwordGate = KeyedGate<String>()
+    /// What 401 responses named beyond the scope of their request: ACR wants `metadata_read` for a listing.
+    private var extraScopes: [TokenKey: [String]] = [:]
+    /// By the registry's name and the repository's path.
+    private var passwords: [[String?]: Token] = [:]
+    private let passwordGate = KeyedGate<[String?]>()
 
     /// Most tokens kept; when there are more, all are forgotten and asked for again.
     private static let tokensMax = 10_000
+    private static let extraScopesMax = 8
     /// A password is asked for again after so long: its helper is a program that is started each time.
     static let passwordLifetime = Duration.seconds(60)
 
@@ -45,36 +48,74 @@ actor Authorizer {
         switch challenges[origin] {
         case nil: return nil
         case .basic:
-            return try await passwordGate.alone(endpoint.name) { try await basic(endpoint, rejected: rejected, asked) }
-        case .bearer(let realm, let service, let wanted):
+            return try await passwordGate.alone([endpoint.name, scope.repository]) {
+                try await basic(endpoint, scope, rejected: rejected, asked)
+            }
+        case .bearer(let realm, let service, _):
             let key = TokenKey(origin: origin, scope: scope)
             return try await gate.alone(key) {
                 if let token = kept[key], token.end > timing.now(), "Bearer " + token.text != rejected {
                     return "Bearer " + token.text
                 }
-                let scopes = scope.texts.isEmpty ? wanted.map { [$0] } ?? [] : scope.texts
-                let asking = TokenQuestion(endpoint: endpoint, realm: realm, service: service, scopes: scopes)
-                let answer = try await tokens.token(asking, as: try await credential(endpoint, asked), asked)
+                let scopes = scope.texts + (extraScopes[key] ?? [])
+                let question = TokenQuestion(endpoint: endpoint, realm: realm, service: service, scopes: scopes)
+                let answer = try await token(question, scope, asked)
                 keep(Token(text: answer.text, end: timing.now() + answer.lifetime), key)
                 return "Bearer " + answer.text
             }
         }
     }
 
-    private func basic(_ endpoint: Endpoint, rejected: String?, _ asked: Asked) async throws -> String? {
-        if let known = passwords[endpoint.name], known.end > timing.now(), known.text != rejected { return known.text }
-        passwords[endpoint.name] = nil
-        guard case .password(let user, let password)? = try await credential(endpoint, asked) else { return nil }
-        let value = BasicHeader.value(user: user, password: password)
-        guard value != rejected else { return nil }
-        passwords[endpoint.name] = Token(text: value, end: timing.now() + Self.passwordLifetime)
+    func usesTokens(_ endpoint: Endpoint) -> Bool {
+        if case .bearer? = challenges[endpoint.address.hostAndPort] { true } else { false }
+    }
+
+    /// An expired login in a file of podman, say, must not block what the primary config or anybody may read.
+    private func token(
+        _ question: TokenQuestion, _ scope: Scope, _ asked: Asked
+    ) async throws -> TokenService.Token {
+        let (host, path) = (question.endpoint.name, scope.repository)
+        let first = try await lookUp(asked) { try await credentials.credential(for: host, repository: path) }
+        do {
+            return try await tokens.token(question, as: first, asked)
+        } catch let error as RegistryError where error.isDenied {
+            guard let second = try await lookUp(asked, { try await credentials.fallback(for: host, repository: path) }),
+                second.credential != first
+            else { throw error }
+            do {
+                return try await tokens.token(question, as: second.credential, asked)
+            } catch let other as RegistryError where other.isDenied { throw error }
+        }
+    }
+
+    private func basic(_ endpoint: Endpoint, _ scope: Scope, rejected: String?, _ asked: Asked) async throws -> String?
+    {
+        let (host, path) = (endpoint.name, scope.repository)
+        if let known = passwords[[host, path]], known.end > timing.now(), known.text != rejected { return known.text }
+        passwords[[host, path]] = nil
+        var value = try await lookUp(asked) { try await credentials.credential(for: host, repository: path) }?.header
+        if value != nil, value == rejected {
+            value = try await lookUp(asked) { try await credentials.fallback(for: host, repository: path) }?
+                .credential?.header
+        }
+        guard let value, value != rejected else { return nil }
+        if passwords.count >= Self.tokensMax { passwords.removeAll() }
+        passwords[[host, path]] = Token(text: value, end: timing.now() + Self.passwordLifetime)
         return value
     }
 
     /// Takes the challenges of a 401 that came from `endpoint` itself; false when none of them is understood.
-    func learn(_ offered: [Challenge], from endpoint: Endpoint) -> Bool {
+    func learn(_ offered: [Challenge], from endpoint: Endpoint, for scope: Scope) -> Bool {
         guard let first = offered.first else { return false }
-        challenges[endpoint.address.hostAndPort] = first
+        let key = TokenKey(origin: endpoint.address.hostAndPort, scope: scope)
+        challenges[key.origin] = first
+        guard case .bearer(_, _, let named?) = first else { return true }
+        let known = extraScopes[key] ?? []
+        let new = scope.missing(from: named).filter { !known.contains($0) }
+        guard !new.isEmpty else { return true }
+        if extraScopes.count >= Self.tokensMax { extraScopes.removeAll() }
+        extraScopes[key] = (known + new).suffix(Self.extraScopesMax)
+        kept[key] = nil
         return true
     }
 
@@ -83,13 +124,24 @@ actor Authorizer {
         kept[key] = token
     }
 
-    private func credential(_ endpoint: Endpoint, _ asked: Asked) async throws -> Credential? {
+    private func lookUp<Value>(_ asked: Asked, _ work: () async throws -> Value) async throws -> Value {
         do {
-            return try await credentials.credential(for: endpoint.name)
+            return try await work()
         } catch let error as CancellationError {
             throw error
         } catch {
             throw RegistryError(.unauthorized, asked, reason: Sentence.withoutPeriod("\(error)"))
+        }
+    }
+}
+
+extension Credential {
+    /// For a registry without a token server.
+    fileprivate var header: String? {
+        switch self {
+        case .password(let user, let password): BasicHeader.value(user: user, password: password)
+        case .registryToken(let token): "Bearer " + token
+        case .identityToken: nil
         }
     }
 }

@@ -3,8 +3,8 @@ import SystemPackage
 
 enum BoundedFile {
     /// Throws `Errno`; `.fileTooLarge` beyond `bytesMax`.
-    static func read(_ path: FilePath, bytesMax: Int) throws -> [UInt8] {
-        let file = try FileDescriptor.open(path, .readOnly, options: .closeOnExec)
+    static func read(_ path: FilePath, bytesMax: Int, options: FileDescriptor.OpenOptions = []) throws -> [UInt8] {
+        let file = try FileDescriptor.open(path, .readOnly, options: options.union(.closeOnExec))
         return try file.closeAfter {
             var bytes: [UInt8] = []
             var chunk = [UInt8](repeating: 0, count: 64 << 10)

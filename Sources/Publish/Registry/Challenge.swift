@@ -1,17 +1,17 @@
 // WWW-Authenticate, as registries use it (RFC 9110 §11.6.1; the distribution project's token authentication).
 
 /// One way in which a registry wants to know us.
-enum Challenge: Hashable, Sendable {
+package enum Challenge: Hashable, Sendable {
     case basic
     case bearer(realm: String, service: String?, scope: String?)
 
     /// Most challenges taken from one answer.
-    static let countMax = 8
+    package static let countMax = 8
     /// Longest header taken, in bytes.
     static let headerBytesMax = 8 << 10
 
     /// What the answer offers, Bearer first; unknown schemes are left out.
-    static func parse(_ headers: [String]) -> [Challenge] {
+    package static func parse(_ headers: [String]) -> [Challenge] {
         var found: [Challenge] = []
         for header in headers.prefix(countMax) where header.utf8.count <= headerBytesMax {
             var reader = ChallengeReader(header)

@@ -1,10 +1,12 @@
 // Who we are for a registry, in a form that can't be printed by accident.
 
 /// A way to prove who we are. Printing or dumping it shows nothing.
-package enum Credential: Sendable, CustomStringConvertible, CustomDebugStringConvertible, CustomReflectable {
+package enum Credential: Equatable, Sendable, CustomStringConvertible, CustomDebugStringConvertible, CustomReflectable {
     case password(user: String, password: String)
     /// An OAuth 2 refresh token.
     case identityToken(String)
+    /// A bearer token that goes to the registry as it is.
+    case registryToken(String)
 
     package var description: String { "(credential)" }
     package var debugDescription: String { description }
@@ -13,15 +15,27 @@ package enum Credential: Sendable, CustomStringConvertible, CustomDebugStringCon
 
 /// Where credentials come from.
 package protocol CredentialSource: Sendable {
-    /// The credential for `host` (`docker.io`, `localhost:5000`); nil when there is none.
-    func credential(for host: String) async throws -> Credential?
+    /// The credential for `host` (`docker.io`, `localhost:5000`) and a repository's path there; nil when there is none.
+    func credential(for host: String, repository: String?) async throws -> Credential?
+
+    /// What to try after that credential was rejected; nil for nothing.
+    func fallback(for host: String, repository: String?) async throws -> CredentialFallback?
+}
+
+extension CredentialSource {
+    package func fallback(for host: String, repository: String?) async throws -> CredentialFallback? { nil }
+}
+
+package struct CredentialFallback: Sendable {
+    /// Nil: anonymous access.
+    let credential: Credential?
 }
 
 /// Always anonymous.
 package struct NoCredentials: CredentialSource {
     package init() {}
 
-    package func credential(for host: String) async -> Credential? { nil }
+    package func credential(for host: String, repository: String?) async -> Credential? { nil }
 }
 
 /// Credentials known from elsewhere, by host.
@@ -30,5 +44,5 @@ package struct FixedCredentials: CredentialSource {
 
     package init(_ credentials: [String: Credential]) { self.credentials = credentials }
 
-    package func credential(for host: String) async -> Credential? { credentials[host] }
+    package func credential(for host: String, repository: String?) async -> Credential? { credentials[host] }
 }

@@ -5,10 +5,13 @@ import Images
 struct Endpoint: Hashable, Sendable {
     /// `docker.io`, `localhost:5000`: the name under which credentials are kept.
     let name: String
-    /// With the target `/`.
+    /// Its target ends with a slash, and is more than that only for some mirrors.
     let address: WebAddress
     /// Another is asked next: this one isn't waited for.
     var isMirror = false
+    var verifiesTLS = true
+    /// A mirror may have a repository under another path.
+    private var mirroredPath: String?
 
     /// Docker Hub answers the API elsewhere than its name says.
     static let dockerHubHost = "registry-1.docker.io"
@@ -23,7 +26,15 @@ struct Endpoint: Hashable, Sendable {
     init(name: String, address: WebAddress) { (self.name, self.address) = (name, address) }
 
     /// The address below `/v2/`; `path` is made of checked names.
-    func api(_ path: String) -> WebAddress { address.with(target: "/v2/" + path) }
+    func api(_ path: String) -> WebAddress { address.with(target: address.target + "v2/" + path) }
+
+    func path(of repository: RepositoryName) -> String { mirroredPath ?? repository.path }
+
+    func serving(_ mirror: RegistryMirror) -> Endpoint {
+        var endpoint = Endpoint(name: name, address: address.with(target: mirror.basePath + "/"))
+        (endpoint.isMirror, endpoint.verifiesTLS, endpoint.mirroredPath) = (true, verifiesTLS, mirror.repository)
+        return endpoint
+    }
 }
 
 /// Finds out once for each registry whether it speaks TLS, where plain HTTP is allowed at all.
@@ -31,11 +42,17 @@ struct Endpoint: Hashable, Sendable {
 /// Plain HTTP is for loopback hosts and for those that the user allows it; they too are asked by TLS first, so that
 /// a flag meant for one registry doesn't bare the credentials of another. The question carries no credentials.
 actor EndpointFinder {
+    /// A host that is an insecure mirror is no insecure registry for that.
+    private struct Key: Hashable {
+        let name: String
+        let security: RegistryMirror.Security
+    }
+
     private let exchange: HTTPExchange
     private let allowsPlainHTTP: Bool
     private let plainHTTPHosts: Set<String>
-    private var found: [String: Endpoint] = [:]
-    private let gate = KeyedGate<String>()
+    private var found: [Key: Endpoint] = [:]
+    private let gate = KeyedGate<Key>()
 
     init(_ exchange: HTTPExchange, _ configuration: RegistryConfiguration) {
         self.exchange = exchange
@@ -43,22 +60,25 @@ actor EndpointFinder {
         plainHTTPHosts = configuration.plainHTTPHosts
     }
 
-    func endpoint(_ name: String, _ asked: Asked) async throws -> Endpoint {
-        if let endpoint = found[name] { return endpoint }
-        return try await gate.alone(name) {
-            if let endpoint = found[name] { return endpoint }
-            let endpoint = try await probe(name, asked)
-            found[name] = endpoint
+    func endpoint(_ name: String, _ security: RegistryMirror.Security, _ asked: Asked) async throws -> Endpoint {
+        let key = Key(name: name, security: security)
+        if let endpoint = found[key] { return endpoint }
+        return try await gate.alone(key) {
+            if let endpoint = found[key] { return endpoint }
+            let endpoint = try await probe(name, security, asked)
+            found[key] = endpoint
             return endpoint
         }
     }
 
-    private func probe(_ name: String, _ asked: Asked) async throws -> Endpoint {
-        guard let safe = Endpoint(name: name, scheme: .https), let plain = Endpoint(name: name, scheme: .http) else {
+    private func probe(_ name: String, _ security: RegistryMirror.Security, _ asked: Asked) async throws -> Endpoint {
+        guard var safe = Endpoint(name: name, scheme: .https), let plain = Endpoint(name: name, scheme: .http) else {
             throw RegistryError(.unusable, asked, reason: "\(PrintableText.quoted(name)) isn't a host")
         }
+        if security == .plainHTTP { return plain }
+        safe.verifiesTLS = security == .standard
         guard name != RepositoryName.dockerHub,
-            allowsPlainHTTP || plainHTTPHosts.contains(name) || safe.address.isLoopback
+            security == .insecure || allowsPlainHTTP || plainHTTPHosts.contains(name) || safe.address.isLoopback
         else { return safe }
         do {
             _ = try await answers(safe, asked)
@@ -73,7 +93,9 @@ actor EndpointFinder {
 
     /// True for any answer of a registry; servers for TLS answer 400 to plain HTTP.
     private func answers(_ endpoint: Endpoint, _ asked: Asked) async throws -> Bool {
-        let answer = try await exchange.send(Request(.get, endpoint.api("")), asked)
+        var request = Request(.get, endpoint.api(""))
+        request.verifiesTLS = endpoint.verifiesTLS
+        let answer = try await exchange.send(request, asked)
         await exchange.discard(answer)
         return answer.status != 400
     }

@@ -1,4 +1,4 @@
-// Removing a file and listing a directory by their paths.
+// Removing or finding a file, and listing a directory by their paths.
 import Glibc
 import Linux
 import SystemPackage
@@ -6,6 +6,10 @@ import SystemPackage
 enum FileSystemCall {
     static func remove(_ path: FilePath) throws(SystemError) {
         try Kernel.remove(FileName(path.string), at: Kernel.workingDirectory)
+    }
+
+    static func exists(_ path: FilePath) -> Bool {
+        (try? Kernel.status(FileName(path.string), at: Kernel.workingDirectory)) != nil
     }
 
     /// Names in `folder`, at most `countMax` and in no order; none when it can't be read.

@@ -12,6 +12,8 @@ struct Request: Sendable {
     var body = RequestBody.none
     /// Only for bytes whose digest is checked afterwards.
     var mayLeaveTLS = false
+    /// False for a mirror that its configuration calls insecure.
+    var verifiesTLS = true
     /// False where the body is a secret: a redirect would hand it to whoever is named there.
     var followsRedirects = true
     /// The registry may be busy for long before it answers: it stores or puts together what was uploaded.
@@ -61,7 +63,10 @@ final class HTTPExchange: Sendable {
         logger = configuration.logger
     }
 
-    func shutdown() async { await routes.pool.shutdown() }
+    func shutdown() async {
+        await routes.pool.shutdown()
+        await routes.unverifiedPool.shutdown()
+    }
 
     /// The answer, whatever its status. Throws `LinkFailure`, `RegistryError` and `CancellationError`.
     func send(_ request: Request, _ asked: Asked) async throws -> Answer {
@@ -92,7 +97,7 @@ final class HTTPExchange: Sendable {
             metadata: ["method": "\(request.method)", "address": "\(request.address)"])
         do {
             let sent = now()
-            let response = try await routes.pool.send(prepared)
+            let response = try await (request.verifiesTLS ? routes.pool : routes.unverifiedPool).send(prepared)
             clocks[request.address] = ClockReading(sent: sent, received: now(), response.headers)
             let status = response.status
             logger.debug(

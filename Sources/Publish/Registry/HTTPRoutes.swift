@@ -5,28 +5,31 @@ import TLS
 
 struct HTTPRoutes: Sendable {
     let pool: ConnectionPool
+    /// Apart, so that no other request gets a connection whose certificate was not checked.
+    let unverifiedPool: ConnectionPool
     private let proxies: ProxySettings
 
     init(_ configuration: RegistryConfiguration) {
         proxies = configuration.proxies
+        pool = Self.pool(configuration)
+        var unverified = configuration
+        unverified.skipsTLSVerification = true
+        unverifiedPool = Self.pool(unverified)
+    }
+
+    private static func pool(_ configuration: RegistryConfiguration) -> ConnectionPool {
         let tls = OriginTLS(configuration)
-        pool = ConnectionPool(
+        return ConnectionPool(
             connectTimeout: configuration.timeouts.connect, connectionsPerHostMax: configuration.bounds.connectionsMax
         ) { tls.of($0) }
     }
 
     /// Nil without one.
     func proxy(for address: WebAddress, _ asked: Asked) throws(RegistryError) -> ClientRequest.Proxy? {
-        guard let proxy = proxies.proxy(for: address) else { return nil }
-        switch proxy.kind {
-        case .http: return .http(host: proxy.host, port: proxy.port, authorization: proxy.authorization)
-        case .socks: return .socks(host: proxy.host, port: proxy.port)
-        case .unusable:
-            throw RegistryError(
-                .unusable, asked,
-                reason: "the proxy in \(address.scheme.rawValue.uppercased())_PROXY is invalid",
-                advice: "It has to be http://[USER:PASSWORD@]HOST:PORT or socks5://HOST:PORT; NO_PROXY lists hosts "
-                    + "that bypass it.")
+        do {
+            return try proxies.route(to: address)
+        } catch {
+            throw RegistryError(.unusable, asked, reason: error.reason, advice: InvalidProxy.advice)
         }
     }
 }

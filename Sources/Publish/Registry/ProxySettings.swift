@@ -1,4 +1,5 @@
 // Which proxy an address is reached by: HTTP_PROXY, HTTPS_PROXY and NO_PROXY, as Go's httpproxy reads them.
+package import HTTPClient
 
 /// What one of the variables names. Printing it shows no password.
 struct Proxy: Sendable, CustomStringConvertible, CustomReflectable {
@@ -60,6 +61,29 @@ package struct ProxySettings: Sendable {
         guard !address.isLoopback, !exceptions.contains(where: { $0.covers(address) }) else { return nil }
         return address.scheme == .https ? https : http
     }
+
+    func route(to address: WebAddress) throws(InvalidProxy) -> ClientRequest.Proxy? {
+        guard let proxy = proxy(for: address) else { return nil }
+        switch proxy.kind {
+        case .http: return .http(host: proxy.host, port: proxy.port, authorization: proxy.authorization)
+        case .socks: return .socks(host: proxy.host, port: proxy.port)
+        case .unusable:
+            throw InvalidProxy(reason: "the proxy in \(address.scheme.rawValue.uppercased())_PROXY is invalid")
+        }
+    }
+
+    /// For a request to another server than a registry; nil without a proxy.
+    package func route(to url: String) throws(InvalidProxy) -> ClientRequest.Proxy? {
+        guard let address = WebAddress(url) else { return nil }
+        return try route(to: address)
+    }
+}
+
+package struct InvalidProxy: Error {
+    package let reason: String
+
+    package static let advice =
+        "It has to be http://[USER:PASSWORD@]HOST:PORT or socks5://HOST:PORT; NO_PROXY lists hosts that bypass it."
 }
 
 /// One word of NO_PROXY.

@@ -55,7 +55,8 @@ extension RegistryClient {
         let asked = Asked(what: "get the size of the blob \(digest) of \(repository)", host: repository.registry)
         return try await reading(repository, asked) { endpoint in
             let answer = try await perform(
-                Self.blobRequest(.head, digest, repository, endpoint), endpoint, Scope(repository.path, .pull), asked,
+                Self.blobRequest(.head, digest, repository, endpoint), endpoint,
+                Scope(endpoint.path(of: repository), .pull), asked,
                 accepting: [404])
             await exchange.discard(answer)
             guard answer.status != 404 else { return nil }
@@ -70,7 +71,7 @@ extension RegistryClient {
     static func blobRequest(
         _ method: HTTPRequest.Method, _ digest: BlobDigest, _ repository: RepositoryName, _ endpoint: Endpoint
     ) -> Request {
-        var request = Request(method, endpoint.api("\(repository.path)/blobs/\(digest)"))
+        var request = Request(method, endpoint.api("\(endpoint.path(of: repository))/blobs/\(digest)"))
         request.mayLeaveTLS = true
         return request
     }
@@ -79,9 +80,11 @@ extension RegistryClient {
         _ digest: BlobDigest, _ repository: RepositoryName, _ endpoint: Endpoint, _ scope: Scope, _ asked: Asked
     ) async throws -> Bool {
         let request = Self.blobRequest(.head, digest, repository, endpoint)
-        let answer = try await perform(request, endpoint, scope, asked, accepting: [404])
+        // Some registries deny what they don't have. A real lack of permission shows in the upload that follows.
+        let absent: Set = scope.actions == .push || isPushTarget(repository) ? [403, 404] : [404]
+        let answer = try await perform(request, endpoint, scope, asked, accepting: absent)
         await exchange.discard(answer)
-        return answer.status != 404
+        return !absent.contains(answer.status)
     }
 
     /// Gives the blob's bytes from `offset` to its end to `sink`, in order; the next chunk is read when `sink` is done
@@ -101,8 +104,7 @@ extension RegistryClient {
         }
         var receipt = BlobReceipt(digest, size: size, offset: offset)
         guard offset < size else { return try receipt.verify(asked) }
-        let endpoints = try await endpointsForReading(repository, asked)
-        for mirror in endpoints.dropLast() {
+        for mirror in try await mirrors(of: repository, asked) {
             let before = receipt.received
             do {
                 return try await fetch(&receipt, repository, mirror, asked, sink)
@@ -113,7 +115,7 @@ extension RegistryClient {
             try await restart()
             receipt = BlobReceipt(digest, size: size, offset: 0)
         }
-        try await fetch(&receipt, repository, endpoints[endpoints.count - 1], asked, sink)
+        try await fetch(&receipt, repository, try await endpoint(repository.registry, asked), asked, sink)
     }
 
     /// All of it from one endpoint, and verified.
@@ -127,7 +129,7 @@ extension RegistryClient {
         while receipt.received < receipt.size {
             var request = Self.blobRequest(.get, receipt.digest, repository, endpoint)
             if receipt.received > 0 { request.headers[.range] = "bytes=\(receipt.received)-" }
-            let answer = try await perform(request, endpoint, Scope(repository.path, .pull), asked)
+            let answer = try await perform(request, endpoint, Scope(endpoint.path(of: repository), .pull), asked)
             let before = receipt.received
             guard let loss = try await receive(answer, &receipt, asked, sink) else { break }
             let brought = receipt.received - before

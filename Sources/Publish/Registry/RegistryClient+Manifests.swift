@@ -12,6 +12,8 @@ package enum ManifestTarget: Hashable, Sendable, CustomStringConvertible {
         self = reference.digest.map(ManifestTarget.digest) ?? .tag(reference.tag ?? "latest")
     }
 
+    var isTag: Bool { if case .tag = self { true } else { false } }
+
     package var description: String {
         switch self {
         case .tag(let tag): tag
@@ -40,20 +42,34 @@ extension RegistryClient {
     ) async throws -> FetchedManifest {
         let asked = Asked(what: "get the manifest \(target) of \(repository)", host: repository.registry)
         try check(target, asked)
-        return try await reading(repository, asked) { endpoint in
-            let (answer, bytes) = try await afterScan(endpoint) {
-                try await performWhole(
-                    request(.get, target, repository, endpoint, types), endpoint, Scope(repository.path, .pull), asked,
-                    bytesMax: Manifest.bytesMax)
+        return try await checkingDenial(of: target, in: repository, asked) {
+            try await reading(repository, byTag: target.isTag, asked) {
+                try await manifest(target, of: repository, at: $0, types, asked)
             }
-            let digest = BlobDigest(of: bytes)
-            if case .digest(let wanted) = target, wanted != digest {
-                throw RegistryError(
-                    .broken, Asked(what: asked.what, host: endpoint.name), status: answer.status,
-                    reason: "the bytes that came have the digest \(digest)")
-            }
-            return FetchedManifest(bytes: bytes, mediaType: Self.mediaType(answer), digest: digest)
         }
+    }
+
+    private func manifest(
+        _ target: ManifestTarget, of repository: RepositoryName, at endpoint: Endpoint, _ types: [MediaType],
+        _ asked: Asked
+    ) async throws -> FetchedManifest {
+        let (answer, bytes) = try await afterScan(endpoint) {
+            try await performWhole(
+                request(.get, target, repository, endpoint, types), endpoint,
+                Scope(endpoint.path(of: repository), .pull),
+                asked, bytesMax: Manifest.bytesMax)
+        }
+        let digest = BlobDigest(of: bytes)
+        if case .digest(let wanted) = target, wanted != digest {
+            throw RegistryError(
+                .broken, Asked(what: asked.what, host: endpoint.name), status: answer.status,
+                reason: "the bytes that came have the digest \(digest)")
+        }
+        // The address of a closed mirror may serve a web page under any path.
+        guard !endpoint.isMirror || bytes.first(where: { $0 > 0x20 }) == UInt8(ascii: "{") else {
+            throw RegistryError(.unusable, asked, status: answer.status, reason: "the response isn't a manifest")
+        }
+        return FetchedManifest(bytes: bytes, mediaType: Self.mediaType(answer), digest: digest)
     }
 
     /// Harbor answers 412 for a manifest until it has scanned it, and for good if it found too much.
@@ -92,9 +108,11 @@ extension RegistryClient {
         let asked = Asked(what: "check for the manifest \(target) of \(repository)", host: repository.registry)
         try check(target, asked)
         let endpoint = try await endpoint(repository.registry, asked)
-        let answer = try await perform(
-            request(.head, target, repository, endpoint, MediaType.manifests), endpoint,
-            Scope(repository.path, .pull), asked, accepting: [412])
+        let answer = try await checkingDenial(of: target, in: repository, asked) {
+            try await perform(
+                request(.head, target, repository, endpoint, MediaType.manifests), endpoint,
+                Scope(repository.path, .pull), asked, accepting: [412])
+        }
         await exchange.discard(answer)
         // Only the answer to a GET has the reason for a 412.
         guard answer.status != 412, let digest = answer.header("Docker-Content-Digest").flatMap({ BlobDigest($0) })
@@ -127,7 +145,7 @@ extension RegistryClient {
         _ method: HTTPRequest.Method, _ target: ManifestTarget, _ repository: RepositoryName, _ endpoint: Endpoint,
         _ types: [MediaType]
     ) -> Request {
-        var request = Request(method, endpoint.api("\(repository.path)/manifests/\(target)"))
+        var request = Request(method, endpoint.api("\(endpoint.path(of: repository))/manifests/\(target)"))
         for type in types { request.headers.append(HTTPField(name: .accept, value: type.name)) }
         return request
     }

@@ -4,41 +4,61 @@ import HTTPTypes
 package import Images
 
 extension RegistryClient {
-    /// Tags asked for at once.
-    private static let tagsPerPage = 1_000
     /// Strings of a page that are no tags: names of members, and the repository's.
     private static let otherStringsMax = 16
 
     /// Every tag of `repository`, in the registry's order; what isn't a tag by the grammar is left out.
-    /// A repository that was never pushed to is an error that `isNotFound`.
+    /// A repository that was never pushed to is an error that `isNotFound`; a listing that breaks off never is.
     package func tags(of repository: RepositoryName) async throws -> [String] {
         let asked = Asked(what: "list the tags of \(repository)", host: repository.registry)
         let endpoint = try await endpoint(repository.registry, asked)
-        var page = endpoint.api("\(repository.path)/tags/list").adding("n", "\(Self.tagsPerPage)")
-        var seen: Set<WebAddress> = []
-        var tags: [String] = []
-        let tagsMax = configuration.bounds.tagsMax
+        var pager = TagPager(endpoint.api("\(repository.path)/tags/list"))
+        var address = pager.firstPage
+        var pageCount = 0
         while true {
-            seen.insert(page)
-            let (answer, bytes) = try await performWhole(
-                Request(.get, page), endpoint, Scope(repository.path, .pull), asked,
-                bytesMax: configuration.bounds.tagPageBytesMax)
-            // No tag holds a quote. Counted first: a value for each of millions of strings takes gigabytes.
-            let stringCount = bytes.count { $0 == UInt8(ascii: "\"") } / 2
-            guard tags.count + stringCount <= tagsMax + Self.otherStringsMax else { throw tooMany(asked, seen.count) }
-            guard let written = try? JSONDecoder().decode(WrittenTags.self, from: Data(bytes)) else {
+            pageCount += 1
+            var event: TagPager.Event
+            do {
+                event = try await page(address, endpoint, repository, number: pageCount, asked)
+            } catch let error as RegistryError where pageCount > 1 && Self.rejectsPage(error) {
+                event = .rejected(reason: error.reason + (error.status.map { " (HTTP \($0))" } ?? ""))
+            }
+            let effect = pager.step(event)
+            guard pager.names.count <= configuration.bounds.tagsMax else { throw tooMany(asked, pageCount) }
+            switch effect {
+            case .done: return pager.names.filter { ImageReference.isTag($0) }
+            case .fail(let reason):
                 throw RegistryError(
-                    .unusable, asked, status: answer.status, reason: "the response isn't a JSON list of tags")
+                    .unusable, asked, reason: reason,
+                    advice:
+                        "The listing would be incomplete after \(pager.names.count) tags. Correct the pagination of "
+                        + "the registry or its proxy, or clean up the repository.")
+            case .get(let next):
+                guard pageCount < configuration.bounds.tagPagesMax else { throw tooMany(asked, pageCount) }
+                address = next
             }
-            tags += (written.tags ?? []).filter { ImageReference.isTag($0) }
-            guard tags.count <= tagsMax else { throw tooMany(asked, seen.count) }
-            guard let next = try nextPage(answer, endpoint, asked) else { return tags }
-            guard !seen.contains(next) else {
-                throw RegistryError(.unusable, asked, reason: "its tag pagination loops")
-            }
-            guard seen.count < configuration.bounds.tagPagesMax else { throw tooMany(asked, seen.count) }
-            page = next
         }
+    }
+
+    /// Another way to ask for the page may work.
+    private static func rejectsPage(_ error: RegistryError) -> Bool {
+        ![.rateLimited, .unavailable, .unreachable, .tooLarge].contains(error.kind)
+    }
+
+    private func page(
+        _ address: WebAddress, _ endpoint: Endpoint, _ repository: RepositoryName, number: Int, _ asked: Asked
+    ) async throws -> TagPager.Event {
+        let (answer, bytes) = try await performWhole(
+            Request(.get, address), endpoint, Scope(repository.path, .pull), asked,
+            bytesMax: configuration.bounds.tagPageBytesMax)
+        // No tag holds a quote. Counted first: a value for each of millions of strings takes gigabytes.
+        let stringCount = bytes.count { $0 == UInt8(ascii: "\"") } / 2
+        guard stringCount <= configuration.bounds.tagsMax + Self.otherStringsMax else { throw tooMany(asked, number) }
+        guard let written = try? JSONDecoder().decode(WrittenTags.self, from: Data(bytes)) else {
+            throw RegistryError(
+                .unusable, asked, status: answer.status, reason: "the response isn't a JSON list of tags")
+        }
+        return .page(written.tags, link: LinkHeader.next(in: answer.values("Link")))
     }
 
     private func tooMany(_ asked: Asked, _ pageCount: Int) -> RegistryError {
@@ -49,6 +69,17 @@ extension RegistryClient {
     }
 }
 
+/// An empty repository's `tags` may be null or missing, but an error document with status 200 is no empty list.
 private struct WrittenTags: Decodable {
-    let tags: [String]?
+    let tags: [String]
+
+    private enum CodingKeys: CodingKey { case tags, errors }
+
+    init(from decoder: any Decoder) throws {
+        let members = try decoder.container(keyedBy: CodingKeys.self)
+        tags =
+            members.contains(.errors)
+            ? try members.decode([String].self, forKey: .tags)
+            : try members.decodeIfPresent([String].self, forKey: .tags) ?? []
+    }
 }

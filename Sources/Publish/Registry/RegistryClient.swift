@@ -2,6 +2,7 @@
 import HTTPTypes
 package import Images
 import Logging
+import Synchronization
 
 /// Talks to any number of registries over one pool of connections. Call `shutdown` at the end.
 package final class RegistryClient: Sendable {
@@ -10,9 +11,10 @@ package final class RegistryClient: Sendable {
     let pushes = KeyedGate<PushedBlob>()
     let manifestNotes = ManifestNotes()
     let outages: Outages
-    private let finder: EndpointFinder
-    private let authorizer: Authorizer
-    private let rests: MirrorRests
+    let pushTargets = Mutex<Set<RepositoryName>>([])
+    let finder: EndpointFinder
+    let authorizer: Authorizer
+    let rests: MirrorRests
 
     package init(_ configuration: RegistryConfiguration) {
         self.configuration = configuration
@@ -53,55 +55,13 @@ package final class RegistryClient: Sendable {
         while true {
             let sent = configuration.timing.now()
             do {
-                return try await finder.endpoint(host, asked)
+                return try await finder.endpoint(host, .standard, asked)
             } catch let failure as LinkFailure {
                 let error = failure.error(asked)
                 guard let delay = try outages.delay(after: error, of: host, sent: sent, &failures) else { throw error }
                 try await configuration.pause(delay, "a connection failed", asked, failure.reason)
             }
         }
-    }
-
-    /// The registry of `repository`, with Docker Hub's mirrors before it; for reading only.
-    func endpointsForReading(_ repository: RepositoryName, _ asked: Asked) async throws -> [Endpoint] {
-        guard repository.registry == RepositoryName.dockerHub else {
-            return [try await endpoint(repository.registry, asked)]
-        }
-        var endpoints: [Endpoint] = []
-        for mirror in configuration.dockerHubMirrors {
-            let host = mirror.hasPrefix("https://") ? String(mirror.dropFirst(8).prefix { $0 != "/" }) : mirror
-            guard !rests.hasOne(host) else { continue }
-            do {
-                var found = try await endpoint(host, asked)
-                found.isMirror = true
-                endpoints.append(found)
-            } catch let error as RegistryError {
-                passOver(host, error)
-            }
-        }
-        return endpoints + [try await endpoint(repository.registry, asked)]
-    }
-
-    /// The result of `work` at the first endpoint that gives one; the last one's error counts.
-    func reading<Value>(
-        _ repository: RepositoryName, _ asked: Asked, _ work: (Endpoint) async throws -> Value
-    ) async throws -> Value {
-        let endpoints = try await endpointsForReading(repository, asked)
-        for mirror in endpoints.dropLast() {
-            do {
-                return try await work(mirror)
-            } catch let error as RegistryError {
-                passOver(mirror.name, error)
-            }
-        }
-        return try await work(endpoints[endpoints.count - 1])
-    }
-
-    /// A mirror that can't serve now isn't asked for a while; one that only lacks something is.
-    func passOver(_ mirror: String, _ error: RegistryError) {
-        if [.unreachable, .unavailable, .rateLimited].contains(error.kind) { rests.begin(mirror) }
-        configuration.logger.info(
-            "a mirror request failed", metadata: ["mirror": "\(mirror)", "reason": "\(error)"])
     }
 
     /// Sends `request` until it is answered with success or with a status in `accepting`.
@@ -135,27 +95,6 @@ package final class RegistryClient: Sendable {
     ) async throws -> Value {
         try await configuration.patience(with: endpoint).repeating(
             "a registry returned a transient error", asked, outages: endpoint.isMirror ? nil : outages, attempt)
-    }
-
-    /// One sending of `request`, repeated only to authorize it: at most `authorizationRoundsMax` times.
-    func authorized(_ request: Request, _ endpoint: Endpoint, _ scope: Scope, _ asked: Asked) async throws -> Answer {
-        guard request.address.isSameOrigin(as: endpoint.address) else { return try await exchange.send(request, asked) }
-        var request = request
-        var header = try await authorizer.header(endpoint, scope, rejected: nil, asked)
-        var round = 1
-        while true {
-            if let header { request.headers[.authorization] = header }
-            let answer = try await exchange.send(request, asked)
-            // A 401 from where a redirect led to is no question of the registry's.
-            guard answer.status == 401, answer.address.isSameOrigin(as: endpoint.address),
-                round < configuration.bounds.authorizationRoundsMax,
-                await authorizer.learn(Challenge.parse(answer.headers[values: .wwwAuthenticate]), from: endpoint),
-                let next = try await authorizer.header(endpoint, scope, rejected: header, asked), next != header
-            else { return answer }
-            await exchange.discard(answer)
-            header = next
-            round += 1
-        }
     }
 
     func refusal(_ answer: Answer, _ asked: Asked) async throws -> RegistryError {

@@ -14,6 +14,8 @@ package struct RegistryConfiguration: Sendable {
     /// Hosts that are asked before Docker Hub, in this order, for manifests and blobs: `mirror.example.com[:port]`,
     /// also with `https://` before it.
     package var dockerHubMirrors: [String] = []
+    /// Those of the host's configuration, which are asked next.
+    package var mirrors = RegistryMirrors()
     package var proxies: ProxySettings
     /// Authorities that are trusted beside the system's.
     package var certificates: CertificatePlaces

@@ -8,14 +8,30 @@ struct Scope: Hashable, Sendable {
         case delete = "pull,push,delete"
     }
 
+    let repository: String?
+    let actions: Actions?
     let texts: [String]
 
-    static let registry = Scope(texts: [])
+    static let registry = Scope()
 
-    private init(texts: [String]) { self.texts = texts }
+    private init() { (repository, actions, texts) = (nil, nil, []) }
 
     init(_ path: String, _ actions: Actions, reading other: String? = nil) {
         let second = other.map { "repository:\($0):pull" }
+        (repository, self.actions) = (path, actions)
         texts = ["repository:\(path):\(actions.rawValue)"] + (second.map { [$0] } ?? [])
+    }
+
+    /// Those of a challenge's scopes (`TYPE:NAME:ACTIONS`, separated by spaces) that ask for more than this does.
+    func missing(from named: String) -> [String] {
+        func parts(_ text: String) -> (resource: Substring, actions: Set<Substring>)? {
+            guard let colon = text.lastIndex(of: ":"), text[..<colon].contains(":") else { return nil }
+            return (text[..<colon], Set(text[colon...].dropFirst().split(separator: ",")))
+        }
+        let own = texts.compactMap(parts)
+        return named.split(separator: " ").map(String.init).filter { text in
+            guard let wanted = parts(text) else { return texts.isEmpty }
+            return !own.contains { $0.resource == wanted.resource && $0.actions.isSuperset(of: wanted.actions) }
+        }
     }
 }

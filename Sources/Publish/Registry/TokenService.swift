@@ -44,10 +44,12 @@ struct TokenService: Sendable {
 
     /// `asked` is the request that the token is for.
     func token(_ question: TokenQuestion, as credential: Credential?, _ asked: Asked) async throws -> Token {
+        if case .registryToken(let text)? = credential { return Token(text: text, lifetime: Self.lifetimeUsual) }
         let realm = try Self.realm(question, hasCredential: credential != nil, asked)
         let asking = Asked(what: "log in for \(question.endpoint.name)", host: realm.hostAndPort)
         var prepared = Self.request(realm, question, credential)
         prepared.headers[.accept] = "application/json"
+        prepared.verifiesTLS = question.endpoint.verifiesTLS || realm.host != question.endpoint.address.host
         let request = prepared
         let patient = configuration.patience(with: question.endpoint)
         return try await patient.repeating("a token server returned a transient error", asking) {
@@ -121,11 +123,15 @@ struct TokenService: Sendable {
             advice: "Log in again with \"docker login \(name)\".")
     }
 
+    /// What isn't printable could end the header and begin another.
+    static func isToken(_ text: String) -> Bool {
+        (1...tokenBytesMax).contains(text.utf8.count) && text.utf8.allSatisfy { (0x21...0x7E).contains($0) }
+    }
+
     private static func token(_ body: [UInt8], _ asking: Asked) throws -> Token {
         let written = try? JSONDecoder().decode(WrittenToken.self, from: Data(body))
         let text = written?.token.flatMap { $0.isEmpty ? nil : $0 } ?? written?.accessToken ?? ""
-        // What isn't printable could end the header and begin another.
-        guard (1...tokenBytesMax).contains(text.utf8.count), text.utf8.allSatisfy({ (0x21...0x7E).contains($0) }) else {
+        guard isToken(text) else {
             throw RegistryError(.unusable, asking, status: 200, reason: "its response contains no token")
         }
         let named = Duration.seconds(min(max(written?.expiresIn ?? 0, 0), 1 << 32))

@@ -4,6 +4,7 @@ package import Fetching
 import Images
 import Projects
 import Publishing
+import Registry
 package import Reports
 package import Solver
 import Synchronization
@@ -64,6 +65,7 @@ extension BuildSession {
             repository = try RepositoryName(written)
         } catch { throw UsageError("--final-repo=\(written): \(error)") }
         try waitOutOutages(of: repository)
+        parts.client.expectPush(to: repository)
         return FinalRepo(
             name: written, repository: repository, export: try parts.export(of: opened.project, from: supply))
     }

@@ -82,7 +82,8 @@ struct LockPlace {
                 try await ledger?.requireReady()
             }
         case .server(let address):
-            return HTTPLocks(LockServer(address), tags: markers, now: NodeParts.now, report: news)
+            let server = LockServer(address, environment: configs.environment)
+            return HTTPLocks(server, tags: markers, now: NodeParts.now, report: news)
         case .kubernetes(let address):
             do {
                 return try ConfigMapLocks(

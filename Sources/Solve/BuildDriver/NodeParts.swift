@@ -56,9 +56,13 @@ package struct NodeParts {
 
     static let platform = OpenedProject.hostPlatform
 
-    /// - Parameter network: --backend-network.
-    package init(_ flags: RepoOptions, network: String? = nil, report: @escaping @Sendable (BuildEvent) -> Void) throws
-    {
+    /// - Parameters:
+    ///   - network: --backend-network.
+    ///   - isReadOnly: the command pushes nothing, so it never asks for the permission to.
+    package init(
+        _ flags: RepoOptions, network: String? = nil, isReadOnly: Bool = false,
+        report: @escaping @Sendable (BuildEvent) -> Void
+    ) throws {
         lockPlace = try LockPlace(flags)
         hasFromStage = try Self.isSecondVersion(ProcessInfo.processInfo.environment)
         backendNetwork = BackendNetwork(network, ProcessInfo.processInfo.environment)
@@ -73,16 +77,26 @@ package struct NodeParts {
         try Self.makeStateFolder()
         try Self.endDead(of: store, report)
         // What may throw comes first: a client must be closed.
-        others = try OtherRepos(flags, Self.configuration(flags), report: report)
-        var configuration = Self.configuration(flags)
+        var configuration = Self.configuration(flags) { report(.warning($0)) }
+        others = try OtherRepos(flags, configuration, report: report)
         configuration.warn = { report(.warning($0)) }
         client = RegistryClient(configuration)
+        if !isReadOnly {
+            if let repository = try? RepositoryName(flags.repo) { client.expectPush(to: repository) }
+            for repository in others.caches?.answering ?? [] { others.caches?.client.expectPush(to: repository) }
+        }
         remotes = RemoteFiles(store: store, sharing: client)
         threads = BlockingThreads(count: Self.blockingThreads)
     }
 
-    private static func configuration(_ flags: RepoOptions) -> RegistryConfiguration {
+    private static func configuration(_ flags: RepoOptions, warn: @escaping @Sendable (String) -> Void)
+        -> RegistryConfiguration
+    {
         var configuration = registry(dockerConfig: flags.dockerConfig)
+        let environment = ProcessInfo.processInfo.environment
+        configuration.credentials = DockerCredentials(
+            directory: flags.dockerConfig, environment: environment, warn: warn)
+        configuration.mirrors = RegistryMirrors(environment: environment, warn: warn)
         configuration.allowsPlainHTTP = flags.insecureRegistry
         configuration.skipsTLSVerification = flags.skipTlsVerifyRegistry
         configuration.dockerHubMirrors = flags.containerRegistryMirror
@@ -99,11 +113,14 @@ package struct NodeParts {
         configuration.userAgent = "weft/" + Program.version
         let home = ProcessInfo.processInfo.environment["HOME"] ?? "/root"
         let directory = FilePath(dockerConfig ?? home + "/.docker")
-        configuration.credentials = DockerCredentials(directory: directory, logger: logger)
+        configuration.credentials = DockerCredentials(directory: directory)
         return configuration
     }
 
     /// Of a node: it may speak plain HTTP with the upstreams that its config names so.
+    ///
+    /// It serves what it fetches to all its clients, so it gets no credentials of a user who started it with sudo. It gets
+    /// no mirrors of its host either: they may be the node itself.
     package static func registry(of settings: NodeSettings) throws -> RegistryConfiguration {
         var configuration = registry(dockerConfig: nil)
         configuration.plainHTTPHosts = try UpstreamRegistries.plainHTTPHosts(of: settings.registry.upstreams)

@@ -44,7 +44,7 @@ struct ExplainFlags: ParsableArguments {
 
 /// Runs `body` with this node's parts, for commands that only look; warnings go to standard error.
 func withParts<Value>(_ flags: RepoFlags, _ body: (NodeParts) async throws -> Value) async throws -> Value {
-    let parts = try NodeParts(flags.options) { event in
+    let parts = try NodeParts(flags.options, isReadOnly: true) { event in
         if case .warning(let text) = event { Failure.note("Warning: " + text) }
     }
     // Nothing is left half done by a command that only looks.

@@ -12,11 +12,11 @@ struct ConfigMaps: Sendable {
     /// A renewal has to be known before its lease ends.
     private static let answerTime = Duration.seconds(5)
 
-    init(_ access: KubernetesAccess, namespace: String) {
+    init(_ access: KubernetesAccess, namespace: String, environment: [String: String]) {
         server = access.server
         token = access.token
         self.namespace = namespace
-        exchange = LockExchange(tls: access.tls)
+        exchange = LockExchange(tls: access.tls, environment: environment)
     }
 
     /// The whole object; made where it is missing, with its namespace.

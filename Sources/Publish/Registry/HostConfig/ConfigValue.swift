@@ -1,0 +1,70 @@
+// The content of a JSON or TOML file of Docker or podman, looked up as Go's decoders do.
+
+enum ConfigValue: Equatable, Sendable {
+    struct Member: Equatable, Sendable {
+        let key: String
+        var value: ConfigValue
+    }
+
+    case null
+    case bool(Bool)
+    case string(String)
+    /// A number or a date: no setting that is read has such a value.
+    case otherScalar
+    case array([ConfigValue])
+    /// In the order of the file. In JSON a key may repeat.
+    case table([Member])
+
+    /// The values of a field. Go matches field names in any case, and skips nulls.
+    private func values(_ name: String) throws(ConfigError) -> [ConfigValue] {
+        guard self != .null else { return [] }
+        guard case .table(let members) = self else { throw ConfigError("expected an object with \"\(name)\"") }
+        return members.filter { $0.key.lowercased() == name.lowercased() && $0.value != .null }.map(\.value)
+    }
+
+    func string(_ name: String) throws(ConfigError) -> String? {
+        guard let value = try values(name).last else { return nil }
+        guard case .string(let text) = value else { throw ConfigError("\"\(name)\" must be a string") }
+        return text
+    }
+
+    func isTrue(_ name: String) throws(ConfigError) -> Bool {
+        guard let value = try values(name).last else { return false }
+        guard case .bool(let flag) = value else { throw ConfigError("\"\(name)\" must be true or false") }
+        return flag
+    }
+
+    func array(_ name: String) throws(ConfigError) -> [ConfigValue] {
+        guard let value = try values(name).last else { return [] }
+        guard case .array(let items) = value else { throw ConfigError("\"\(name)\" must be a list") }
+        return items
+    }
+
+    func strings(_ name: String) throws(ConfigError) -> [String] {
+        try array(name).map { item throws(ConfigError) in
+            guard case .string(let text) = item else { throw ConfigError("\"\(name)\" must be a list of strings") }
+            return text
+        }
+    }
+
+    /// Repeated fields are merged, and the last value of a key wins.
+    func map(_ name: String) throws(ConfigError) -> [String: ConfigValue] {
+        var map: [String: ConfigValue] = [:]
+        for value in try values(name) {
+            guard case .table(let members) = value else { throw ConfigError("\"\(name)\" must be an object") }
+            for member in members { map[member.key] = member.value }
+        }
+        return map
+    }
+}
+
+/// Why a file can't be used. It quotes nothing that may be a secret.
+package struct ConfigError: Error, Equatable {
+    package let reason: String
+    package let line: Int?
+
+    init(_ reason: String, line: Int? = nil) { (self.reason, self.line) = (reason, line) }
+
+    /// `file` or `file:line`.
+    func place(in file: String) -> String { line.map { "\(file):\($0)" } ?? file }
+}

@@ -1,0 +1,129 @@
+// Which mirrors serve a repository, according to Docker's daemon.json and podman's registries.conf.
+package import Images
+
+/// A place that is asked for a repository's content before its registry.
+package struct RegistryMirror: Hashable, Sendable {
+    enum Security: Hashable, Sendable {
+        /// As any registry.
+        case standard
+        /// TLS without verification, or else plain HTTP.
+        case insecure
+        case plainHTTP
+    }
+
+    /// `host[:port]`: the name under which its own credentials are kept.
+    package let host: String
+    /// What precedes `/v2/` in its addresses: empty, or beginning with a slash.
+    package var basePath = ""
+    /// The repository's path at the mirror.
+    package var repository: String
+    var security = Security.standard
+    /// False where its tags may be stale, and only digests are asked for.
+    var servesTags = true
+}
+
+package struct RegistryMirrors: Sendable {
+    /// A `[[registry]]` of registries.conf.
+    private struct Rule: Sendable {
+        /// `host[/path]` or `*.domain`.
+        let prefix: String
+        /// With the path that replaces the prefix as `repository`.
+        let mirrors: [RegistryMirror]
+
+        /// The rest of the name, empty or beginning with a slash; nil when the rule is for others.
+        func remainder(of repository: RepositoryName) -> String? {
+            if prefix.hasPrefix("*.") {
+                return repository.registry.hasSuffix(prefix.dropFirst()) ? "/" + repository.path : nil
+            }
+            let name = repository.description
+            return (name + "/").hasPrefix(prefix + "/") ? String(name.dropFirst(prefix.count)) : nil
+        }
+    }
+
+    private var ofDockerHub: [RegistryMirror] = []
+    private var rules: [String: Rule] = [:]
+
+    package init() {}
+
+    /// In the order in which they are asked: Docker's, then those of the longest matching prefix.
+    package func mirrors(of repository: RepositoryName) -> [RegistryMirror] {
+        func placed(_ mirrors: [RegistryMirror], _ remainder: String) -> [RegistryMirror] {
+            mirrors.compactMap { mirror in
+                var mirror = mirror
+                mirror.repository = String((mirror.repository + remainder).drop { $0 == "/" })
+                let isItself = mirror.host == repository.registry && mirror.repository == repository.path
+                return mirror.repository.isEmpty || isItself ? nil : mirror
+            }
+        }
+        let docker = repository.registry == RepositoryName.dockerHub ? placed(ofDockerHub, repository.path) : []
+        let matches = rules.values.compactMap { rule in rule.remainder(of: repository).map { (rule, $0) } }
+        guard
+            let (rule, remainder) = matches.max(by: {
+                ($0.0.prefix.count, $0.0.prefix) < ($1.0.prefix.count, $1.0.prefix)
+            })
+        else { return docker }
+        return docker + placed(rule.mirrors, remainder)
+    }
+
+    /// Takes `registry-mirrors`, or nothing if it throws.
+    package mutating func add(daemonConfig bytes: [UInt8]) throws(ConfigError) {
+        let root = try JSONConfig.parse(bytes)
+        let insecure = try root.strings("insecure-registries").map { $0.split(separator: "://").last?.lowercased() }
+        ofDockerHub += try root.strings("registry-mirrors").map { text throws(ConfigError) in
+            let address = try Self.address(text)
+            let path = address.path.split(separator: "/").map { "/" + $0 }.joined()
+            let isInsecure = insecure.contains(address.hostAndPort)
+            return RegistryMirror(
+                host: address.hostAndPort, basePath: path == "/v2" ? "" : path, repository: "",
+                security: address.scheme == .http ? .plainHTTP : isInsecure ? .insecure : .standard)
+        }
+    }
+
+    /// Takes each `[[registry]]`, or nothing if it throws. It replaces that of an earlier file with the same prefix.
+    package mutating func add(registriesConf bytes: [UInt8]) throws(ConfigError) {
+        var added: [String: Rule] = [:]
+        for table in try TOMLConfig.parse(bytes).array("registry") {
+            let location = Self.name(try table.string("location"))
+            guard let prefix = Self.name(try table.string("prefix")) ?? location else {
+                throw ConfigError("a [[registry]] has neither prefix nor location")
+            }
+            let isDigestOnly = try table.isTrue("mirror-by-digest-only")
+            var mirrors = try table.array("mirror").map { entry throws(ConfigError) in
+                var mirror = try Self.mirror(entry)
+                mirror.servesTags = try entry.string("pull-from-mirror") != "digest-only" && !isDigestOnly
+                return mirror
+            }
+            if let location, location != prefix { mirrors.append(try Self.mirror(table)) }
+            if added[prefix] == nil { added[prefix] = Rule(prefix: prefix, mirrors: mirrors) }
+        }
+        rules.merge(added) { $1 }
+    }
+
+    private static func name(_ text: String?) -> String? {
+        let name = text?.split(separator: "/").joined(separator: "/") ?? ""
+        return name.isEmpty ? nil : name
+    }
+
+    private static func mirror(_ table: ConfigValue) throws(ConfigError) -> RegistryMirror {
+        guard let location = try table.string("location") else { throw ConfigError("a mirror has no location") }
+        let address = try address(location)
+        let path = name(address.path) ?? ""
+        guard path.isEmpty || (try? RepositoryName("mirror.invalid/" + path)) != nil else { throw invalid(location) }
+        let isInsecure = try table.isTrue("insecure")
+        return RegistryMirror(
+            host: address.hostAndPort, repository: path,
+            security: address.scheme == .http ? .plainHTTP : isInsecure ? .insecure : .standard)
+    }
+
+    private static func address(_ text: String) throws(ConfigError) -> WebAddress {
+        guard let address = WebAddress(withScheme(text)), address.target == address.path else { throw invalid(text) }
+        return address
+    }
+
+    private static func withScheme(_ text: String) -> String { text.contains("://") ? text : "https://" + text }
+
+    private static func invalid(_ text: String) -> ConfigError {
+        let shown = PrintableText.quoted(SourceAddress.redacted(withScheme(text)))
+        return ConfigError("the mirror \(shown) must be HOST[:PORT][/PATH], without a user name or query")
+    }
+}

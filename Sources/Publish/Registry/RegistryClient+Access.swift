@@ -1,0 +1,90 @@
+// Authorizes requests, and tells a lack of permission from a 401 or 403 for something that does not exist yet.
+import HTTPTypes
+package import Images
+import Synchronization
+
+extension RegistryClient {
+    /// Says that this client will push to `repository`, so that reading may ask for the permission to push.
+    package func expectPush(to repository: RepositoryName) { pushTargets.withLock { _ = $0.insert(repository) } }
+
+    func isPushTarget(_ repository: RepositoryName) -> Bool { pushTargets.withLock { $0.contains(repository) } }
+
+    /// One sending of `request`, repeated only to authorize it.
+    ///
+    /// Quay denies reading a repository that does not exist, and creates it when a token for pushing is requested. That
+    /// token is the second choice, as a token server may reject it for a user who can only read.
+    func authorized(_ request: Request, _ endpoint: Endpoint, _ scope: Scope, _ asked: Asked) async throws -> Answer {
+        guard request.address.isSameOrigin(as: endpoint.address) else { return try await exchange.send(request, asked) }
+        guard !endpoint.isMirror, scope.actions == .pull, let path = scope.repository,
+            let repository = try? RepositoryName(endpoint.name + "/" + path), isPushTarget(repository)
+        else { return try await send(request, endpoint, scope, asked) }
+        let first: Result<Answer, RegistryError>
+        do {
+            let answer = try await send(request, endpoint, scope, asked)
+            guard [401, 403].contains(answer.status), await authorizer.usesTokens(endpoint) else { return answer }
+            first = .success(answer)
+        } catch let error as RegistryError where error.isDenied {
+            first = .failure(error)
+        }
+        do {
+            let answer = try await send(request, endpoint, Scope(path, .push), asked)
+            if case .success(let denied) = first { await exchange.discard(denied) }
+            return answer
+        } catch let error as RegistryError where error.isDenied {
+            return try first.get()
+        }
+    }
+
+    /// At most `authorizationRoundsMax` times.
+    private func send(_ request: Request, _ endpoint: Endpoint, _ scope: Scope, _ asked: Asked) async throws -> Answer {
+        var request = request
+        request.verifiesTLS = endpoint.verifiesTLS
+        var header = try await authorizer.header(endpoint, scope, rejected: nil, asked)
+        var round = 1
+        while true {
+            if let header { request.headers[.authorization] = header }
+            let answer = try await exchange.send(request, asked)
+            // A 401 from where a redirect led to is no question of the registry's.
+            guard answer.status == 401, answer.address.isSameOrigin(as: endpoint.address),
+                round < configuration.bounds.authorizationRoundsMax,
+                await authorizer.learn(
+                    Challenge.parse(answer.headers[values: .wwwAuthenticate]), from: endpoint, for: scope),
+                let next = try await authorizer.header(endpoint, scope, rejected: header, asked), next != header
+            else { return answer }
+            await exchange.discard(answer)
+            header = next
+            round += 1
+        }
+    }
+
+    /// The result of `read`; an error that `isNotFound` when the registry denies a tag that its listing lacks.
+    ///
+    /// Artifactory's virtual repositories answer 403 for a missing tag. The denial stands if the tag is listed, or if the
+    /// listing fails.
+    func checkingDenial<Value>(
+        of target: ManifestTarget, in repository: RepositoryName, _ asked: Asked, _ read: () async throws -> Value
+    ) async throws -> Value {
+        guard case .tag(let tag) = target else { return try await read() }
+        let isTarget = isPushTarget(repository)
+        do {
+            return try await read()
+        } catch let denial as RegistryError where denial.kind == .forbidden || (denial.isDenied && isTarget) {
+            var listed: [String] = []
+            do {
+                listed = try await tags(of: repository)
+            } catch let error as RegistryError {
+                guard error.isNotFound, isTarget else { throw denial }
+            }
+            // Another build may have pushed it between the two requests.
+            if listed.contains(tag) { return try await read() }
+            throw RegistryError(
+                .notFound, asked, status: denial.status, codes: denial.codes,
+                reason: "not found: access is denied, and the repository lists no such tag")
+        }
+    }
+}
+
+extension RegistryError {
+    /// The registry or its token server said no.
+    var isDenied: Bool { (kind == .unauthorized || kind == .forbidden) && status != nil }
+}

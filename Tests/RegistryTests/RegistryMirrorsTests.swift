@@ -1,0 +1,122 @@
+// Mirrors in daemon.json and registries.conf, in the spellings that their formats allow.
+import Images
+import SystemPackage
+import TestSupport
+import Testing
+
+@testable import Registry
+
+extension RegistryMirrors {
+    fileprivate init(conf: String) throws {
+        self.init()
+        try add(registriesConf: Array(conf.utf8))
+    }
+
+    fileprivate func places(_ name: String) throws -> [String] {
+        mirrors(of: try RepositoryName(name)).map { "\($0.host)\($0.basePath) \($0.repository) \($0.security)" }
+    }
+}
+
+private func conf(_ mirror: String, prefix: String = "docker.io") -> String {
+    "[[registry]]\nlocation = \"\(prefix)\"\n[[registry.mirror]]\nlocation = \"\(mirror)\"\n"
+}
+
+@Suite struct `Configured mirrors` {
+    @Test(arguments: [
+        conf("m.example/hub"), conf("https://m.example/hub/"),
+        "\u{FEFF}# [[x\r\n[[ registry ]] # a\r\n\tprefix='docker.io'\r\n  [[ registry . \"mirror\" ]]\r\n'location'=\"m.example/hub\"#b",
+        "registry = [\n { prefix = 'docker.io', mirror = [ # c\n {location = 'm.example/hub', insecure = false},\n ] },\n]",
+        "[[Registry]]\nPrefix = \"\"\"\ndocker\\\n   .io\"\"\"\nlocation = '''m.example/hub'''\n",
+        "a.b = 1_000\nt = 1979-05-27 07:32:00Z\nf = [-inf, [1.5], '#]']\n[aliases]\n\"a.b\" = \"\\u0041\\\"\"\n"
+            + conf("m.\\u0065xample/hub"),
+        "[registries.search]\nregistries = []\n" + conf("x.example", prefix: "quay.io") + conf("m.example/hub"),
+    ])
+    func `are read from TOML`(text: String) throws {
+        #expect(try RegistryMirrors(conf: text).places("busybox") == ["m.example hub/library/busybox standard"])
+    }
+
+    @Test func `belong to the longest prefix`() throws {
+        let mirrors = try RegistryMirrors(
+            conf: conf("all.test", prefix: "r.example") + conf("team.test/t", prefix: "r.example/team")
+                + "[[registry]]\nprefix = '*.cloud.example'\nmirror = [{location = 'any.test', insecure = true}]")
+        #expect(try mirrors.places("r.example/team/app") == ["team.test t/app standard"])
+        #expect(try mirrors.places("r.example/teams/app") == ["all.test teams/app standard"])
+        #expect(try mirrors.places("eu.cloud.example/app") == ["any.test app insecure"])
+        for other in ["r.example:5000/app", "cloud.example/app", "busybox"] { #expect(try mirrors.places(other) == []) }
+    }
+
+    @Test(arguments: [
+        ("# old line ends\ra = 1\rb = 2", 1),
+        ("a = 1\na = 2", 2), ("\n[[registry]\n", 2), ("a = \"b\nc", 1), ("a = b", 1), ("a = [1,\n2\n3]", 3),
+        ("a = 'x' y", 1), ("a = \"\\q\"", 1), ("a = '''\n", 2), ("a = " + String(repeating: "[", count: 100_000), 1),
+    ])
+    func `in invalid TOML are an error with its line`(text: String, line: Int) {
+        #expect(#expect(throws: ConfigError.self) { try RegistryMirrors(conf: text) }?.line == line)
+    }
+
+    @Test func `come from the host's files in their order`() async throws {
+        try await withFolder { root in
+            var warnings: [String] = []
+            func hosts(_ variables: [String: String] = [:]) throws -> [String] {
+                let environment = variables.merging(["HOME": "\(root)/home"]) { $1 }
+                return RegistryMirrors(environment: environment, system: "\(root)/etc") { warnings.append($0) }
+                    .mirrors(of: try RepositoryName("busybox")).map(\.host)
+            }
+            #expect(try hosts() == [])
+            try writeFile(#"{"registry-mirrors":["https://daemon/"]}"#, "\(root)/etc/docker/daemon.json")
+            let (system, own) = (
+                "\(root)/etc/containers/registries.conf", "\(root)/home/.config/containers/registries.conf"
+            )
+            for (number, path) in [system, system + ".d/1.conf", system + ".d/2.conf", own + ".d/0.conf"].enumerated() {
+                try writeFile(conf("m\(number)"), path)
+                #expect(try hosts() == ["daemon", "m\(number)"])
+            }
+            try writeFile(conf("ignored"), own + ".d/9.conf.bak")
+            #expect(try hosts() == ["daemon", "m3"])
+            #expect(
+                try hosts(["CONTAINERS_REGISTRIES_CONF": system, "WEFT_DOCKER_DAEMON_CONFIG": "/dev/null"]) == ["m2"])
+            #expect(warnings == [])
+            try writeFile("", own)
+            try writeFile(conf("m") + "oops", own + ".d/0.conf")
+            try writeFile(#"{"registry-mirrors":["https://me:secret@daemon"]}"#, "\(root)/etc/docker/daemon.json")
+            #expect(try hosts() == [])
+            try #require(warnings.count == 2)
+            #expect(!warnings[0].contains("secret") && warnings[1].hasPrefix(own + ".d/0.conf:5: "))
+        }
+    }
+
+    @Test func `of daemon.json serve Docker Hub alone`() throws {
+        var mirrors = RegistryMirrors()
+        let text =
+            #"{"registry-mirrors":["http://a:5000","https://b/hub/","c"],"insecure-registries":["c"],"mtu":1400}"#
+        try mirrors.add(daemonConfig: Array(text.utf8))
+        #expect(try mirrors.places("x/y") == ["a:5000 x/y plainHTTP", "b/hub x/y standard", "c x/y insecure"])
+        #expect(try mirrors.places("r.example/x") == [])
+    }
+
+    @Test(.tags(.io)) func `are not asked for tags that may be stale`() async throws {
+        try await ScriptedServer.run({ _, _ in .json(200, "{\"origin\":1}") }) { origin in
+            try await ScriptedServer.run({ request, _ in .json(200, request.path.hasSuffix("page") ? "<html>" : "{}") })
+            {
+                mirror in
+                var configuration = RegistryConfiguration.test()
+                configuration.mirrors = try RegistryMirrors(
+                    conf: conf(mirror.host + "/m", prefix: origin.host)
+                        + conf(mirror.host + "/m", prefix: origin.host + "/pinned") + "pull-from-mirror = 'digest-only'"
+                )
+                try await withClient(configuration) { client in
+                    func isMirrored(_ path: String, _ tag: String = "v1") async throws -> Bool {
+                        try await client.manifest(.tag(tag), of: RepositoryName("\(origin.host)/\(path)")).bytes.count
+                            == 2
+                    }
+                    #expect(try await isMirrored("app"))
+                    #expect(mirror.requests.last?.path == "/v2/m/app/manifests/v1")
+                    #expect(try await !isMirrored("app", "page"))
+                    #expect(try await !isMirrored("pinned/app"))
+                    client.expectPush(to: try RepositoryName("\(origin.host)/app"))
+                    #expect(try await !isMirrored("app"))
+                }
+            }
+        }
+    }
+}
