@@ -5,11 +5,14 @@ package enum FuzzTarget: String, CaseIterable, Sendable {
     case calls, dockerfile, expansion, files, gossip, http2, ignore, layer, manifest, message, project, registry,
         template
     case tls
+    case challenge, credentials, link, mirrors
 
     /// Returns when the reader took the bytes, or refused them as it should.
     package func check(_ bytes: [UInt8]) throws(BrokenProperty) {
         switch self {
         case .calls: try checkCalls(bytes)
+        case .challenge: try checkChallenge(bytes)
+        case .credentials: try checkCredentials(bytes)
         case .dockerfile: try checkDockerfile(bytes)
         case .expansion: try checkExpansion(bytes)
         case .files: try checkFiles(bytes)
@@ -17,8 +20,10 @@ package enum FuzzTarget: String, CaseIterable, Sendable {
         case .http2: try checkHTTP2(bytes)
         case .ignore: try checkIgnorePatterns(bytes)
         case .layer: try checkLayer(bytes)
+        case .link: try checkLinkHeader(bytes)
         case .manifest: try checkManifest(bytes)
         case .message: try checkMessage(bytes)
+        case .mirrors: try checkMirrors(bytes)
         case .project: try checkProject(bytes)
         case .registry: try checkRegistry(bytes)
         case .template: try checkTemplate(bytes)
