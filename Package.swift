@@ -101,6 +101,7 @@ let modules: [Target] = [
     module(
         "LockServer", in: .publish, uses: ["Digests", "Etcd", "HTTPMessages", "Linux", "Locks", .httpTypes, .system]),
     module("PKI", in: .mesh, uses: ["COpenSSL", "Digests", "Linux", .system]),
+    module("TemplateRuntime", in: .frontend, uses: ["COpenSSL", "PKI", "Templates"]),
     module(
         "Transport", in: .network,
         uses: ["HTTP2", "HTTPMessages", "RPC", "TLS", .httpTypes, .logging, .nioCore, .nioHTTP1, .nioPosix]),
@@ -148,7 +149,7 @@ let modules: [Target] = [
             "Executor", "Fetching", "FileTrees", "Git", "GoCompat", "ImageSpecFrontend", "Images", "Kubernetes",
             "LedgerRPC", "Ledgers", "Linux", "Locks", "MeshAccess", "MeshProtocol", "NodeState", "PeerConnections",
             "Projects", "Publishing", "Registry", "RemoteExecution", "Reports", "Sandbox", "Scheduling", "Settings",
-            "Solver", "Stages", "TLS", "Tasks", .logging, .system,
+            "Solver", "Stages", "TLS", "Tasks", "TemplateRuntime", .logging, .system,
         ]),
     module(
         "MeshAdmin", in: .mesh,
@@ -313,6 +314,7 @@ let modules: [Target] = [
             "BlobStore", "Digests", "HTTPMessages", "Images", "Layers", "RegistryServer", "Settings", "TestSupport",
             "Transport", .logging, .system,
         ], swiftSettings: .house),
+    tests(of: "TemplateRuntime", with: ["Templates"]),
     tests(of: "PKI", with: ["COpenSSL", "Digests", .system], inputs: true),
 
     // Readers of strangers' bytes, and the tests that compare with them.

@@ -118,7 +118,7 @@ import Testing
 
     @Test func `keep libraries behind one door`() {
         let doors: [String: Set<String>] = [
-            "CKeccak": ["Digests"], "COpenSSL": ["PKI", "Digests", "TLS"], "CArchive": ["Layers"],
+            "CKeccak": ["Digests"], "COpenSSL": ["PKI", "Digests", "TLS", "TemplateRuntime"], "CArchive": ["Layers"],
             "CISAL": ["Layers"], "CNghttp2": ["HTTP2"], "CYAML": ["YAML"], "ArgumentParser": ["weft"],
             "CCurl": ["HTTPClient"],
             "NIOCore": ["Etcd", "Transport"], "NIOHTTP1": ["Transport"], "NIOPosix": ["Etcd", "Transport"],

@@ -39,9 +39,7 @@ import Testing
         Example(
             "a\n\n  {{ uper .a }}",
             "werf.yaml:3:6: the function `uper` is not supported by this version. Did you mean `upper`?"),
-        Example("{{ if false }}{{ uuidv4 }}{{ end }}", "werf.yaml:1:18: the function `uuidv4` is not supported"),
-        Example(
-            "{{ derivePassword }}", "`derivePassword` is not supported by this version. It handles keys and passwords"),
+        Example("{{ if false }}{{ expandenv }}{{ end }}", "werf.yaml:1:18: the function `expandenv` is not supported"),
     ])
     func `of the text name what is wrong and where`(_ example: Example) {
         #expect(problem(of: example.text).contains(example.expected))

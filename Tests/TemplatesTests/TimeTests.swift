@@ -87,8 +87,7 @@ import Testing
     }
 
     @Test func `of the present come from outside, or not at all`() throws {
-        #expect(
-            problem(of: "{{ now }}").contains("`now` is not supported by this version. Its result is not reproducible"))
+        #expect(problem(of: "{{ now }}").contains("`now`: the function is not available here"))
         #expect(problem(of: #"{{ date "2006" "1560458379" }}"#).contains("argument 2 must be a time or the seconds"))
         #expect(
             problem(of: #"{{ dateInZone "2006" 0 "Asia/Tokyo" }}"#).contains(

@@ -39,6 +39,7 @@ package final class ProjectHistory: Sendable {
         (self.files, self.changes, self.configPath) = (files, changes, configPath)
         var quiet = options
         quiet.debug = nil
+        quiet.warn = nil
         (self.options, self.environment, self.cache) = (quiet, environment, cache)
     }
 

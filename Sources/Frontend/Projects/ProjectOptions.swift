@@ -1,5 +1,6 @@
 // What a caller decides before werf.yaml is read: paths, names, platforms, strictness.
 package import Images
+package import Templates
 
 package struct ProjectOptions: Sendable {
     /// `--config` from the project's root, outside of which it may lie (`../werf.yaml`); nil looks for werf.yaml, then
@@ -27,7 +28,11 @@ package struct ProjectOptions: Sendable {
     package var projectDirectory: String?
     /// Receives what `printf_debug` and its kin print (`--debug-templates`); nil drops it.
     package var debug: (@Sendable (String) -> Void)?
+    /// Receives warnings as they are found, so also those of a configuration that then fails; nil drops them.
+    package var warn: (@Sendable (String) -> Void)?
 
+    /// The clock, randomness, DNS and cryptography of templates; without it, functions that need them fail.
+    package var templateHost: (any TemplateHost)?
     /// Lower-case hex SHA-256, for `sha256sum`; nil leaves the function out.
     package var sha256: (@Sendable ([UInt8]) -> String)?
 

@@ -7,6 +7,10 @@ package struct TemplateEngine {
 
     /// Text that `printf_debug` and its kin print; nil drops it.
     package var debug: ((String) -> Void)?
+    /// Without one, functions that need the clock, randomness, DNS or cryptography fail when they are called.
+    package var host: (any TemplateHost)?
+    /// Receives `FILE:LINE:COLUMN: text` at the first call of each function whose result varies; nil drops it.
+    package var warn: ((String) -> Void)?
 
     package init(limits: TemplateLimits = TemplateLimits()) {
         self.limits = limits
@@ -31,6 +35,7 @@ package struct TemplateEngine {
     /// Renders a template. Maps that functions hand out of `data` are emptied when it is done: give it data of its own.
     package func render(_ name: String, _ data: TemplateValue) throws(TemplateError) -> String {
         let evaluator = TemplateEvaluator(functions: functions, templates: templates, limits: limits, debug: debug)
+        (evaluator.access, evaluator.warn) = (host.map(HostAccess.init), warn)
         defer { evaluator.heap.clear() }
         return try evaluator.render(name, data)
     }
@@ -43,8 +48,7 @@ package struct TemplateEngine {
             guard functions[word] == nil, !TemplateEvaluator.specialFunctions.contains(word) else { return nil }
             let known = Array(functions.keys) + TemplateEvaluator.specialFunctions
             let near = nearestName(to: word, among: known.sorted()).map { "Did you mean `\($0)`?" }
-            let hint = BuiltinFunctions.reasonForAbsence(of: word) ?? near
-            return "the function `\(word)` is not supported by this version." + (hint.map { " " + $0 } ?? "")
+            return "the function `\(word)` is not supported by this version." + (near.map { " " + $0 } ?? "")
         }
         let main = try parser.parse()
         for (name, definition) in parser.definitions where templates[name] == nil || !definition.isBlank {

@@ -12,6 +12,7 @@ package struct TemplateCall {
     package let arguments: [TemplateValue]
     let budget: TemplateBudget
     let debug: ((String) -> Void)?
+    var access: HostAccess?
 
     package var count: Int { arguments.count }
 

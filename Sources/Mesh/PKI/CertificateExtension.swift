@@ -40,7 +40,10 @@ extension CertificateExtension {
     }
 
     static func authorityKeyIdentifier(of issuer: Certificate) throws -> Self {
-        let bytes = try issuer.extensions.subjectKeyIdentifier ?? issuer.publicKey.identifier
+        try authorityKeyIdentifier(issuer.extensions.subjectKeyIdentifier ?? issuer.publicKey.identifier)
+    }
+
+    static func authorityKeyIdentifier(_ bytes: [UInt8]) throws -> Self {
         let identifier = try unsafe LibCrypto.require(AUTHORITY_KEYID_new())
         defer { unsafe AUTHORITY_KEYID_free(identifier) }
         unsafe identifier.pointee.keyid = try LibCrypto.string(bytes, type: V_ASN1_OCTET_STRING)

@@ -6,7 +6,7 @@ import Digests
 @safe final class Key: @unchecked Sendable {
     enum Kind { case ed25519, p256, other }
 
-    private static let pkcs8Label = "PRIVATE KEY"
+    static let pkcs8Label = "PRIVATE KEY"
     /// The version and the next tag of PKCS#8 (RFC 5208) and of SEC 1 (RFC 5915): libcrypto checks neither label nor version.
     private static let starts: [String: [UInt8]] = [pkcs8Label: [2, 1, 0, 0x30], "EC PRIVATE KEY": [2, 1, 1, 4]]
     /// Bytes of an uncompressed point of P-256.
@@ -18,7 +18,7 @@ import Digests
     let publicBytes: [UInt8]
 
     /// Takes over one reference.
-    private init(owning pointer: OpaquePointer) {
+    init(owning pointer: OpaquePointer) {
         defer { LibCrypto.clearErrors() }
         let kind = unsafe Self.kind(of: pointer)
         var bytes = [UInt8](repeating: 0, count: Self.publicBytesMax)
@@ -44,11 +44,31 @@ import Digests
 
     static func newP256() throws -> Key { try generate("EC", group: "P-256") }
 
-    private static func generate(_ algorithm: String, group: String?) throws -> Key {
+    static func generate(_ algorithm: String, group: String? = nil, rsaBits: Int? = nil) throws -> Key {
         let context = try unsafe LibCrypto.require(EVP_PKEY_CTX_new_from_name(nil, algorithm, nil))
         defer { unsafe EVP_PKEY_CTX_free(context) }
         try unsafe LibCrypto.check(EVP_PKEY_keygen_init(context))
         if let group { try unsafe LibCrypto.check(EVP_PKEY_CTX_set_group_name(context, group)) }
+        if let rsaBits { try unsafe LibCrypto.check(EVP_PKEY_CTX_set_rsa_keygen_bits(context, Int32(rsaBits))) }
+        return try unsafe generate(with: context)
+    }
+
+    /// With new parameters of 2048 and 256 bits.
+    static func newDSA() throws -> Key {
+        let setup = try unsafe LibCrypto.require(EVP_PKEY_CTX_new_from_name(nil, "DSA", nil))
+        defer { unsafe EVP_PKEY_CTX_free(setup) }
+        try unsafe LibCrypto.check(EVP_PKEY_paramgen_init(setup))
+        try unsafe LibCrypto.check(EVP_PKEY_CTX_set_dsa_paramgen_bits(setup, 2048))
+        try unsafe LibCrypto.check(EVP_PKEY_CTX_set_dsa_paramgen_q_bits(setup, 256))
+        let parameters = try unsafe generate(with: setup)
+        defer { withExtendedLifetime(parameters) {} }
+        let context = try unsafe LibCrypto.require(EVP_PKEY_CTX_new_from_pkey(nil, parameters.pointer, nil))
+        defer { unsafe EVP_PKEY_CTX_free(context) }
+        try unsafe LibCrypto.check(EVP_PKEY_keygen_init(context))
+        return try unsafe generate(with: context)
+    }
+
+    private static func generate(with context: OpaquePointer) throws -> Key {
         var pointer: OpaquePointer?
         try unsafe LibCrypto.check(EVP_PKEY_generate(context, &pointer))
         return try unsafe Key(owning: LibCrypto.require(pointer))

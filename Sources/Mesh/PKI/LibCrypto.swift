@@ -11,7 +11,7 @@ struct CryptoFailure: Error, CustomStringConvertible {
     init(_ description: String) { self.description = description }
 }
 
-enum LibCrypto {
+package enum LibCrypto {
     /// Empties the thread's error queue, where TLS would take an entry for its own. Calls that succeed add entries, too.
     static func clearErrors() { ERR_clear_error() }
 
@@ -23,11 +23,11 @@ enum LibCrypto {
         return CryptoFailure(unsafe String(cString: reason))
     }
 
-    static func check(_ result: Int32) throws {
+    package static func check(_ result: Int32) throws {
         guard result > 0 else { throw failure() }
     }
 
-    static func require<Pointer>(_ pointer: Pointer?) throws -> Pointer {
+    package static func require<Pointer>(_ pointer: Pointer?) throws -> Pointer {
         guard let pointer else { throw failure() }
         return pointer
     }

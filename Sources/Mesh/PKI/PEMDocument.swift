@@ -39,6 +39,26 @@ struct PEMDocument {
         return documents
     }
 
+    /// The first document as libcrypto reads it, for files that other programs have written.
+    static func first(in text: String) -> PEMDocument? {
+        defer { LibCrypto.clearErrors() }
+        guard let input = unsafe BIO_new(BIO_s_mem()) else { return nil }
+        defer { unsafe BIO_free(input) }
+        var (label, headers): (UnsafeMutablePointer<CChar>?, UnsafeMutablePointer<CChar>?) = (nil, nil)
+        var der: UnsafeMutablePointer<UInt8>?
+        var count = 0
+        guard unsafe BIO_write(input, text, Int32(clamping: text.utf8.count)) > 0,
+            unsafe PEM_read_bio(input, &label, &headers, &der, &count) == 1, let label = unsafe label
+        else { return nil }
+        defer {
+            unsafe CRYPTO_free(label, nil, 0)
+            unsafe CRYPTO_free(headers, nil, 0)
+            unsafe CRYPTO_clear_free(der, count, nil, 0)
+        }
+        return unsafe PEMDocument(
+            label: String(cString: label), der: Array(UnsafeBufferPointer(start: der, count: count)))
+    }
+
     /// - Parameter body: from the line break after the first marker up to the second marker.
     private static func decode(_ body: ArraySlice<UInt8>, label: String) throws -> PEMDocument {
         let lines = body.split(separator: newline, omittingEmptySubsequences: false).dropFirst().dropLast()

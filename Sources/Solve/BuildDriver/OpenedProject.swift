@@ -9,6 +9,7 @@ package import Git
 import Images
 package import Projects
 import SystemPackage
+import TemplateRuntime
 
 package struct OpenedProject {
     package let project: Project
@@ -93,6 +94,8 @@ package struct OpenedProject {
         options.forceStaged = ["1", "true", "yes"].contains(environment["WERF_FORCE_STAGED_DOCKERFILE"] ?? "")
         options.homeDirectory = environment["HOME"]
         options.sha256 = { Digests.BlobDigest(of: $0).hex }
+        options.templateHost = SystemTemplateHost()
+        options.warn = { Failure.note("Warning: " + $0) }
         options.projectDirectory = repository.projectDirectory.string
         if flags.debugTemplates { options.debug = { Failure.note($0) } }
         return options

@@ -12,6 +12,7 @@ struct ConfigRendering {
     func render(_ path: String, _ text: String) throws(ConfigError) -> (text: String, source: ConfigSource) {
         var engine = TemplateEngine()
         engine.debug = options.debug
+        (engine.host, engine.warn) = (options.templateHost, options.warn)
         addFunctions(to: &engine)
         do {
             for (name, file, text) in try templates() { try engine.add(text, as: name, file: file) }

@@ -136,8 +136,9 @@ extension TemplateEvaluator {
             for case .string(let text) in arguments {
                 try budget.spend(steps: text.utf8.count / TemplateBudget.bytesPerStep)
             }
-            let call = TemplateCall(name: name, arguments: arguments, budget: budget, debug: debug)
+            let call = TemplateCall(name: name, arguments: arguments, budget: budget, debug: debug, access: access)
             let result = try function.body(call)
+            if let warning = access?.warning.take() { warn?(fail(offset, warning).description) }
             heap.keep(result)
             return result
         } catch {

@@ -9,6 +9,8 @@ final class TemplateEvaluator {
     let budget: TemplateBudget
     let heap = ValueHeap()
     let debug: ((String) -> Void)?
+    var access: HostAccess?
+    var warn: ((String) -> Void)?
     private(set) var templates: [String: TemplateDefinition]
 
     private var output: [UInt8] = []

@@ -13,7 +13,7 @@ enum BuiltinFunctions {
         for add in [
             addComparison, addPrinting, addText, addWords, addCases, addWrapping, addLists, addListParts, addMaps,
             addMerging, addNumbers, addFloats, addChoices, addKinds, addEncodings, addChecksums, addExpressions,
-            addPaths, addURLs, addVersions, addTimes, addDurations,
+            addPaths, addURLs, addVersions, addTimes, addDurations, addClock, addRandom, addPasswords, addCertificates,
         ] { add(&table) }
         // They differ in how they fail, which ends a template either way.
         for name in table.keys where hasStrictForm.contains(name) {

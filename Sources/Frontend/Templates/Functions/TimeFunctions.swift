@@ -1,20 +1,20 @@
-// sprig's functions on times and durations. None knows the present: a template gives the same text each day.
+// sprig's functions on times and durations.
 
 extension BuiltinFunctions {
     static func addTimes(_ table: inout [String: TemplateFunction]) {
         table.add("date", 2) { (call) throws(FunctionFailure) in
-            try written(try call.string(0), try time(call, 1), "Local", call)
+            try written(try call.string(0), try timeOrNow(call, 1), "Local", call)
         }
         for name in ["dateInZone", "date_in_zone"] {
             table.add(name, 3) { (call) throws(FunctionFailure) in
-                try written(try call.string(0), try time(call, 1), try call.string(2), call)
+                try written(try call.string(0), try timeOrNow(call, 1), try call.string(2), call)
             }
         }
         table.add("htmlDate", 1) { (call) throws(FunctionFailure) in
-            try written("2006-01-02", try time(call, 0), "Local", call)
+            try written("2006-01-02", try timeOrNow(call, 0), "Local", call)
         }
         table.add("htmlDateInZone", 2) { (call) throws(FunctionFailure) in
-            try written("2006-01-02", try time(call, 0), try call.string(1), call)
+            try written("2006-01-02", try timeOrNow(call, 0), try call.string(1), call)
         }
         table.add("unixEpoch", 1) { (call) throws(FunctionFailure) in .string(String(try time(call, 0).seconds)) }
         table.add("toDate", 2) { (call) throws(FunctionFailure) in .object(try read(call) ?? .zero) }
@@ -36,6 +36,18 @@ extension BuiltinFunctions {
         }
     }
 
+    static func addClock(_ table: inout [String: TemplateFunction]) {
+        table.add("now", 0) { (call) throws(FunctionFailure) in .object(try call.varyingHost().now) }
+        table.add("ago", 1) { (call) throws(FunctionFailure) in
+            let then = try timeOrNow(call, 0)
+            let nanoseconds = try call.varyingHost().now.nanoseconds(since: then)
+            // Halves round away from zero, and the ends of the range stay, as in Go.
+            let (seconds, rest) = nanoseconds.quotientAndRemainder(dividingBy: GoDuration.second)
+            let whole = (seconds + rest * 2 / GoDuration.second).multipliedReportingOverflow(by: GoDuration.second)
+            return .string(GoDuration.text(whole.overflow ? (seconds < 0 ? .min : .max) : whole.partialValue))
+        }
+    }
+
     static func addDurations(_ table: inout [String: TemplateFunction]) {
         table.add("duration", 1) { (call) in
             switch call.arguments[0] {
@@ -49,8 +61,7 @@ extension BuiltinFunctions {
             case .string: return .string(rounded(try duration(call) ?? 0))
             case .int(let nanoseconds): return .string(rounded(nanoseconds))
             case .object(let object) where object is TemplateTime:
-                throw FunctionFailure(
-                    "the current time is not available in templates, so the time since a date can't be computed.")
+                return .string(rounded(try call.varyingHost().now.nanoseconds(since: try time(call, 0))))
             default: return .string("0s")
             }
         }
@@ -81,6 +92,15 @@ extension BuiltinFunctions {
     }
 
     /// sprig takes the present for everything that is no time, even for the digits of one.
+    private static func timeOrNow(_ call: TemplateCall, _ index: Int) throws(FunctionFailure) -> TemplateTime {
+        do { return try time(call, index) } catch {
+            guard call.access != nil else { throw error }
+            let cause =
+                "`\(call.name)` takes the current time for an argument of type \(call.arguments[index].typeName)"
+            return try call.varyingHost(because: cause + " (`int64` converts seconds), so its result").now
+        }
+    }
+
     private static func time(_ call: TemplateCall, _ index: Int) throws(FunctionFailure) -> TemplateTime {
         switch call.arguments[index] {
         case .int(let seconds): return TemplateTime(seconds: seconds)

@@ -5,7 +5,7 @@ extension TemplateTime: TemplateObject {
     package var members: [String] {
         [
             "AddDate", "After", "Before", "Day", "Equal", "Format", "Hour", "IsZero", "Minute", "Nanosecond", "Second",
-            "String", "UTC", "Unix", "Year", "YearDay",
+            "String", "UTC", "Unix", "UnixMicro", "UnixMilli", "UnixNano", "Year", "YearDay",
         ]
     }
 
@@ -47,6 +47,9 @@ extension TemplateTime: TemplateObject {
         case "String": .string(text ?? "")
         case "UTC": .object(told(in: .utc))
         case "Unix": .int(seconds)
+        case "UnixMicro": .int(seconds &* 1_000_000 &+ nanosecond / 1000)
+        case "UnixMilli": .int(seconds &* 1000 &+ nanosecond / 1_000_000)
+        case "UnixNano": .int(seconds &* 1_000_000_000 &+ nanosecond)
         case "Year": .int(date.year)
         case "YearDay": .int(date.dayOfYear)
         default: nil

@@ -1,6 +1,6 @@
 // A moment and the zone that it is told in, as Go's time.Time: what `toDate` gives and `date` takes.
 
-package struct TemplateTime {
+package struct TemplateTime: Sendable {
     struct Zone: Equatable {
         static let utc = Zone(name: "UTC", seconds: 0)
 
@@ -18,8 +18,8 @@ package struct TemplateTime {
     let zone: Zone
 
     /// Moments out of bounds become the nearest within.
-    package init(seconds: Int) {
-        self.init(seconds: seconds, nanosecond: 0, zone: .utc)
+    package init(seconds: Int, nanosecond: Int = 0) {
+        self.init(seconds: seconds, nanosecond: nanosecond, zone: .utc)
     }
 
     init(seconds: Int, nanosecond: Int, zone: Zone) {
@@ -40,6 +40,11 @@ package struct TemplateTime {
         let carry = CivilDate.divided(nanosecond + whole.remainder, by: 1_000_000_000)
         return TemplateTime(
             seconds: seconds + whole.quotient + carry.quotient, nanosecond: carry.remainder, zone: zone)
+    }
+
+    /// At most some 292 years either way, as Go's time.Sub.
+    func nanoseconds(since other: TemplateTime) -> Int {
+        Int(clamping: Int128(seconds - other.seconds) * 1_000_000_000 + Int128(nanosecond - other.nanosecond))
     }
 
     // MARK: In its zone
