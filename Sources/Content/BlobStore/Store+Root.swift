@@ -6,13 +6,18 @@ package import SystemPackage
 // Safety: the result of realpath(3) is copied and freed at once.
 
 extension Store {
-    /// Creates the directory and its parents. A new store hides itself from git: inside a project, its files would count as
-    /// uncommitted changes.
-    package static func makeRoot(_ root: FilePath) throws(StoreError) {
-        do {
-            guard try Kernel.ensureDirectoryAndParents(root, mode: 0o700) else { return }
-        } catch { throw .system(action: "create directory", path: error.path, code: error.reason) }
-        try Disk.write(Array("*\n".utf8), to: root.appending(".gitignore"))
+    /// Creates the directory and its parents; false when it exists.
+    @discardableResult
+    static func makeRoot(_ root: FilePath) throws(StoreError) -> Bool {
+        do { return try Kernel.ensureDirectoryAndParents(root, mode: 0o700) } catch {
+            throw .system(action: "create directory", path: error.path, code: error.reason)
+        }
+    }
+
+    /// For a store that may be inside a project, where its files would count as uncommitted changes. A directory that exists
+    /// is left alone: it may hold the user's files.
+    package static func makeRootIgnoredByGit(_ root: FilePath) throws(StoreError) {
+        if try makeRoot(root) { try Disk.write(Array("*\n".utf8), to: root.appending(".gitignore")) }
     }
 
     /// Absolute and without links: git and the OCI runtimes have other working directories, and runc refuses a link.

@@ -73,6 +73,7 @@ package struct NodeParts {
         var logger = Logger(label: "mesh")
         logger.logLevel = .error
         self.logger = logger
+        try Store.makeRootIgnoredByGit(FilePath(flags.backendStoragePath))
         store = try Store(root: FilePath(flags.backendStoragePath)) { report(.detail($0)) }
         try Self.makeStateFolder()
         try Self.endDead(of: store, report)

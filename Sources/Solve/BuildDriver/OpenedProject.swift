@@ -48,7 +48,7 @@ package struct OpenedProject {
         // The loose mode reads configuration from the disk; contexts come from the commit all the same, as in werf.
         let isChecked = !flags.dev && !flags.looseGiterminism
         // Before git looks for changes: the store may be in the project. Opening the store reports a failure.
-        if let store { try? Store.makeRoot(FilePath(store.backendStoragePath)) }
+        if let store { try? Store.makeRootIgnoredByGit(FilePath(store.backendStoragePath)) }
         let changes = SeenChanges(repository)
         if isChecked { try changes.ask() }
         let commit =
