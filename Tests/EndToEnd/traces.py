@@ -18,7 +18,7 @@ def processes(folder):
         if number == own:
             continue
         try:
-            # A container sees its root as "/", with the folder among the overlay's options.
+            # A container sees its root as "/", with the folder in the overlay's source.
             targets = {line.split()[4] for line in open(place + '/mountinfo', errors='replace') if folder + '/' in line}
             words = open(place + '/cmdline', errors='replace').read().replace('\0', ' ')
         except OSError:
