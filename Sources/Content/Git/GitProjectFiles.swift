@@ -86,9 +86,13 @@ package final class GitProjectFiles: Sendable {
     }
 
     /// Files that a doublestar pattern matches, or that lie in a folder that it matches; sorted. Throws `uncommitted` when
-    /// one of them, or one that would be, differs from the commit.
+    /// one of them, or one that would be, differs from the commit. The pattern may climb (`../shared/*`).
     package func glob(_ pattern: String) throws -> [String] {
-        try files(matching: IncludeGlobs([pattern]), below: project)
+        let parts = GoPath.clean(pattern).split(separator: "/")
+        let climb = parts.prefix { $0 == ".." }
+        guard !climb.isEmpty else { return try files(matching: IncludeGlobs([pattern]), below: project) }
+        let rest = parts.dropFirst(climb.count).joined(separator: "/")
+        return try files(matching: IncludeGlobs([rest]), below: place(of: climb.joined(separator: "/")))
     }
 
     /// All files below a folder, at any depth; sorted. The folder may lie beside the project (`../templates`).
