@@ -1,4 +1,5 @@
 // RUN: arguments, variables, network and mounts, as BuildKit's frontend has them.
+import DockerfileStages
 import Images
 import Stages
 import Testing
@@ -106,6 +107,22 @@ import Testing
         #expect(work.user == "me:us")
         #expect(work.workingDirectory == "/a/b")
         #expect(work.hosts == ["h:1.2.3.4"])
+    }
+
+    @Test(arguments: ["h=[::1]", "h:host-gateway"]) func `a host is in the digest as written`(entry: String) throws {
+        let rule = try UnstagedName.rule(recipe("FROM base\n", addHost: [entry]), names: FixedNames())
+        #expect(rule.inputs.flatMap(\.words) == [.text(entry), .text("base")])
+    }
+
+    @Test(arguments: [true, false]) func `only a RUN with host-gateway needs protocol version 3`(staged: Bool) throws {
+        for (entry, line, version) in [
+            ("h=host-gateway", "h:host-gateway", 3), ("host-gateway=[::1]", "host-gateway:::1", 1),
+        ] {
+            let image = try lower(recipe("FROM scratch\nCOPY a /\nRUN x\n", staged: staged, addHost: [entry]))
+            #expect(image.runs()[0].hosts == [line])
+            let versions = image.stages.filter(\.work.changesFiles).map(\.protocolVersion)
+            #expect(versions == [1, UInt32(version)])
+        }
     }
 
     @Test func `without a command the shell gets an empty text, in exec form it is refused`() throws {

@@ -2,8 +2,14 @@
 import GoCompat
 import Images
 import Projects
+import Templates
 
-private let options = ProjectOptions(hostPlatform: Platform(os: "linux", architecture: "amd64"))
+private let options: ProjectOptions = {
+    var options = ProjectOptions(hostPlatform: Platform(os: "linux", architecture: "amd64"))
+    // An endless loop must stop well within the fuzzer's timeout.
+    options.limits.templates.steps = 200_000
+    return options
+}()
 private let commit = CommitFacts(
     hash: "8b15a3b865499280c18c1bffda98ed1726aeb788", humanDate: "2026-11-21 01:30:00 +0000 UTC",
     unixDate: 1_795_224_600)

@@ -32,6 +32,13 @@ import Testing
         #expect(try config.choice("two@c").user == Kubeconfig.User())
     }
 
+    @Test func `may begin with a byte order mark, in UTF-8 or UTF-16`() throws {
+        let text = "\u{FEFF}" + Self.text
+        for bytes in [Array(text.utf8), text.utf16.flatMap { [UInt8($0 & 0xFF), UInt8($0 >> 8)] }] {
+            #expect(try Kubeconfig(bytes: bytes, folder: ".").choice(nil).user.token == "secret")
+        }
+    }
+
     @Test func `says what is missing`() throws {
         let config = try Kubeconfig(Self.text, folder: ".")
         for (context, said) in [("three", "two@c"), ("lost", "gone")] {

@@ -84,15 +84,6 @@ import Testing
         Mistake("config: {}", "g.yaml:1:1: `giterminismConfigVersion` must be 1"),
         Mistake("giterminismConfigVersion: 2", "g.yaml:1:27: `giterminismConfigVersion` must be 1"),
         Mistake(
-            "giterminismConfigVersion: 1\nconfg: {}",
-            "g.yaml:2:1: unknown key `confg` in the giterminism file. Did you mean `config`?"),
-        Mistake(
-            "giterminismConfigVersion: 1\nconfig:\n  allowUncommited: true",
-            "g.yaml:3:3: unknown key `allowUncommited` in `config`. Did you mean `allowUncommitted`?"),
-        Mistake(
-            "giterminismConfigVersion: 1\nconfig:\n  dockerfile: {allowContextAddFile: [a]}",
-            "g.yaml:3:16: unknown key `allowContextAddFile` in `dockerfile`. Did you mean `allowContextAddFiles`?"),
-        Mistake(
             "giterminismConfigVersion: 1\nconfig:\n  dockerfile: {allowContextAddFiles: a}",
             "g.yaml:3:38: `allowContextAddFiles` in `dockerfile` must be a list, not a string"),
         Mistake(
@@ -112,6 +103,37 @@ import Testing
     func `names its mistakes with their lines`(_ mistake: Mistake) {
         let error = #expect(throws: ConfigError.self) { try Giterminism(text: mistake.text, file: "g.yaml") }
         #expect(error?.description.hasPrefix(mistake.expected) == true, "\(error?.description ?? "")")
+    }
+
+    @Test(arguments: [
+        Mistake(
+            "giterminismConfigVersion: 1\nconfg: {}",
+            "g.yaml:2:1: unknown key `confg` in the giterminism file is ignored. Did you mean `config`?"),
+        Mistake(
+            "giterminismConfigVersion: 1\nconfig:\n  allowUncommited: true",
+            "g.yaml:3:3: unknown key `allowUncommited` in `config` is ignored. Did you mean `allowUncommitted`?"),
+        Mistake(
+            "giterminismConfigVersion: 1\nconfig:\n  dockerfile: {allowContextAddFile: [a]}",
+            "g.yaml:3:16: unknown key `allowContextAddFile` in `dockerfile` is ignored. Did you mean `allowContextAddFiles`?"
+        ),
+        Mistake(
+            "giterminismConfigVersion: 1\ncli: {allowCustomTags: true}\ncli: {}",
+            "g.yaml:2:1: the key `cli` is set again below; this value is ignored."),
+        Mistake(
+            "giterminismConfigVersion: 1\n---\nconfig: {allowUncommitted: true}",
+            "g.yaml:2: only the first document is read; the rest is ignored."),
+    ])
+    func `warns of what werf ignores, which allows nothing`(_ mistake: Mistake) throws {
+        let rules = try Giterminism(text: mistake.text, file: "g.yaml")
+        #expect(rules.warnings.map(\.description) == [mistake.expected])
+        #expect(!rules.allowsCustomTags && !rules.allowsUncommittedConfig && !rules.allowsContextAddFile("a"))
+    }
+
+    @Test func `reads the keys beside those that it ignores`() throws {
+        let text = "giterminismConfigVersion: 1.0\na: 1\ncli: {b: 1, allowCustomTags: no, allowCustomTags: yes}\n---\n"
+        let rules = try Giterminism(text: text, file: "g.yaml")
+        #expect(rules.allowsCustomTags && rules.warnings.count == 3)
+        #expect(try Giterminism(text: Self.text, file: "g.yaml").warnings.isEmpty)
     }
 }
 

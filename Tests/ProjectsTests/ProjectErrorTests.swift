@@ -127,8 +127,8 @@ struct Mistake: CustomTestStringConvertible, Sendable {
         Mistake(
             "image: a\ndockerfile: D\naddHost:\n- a:1.2.3.4\n- foo",
             "werf.yaml:8:3: `foo` in `addHost` is not HOST:ADDRESS"),
-        Mistake("image: a\ndockerfile: D\naddHost: bar=1.2.3.4", "werf.yaml:6:10: `bar=1.2.3.4` in `addHost` is not"),
-        Mistake("image: a\ndockerfile: D\naddHost: gw:host-gateway", "werf.yaml:6:10: `gw:host-gateway` in `addHost`"),
+        Mistake("image: a\ndockerfile: D\naddHost: bar=1.2.3.", "werf.yaml:6:10: `bar=1.2.3.` in `addHost` is not"),
+        Mistake("image: a\ndockerfile: D\naddHost: gw:gateway", "werf.yaml:6:10: `gw:gateway` in `addHost`"),
         Mistake("image: a\ndockerfile: D\naddHost: a:1.2.3", "werf.yaml:6:10: `a:1.2.3` in `addHost`"),
         Mistake("image: a\ndockerfile: D\naddHost: ':1.2.3.4'", "werf.yaml:6:10: `:1.2.3.4` in `addHost`"),
         Mistake("image: a\ndockerfile: D\naddHost: 'a b:1.2.3.4'", "werf.yaml:6:10: `a b:1.2.3.4` in `addHost`"),

@@ -105,7 +105,7 @@ let realisticFiles = [
         Mistake("{{ env \"HOME\" \"d\" }}", "werf.yaml:1:4: `env`: the environment variable HOME is not allowed"),
         Mistake("{{ env \"PROJECT\" }}", "werf.yaml:1:4: `env`: the environment variable PROJECT is not set"),
         Mistake("{{ .Files.Get \"nope\" }}", "werf.yaml:1:4: `.Get`: the file nope does not exist"),
-        Mistake("{{ .Files.Get \"../nope\" }}", "werf.yaml:1:4: `.Get`: the path ../nope is outside the project"),
+        Mistake("{{ .Files.Get \"../nope\" }}", "werf.yaml:1:4: `.Get`: the path ../nope is outside the repository"),
         Mistake("{{ .Files.Get 1 }}", "`.Get`: one path is expected, as a string"),
         Mistake("{{ .Files.Read \"x\" }}", "unknown field `.Read`"),
         Mistake("{{ sha256sum \"x\" }}", "the function `sha256sum` is not supported"),

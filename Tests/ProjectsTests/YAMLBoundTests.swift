@@ -16,16 +16,18 @@ import Testing
         return text + use
     }
 
-    @Test func `does not expand`() {
+    @Test(.tags(.slow)) func `does not expand`() {
         #expect(problem(Self.laughs(60, use: "")).contains("expands to more than 200000 values"))
         let wide = "a: &a [\(String(repeating: "x,", count: 1000))]\nb: [\(String(repeating: "*a,", count: 300))]"
         #expect(problem(wide).contains("expands to more than 200000 values"))
-        #expect(problem(Self.laughs(60, use: "? *a60\n: 1\n")).contains("can expand to more than 100,000 copies"))
-        #expect(problem(Self.laughs(60, use: "k: {*a60}\n")).contains("can expand to more than 100,000 copies"))
-        #expect(problem(Self.laughs(60, use: "k: [[*a60]: 1]\n")).contains("can expand to more than 100,000 copies"))
-        #expect(problem(Self.laughs(60, use: "*a60 : 1\n")).contains("can expand to more than 100,000 copies"))
+        #expect(problem(Self.laughs(60, use: "? *a60\n: 1\n")).contains("expands to more than 200000 values"))
+        #expect(problem(Self.laughs(60, use: "k: {*a60}\n")).contains("expands to more than 200000 values"))
+        #expect(problem(Self.laughs(60, use: "k: [[*a60]: 1]\n")).contains("expands to more than 200000 values"))
+        #expect(problem(Self.laughs(60, use: "*a60 : 1\n")).contains("expands to more than 200000 values"))
         let shadowed = "x: &a [1]\n" + String(repeating: "y: &a [*a, *a]\n", count: 60)
-        #expect(problem(shadowed + "? *a\n: 1\n").contains("can expand to more than 100,000 copies"))
+        #expect(problem(shadowed + "? *a\n: 1\n").contains("the key `y` is set twice"))
+        let listed = "- &a [1]\n" + String(repeating: "- &a [*a, *a]\n", count: 60)
+        #expect(problem(listed + "- {*a : 1}\n").contains("expands to more than 200000 values"))
     }
 
     @Test func `does not hold itself`() {
@@ -33,7 +35,7 @@ import Testing
     }
 
     @Test func `does not nest without end`() {
-        for depth in [70, 990, 100_000] {
+        for depth in [130, 990, 100_000] {
             let flow = String(repeating: "[", count: depth)
             #expect(!problem("a: " + flow + String(repeating: "]", count: depth)).hasPrefix("no error"))
             #expect(!problem("a: " + flow).hasPrefix("no error"))
@@ -41,21 +43,22 @@ import Testing
             #expect(!problem(block).hasPrefix("no error"))
         }
         #expect(
-            problem("a: " + String(repeating: "[", count: 70) + String(repeating: "]", count: 70)).contains(
-                "nested deeper than 64"))
+            problem("a: " + String(repeating: "[", count: 130) + String(repeating: "]", count: 130)).contains(
+                "nested deeper than 128"))
     }
 
     @Test func `does not grow without end`() {
         let long = meta + "image: a\ndockerfile: " + String(repeating: "x", count: 5 << 20)
         #expect(problem(long).contains("longer than 4194304 bytes"))
-        let names = (0...10_000).map { "n\($0)" }.joined(separator: ",")
-        #expect(problem(meta + "image: [\(names)]\ndockerfile: D").contains("10000 images at most"))
+        let names = (0...20_000).map { "n\($0)" }.joined(separator: ",")
+        #expect(problem(meta + "image: [\(names)]\ndockerfile: D").contains("20000 images at most"))
     }
 
     @Test func `may use many anchors and aliases for values`() throws {
         var section = "image: a\ndockerfile: D\naddHost:\n- &h0 a:1.1.1.1\n"
         for index in 1...30 { section += "- &h\(index) b:1.1.1.\(index)\n- *h\(index - 1)\n- *h0\n" }
         #expect(try readImage(section)?.addHost.count == 91)
+        #expect(try readImage(section + "args: {A: *h0}")?.args.first?.value == "a:1.1.1.1")
     }
 
     @Test func `with long chains of images is checked without recursion`() throws {

@@ -34,8 +34,8 @@ import Testing
         let text = "a: 1\n---\n\n# c\n---   # comment\r\nb: |\n  ---\n --- \n---x\n--- \t\nc: 1"
         #expect(
             ConfigDocuments.split(text) == [
-                ConfigDocument(text: "a: 1", firstLine: 1),
-                ConfigDocument(text: "b: |\n  ---\n --- \n---x", firstLine: 6),
+                ConfigDocument(text: "a: 1\n", firstLine: 1),
+                ConfigDocument(text: "b: |\n  ---\n --- \n---x\n", firstLine: 6),
                 ConfigDocument(text: "c: 1", firstLine: 11),
             ])
         #expect(ConfigDocuments.split("---\n---\n") == [])

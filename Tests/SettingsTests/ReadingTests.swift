@@ -8,6 +8,10 @@ import Testing
         try NodeSettings.read(text, from: Mistake.source)
     }
 
+    @Test func `may begin with a byte order mark`() throws {
+        #expect(try Self.node("\u{FEFF}name: a\nzone: z\n") == Self.node("name: a\nzone: z\n"))
+    }
+
     @Test func `of one line has all defaults`() throws {
         let node = try Self.node("name: a")
         let (all, cache) = (try #require(RepoPattern("**")), try #require(RepoPattern("cache/**")))

@@ -44,7 +44,7 @@ import Testing
             #"{{ $x := list 1 }}{{ range 60 }}{{ $x = list $x $x }}{{ end }}{{ $y := deepCopy $x }}"#,
             "takes more than 20000 steps"),
         Example(
-            #"{{ $x := list 1 }}{{ range 200 }}{{ $x = list $x }}{{ end }}{{ $x }}"#, "nested deeper than 100 levels"),
+            #"{{ $x := list 1 }}{{ range 200 }}{{ $x = list $x }}{{ end }}{{ $x }}"#, "nested deeper than 128 levels"),
         Example(#"{{ $d := dict }}{{ $_ := set $d "me" $d }}{{ $d }}"#, "or contains itself"),
         Example(#"{{ $x := repeat 9000 "a" }}{{ wrapWith 1 $x $x }}"#, "the result is longer than"),
         Example(#"{{ $x := repeat 90000 "a" }}{{ wrapWith 1 "-" $x }}"#, "takes more than 20000 steps"),
@@ -63,6 +63,33 @@ import Testing
     func `stop a template`(_ example: Example) {
         let problem = problem(of: example.text, limits: Self.small)
         #expect(problem.contains(example.expected), "\(problem.prefix(300))")
+    }
+
+    @Test(arguments: [
+        "until 2000", "seq 2000", #"splitList "" (repeat 2000 "a")"#, #"split "a" (repeat 2000 "a")"#,
+        #"regexFindAll "a" (repeat 2000 "a") -1"#, #"print "[" (repeat 2000 "1,") "1]" | mustFromJson"#,
+        "$l := list }}{{ range 100 }}{{ $l = append $l 1 }}{{ end", "range 2000 }}{{ $_ := dict }}{{ end",
+        "$d := dict }}{{ range 2000 }}{{ $_ := set $d (print .) 1 }}{{ end",
+    ])
+    func `bound the elements of lists and maps, and say how to raise that`(action: String) throws {
+        var limits = TemplateLimits()
+        (limits.elements, limits.hint) = (1000, "Raise it.")
+        let text = "{{ \(action) }}"
+        #expect(problem(of: text, limits: limits).hasSuffix("more than 1000 elements of lists and maps. Raise it."))
+        limits.multiply(by: 10)
+        #expect(problem(of: text, limits: limits).hasPrefix("no error"))
+    }
+
+    @Test func `do not count a map again that is only changed`() throws {
+        var limits = TemplateLimits()
+        limits.elements = 10
+        let text = #"{{ $d := dict }}{{ range 100 }}{{ $_ := set $d "a" . }}{{ end }}{{ $d.a }}"#
+        #expect(try render(["werf.yaml": text], limits: limits) == "99")
+    }
+
+    @Test func `charge the parsing that tpl does`() {
+        let text = #"{{ $t := print "{{/*" (repeat 9000 "x") "*/}}" }}{{ range 20 }}{{ tpl $t . }}{{ end }}"#
+        #expect(problem(of: text, limits: Self.small).contains("takes more than 20000 steps"))
     }
 
     @Test func `charge what members give`() {

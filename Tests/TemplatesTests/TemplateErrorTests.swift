@@ -46,7 +46,7 @@ import Testing
     }
 
     @Test(arguments: [
-        Example("\n {{ .missing.x }}", "werf.yaml:2:5: can't evaluate `.x` of a nil value"),
+        Example("\n {{ (dict \"a\" nil).a.x }}", "werf.yaml:2:5: can't evaluate `.x` of a nil value"),
         Example("{{ .name.x }}", "werf.yaml:1:4: can't evaluate `.x`: a value of type string"),
         Example("{{ .map.b 1 }}", "`.b` is a field and takes no arguments"),
         Example("{{ .Files.Gte \"x\" }}", "unknown field `.Gte`. Did you mean `.Get`?"),

@@ -21,6 +21,8 @@ import YAML
         ("a: 1\nb: [x, 'y']\nc: |\n  z\n", "{a: 1, b: [x, 'y'], c: 'z\n'}"),
         ("a: 1\r\nb: |\r\n  x\r\n  y\r\n", "{a: 1, b: 'x\ny\n'}"),
         ("\u{FEFF}# comment\na: 1\nb: 2", "{a: 1, b: 2}"),
+        ("\u{FEFF}a: 1\nb: 2", "{a: 1, b: 2}"),
+        ("\u{FEFF}---\n- a\n- b", "[a, b]"),
         ("a: \"\\uFEFFx\\uFEFF\"", "{a: 'x\u{FEFF}'}"),
         ("ключ: 🧵 é\nb: \"\\U0001F9F5\\0.\"", "{ключ: 🧵 é, b: '🧵\0.'}"),
         ("a: &x [1]\nb: *x\nc: &x 2\nd: *x", "{a: [1], b: [1], c: 2, d: 2}"),
@@ -76,6 +78,14 @@ import YAML
     ])
     func `reports syntax errors with line and column`(text: String, problem: String, line: Int, column: Int) {
         #expect(throws: YAMLError.syntax(problem: problem, at(line, column))) { try root(text) }
+    }
+
+    @Test func `leniently takes the last value of a key and the first document`() throws {
+        let (root, ignored) = try YAMLValue.parseLeniently("a: 1\nb: {c: 1, 'c': 2}\na: 3\n---\n---\nd: [")
+        #expect(root.map(shown) == "{b: {'c': 2}, a: 3}")
+        #expect(ignored == [.repeatedKey("c", at(2, 5)), .repeatedKey("a", at(1, 1)), .laterDocuments(at(4, 1))])
+        #expect(try YAMLValue.parseLeniently("a: 1\n---\n# nothing\n").ignored.isEmpty)
+        #expect(try YAMLValue.parseLeniently("{<<: {a: 1}, <<: {b: 1}}").root.map(shown) == "{<<: {a: 1}, <<: {b: 1}}")
     }
 
     @Test func `reports the line of a control character`() {

@@ -1,23 +1,29 @@
-// Events → the nodes of one document, without recursion: resolves aliases and rejects duplicate keys.
+// Events → the nodes of one document, without recursion: resolves aliases and finds duplicate keys.
 
 struct DocumentBuilder {
     private let events: EventParser
     private let keyEquality: YAMLValue.KeyEquality
+    private let isLenient: Bool
+    private(set) var ignored: [YAMLValue.Ignored] = []
     private var nodes: [YAMLValue.Node] = []
     /// A collection is entered when it ends, so it can't contain itself. A later anchor replaces one of the same name.
     private var anchors: [String: Int] = [:]
     /// Collections that have not ended, the innermost last.
     private var open: [(index: Int, anchor: String?)] = []
 
-    init(events: EventParser, keyEquality: YAMLValue.KeyEquality) {
+    init(events: EventParser, keyEquality: YAMLValue.KeyEquality, isLenient: Bool = false) {
         self.events = events
         self.keyEquality = keyEquality
+        self.isLenient = isLenient
     }
 
     mutating func onlyDocument() throws(YAMLError) -> YAMLValue? {
         while true {
             let (event, mark) = try events.next()
             switch event {
+            case .documentEnd where isLenient:
+                if let later = laterContent(after: mark) { ignored.append(.laterDocuments(later)) }
+                return YAMLValue(nodes: nodes, index: 0)
             case .streamStart, .documentEnd: break
             case .streamEnd: return nodes.isEmpty ? nil : YAMLValue(nodes: nodes, index: 0)
             case .documentStart:
@@ -37,6 +43,19 @@ struct DocumentBuilder {
                 finish(index, anchor: anchor)
             }
         }
+    }
+
+    /// `end`, where the first document ends, unless only empty documents follow. What follows need not be YAML.
+    private func laterContent(after end: YAMLMark) -> YAMLMark? {
+        while let next = try? events.next() {
+            switch next.event {
+            case .streamEnd: return nil
+            case .documentStart, .documentEnd: break
+            case .scalar(let scalar, _) where scalar.text.isEmpty: break
+            default: return end
+            }
+        }
+        return end
     }
 
     private mutating func add(_ kind: YAMLValue.Node.Kind, at mark: YAMLMark) -> Int {
@@ -64,7 +83,26 @@ struct DocumentBuilder {
             let key = YAMLValue.Scalar(text: scalar.text, isPlain: isPlain, tag: scalar.tag)
             if let mark = firstMarks[key] { duplicates[key] = mark } else { firstMarks[key] = nodes[index].mark }
         }
+        if isLenient, !duplicates.isEmpty { return dropRepeatedKeys(of: mapping) }
         let sorted = duplicates.sorted { ($0.key.text, $0.key.tag) < ($1.key.text, $1.key.tag) }
         if let first = sorted.first { throw .duplicateKeys(sorted.map(\.key.text), first.value) }
+    }
+
+    /// Merge keys stay, because each of them adds its own pairs.
+    private mutating func dropRepeatedKeys(of mapping: Int) {
+        let children = nodes[mapping].children
+        var seen: Set<String> = []
+        var kept: [Int] = []
+        var dropped: [YAMLValue.Ignored] = []
+        for position in stride(from: children.count - 2, through: 0, by: -2) {
+            let key = nodes[children[position]]
+            if case .scalar(let name) = key.kind, name.text != "<<" || !name.isPlain, !seen.insert(name.text).inserted {
+                dropped.append(.repeatedKey(name.text, key.mark))
+            } else {
+                kept += [children[position + 1], children[position]]
+            }
+        }
+        nodes[mapping].children = kept.reversed()
+        ignored += dropped.reversed()
     }
 }

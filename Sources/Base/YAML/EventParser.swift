@@ -24,7 +24,7 @@ import CYAML
         unsafe input = .allocate(capacity: text.utf8.count + 1)
         _ = unsafe input.initialize(fromContentsOf: text.utf8)
         guard unsafe yaml_parser_initialize(parser) == 1 else { throw .outOfMemory }
-        unsafe yaml_parser_set_encoding(parser, YAML_UTF8_ENCODING)
+        // No encoding is set: libyaml would then count a byte order mark as a column of indentation.
         unsafe yaml_parser_set_input_string(parser, input.baseAddress, text.utf8.count)
     }
 

@@ -27,6 +27,14 @@ package struct YAMLValue: Sendable {
         case textAndQuoting
     }
 
+    /// What a lenient reading leaves out.
+    package enum Ignored: Equatable, Sendable {
+        /// A key, with its value, that its mapping sets again further down.
+        case repeatedKey(String, YAMLMark)
+        /// Everything after the first document.
+        case laterDocuments(YAMLMark)
+    }
+
     /// Children are indices into one flat list, so that releasing a long chain of aliases does not recurse.
     struct Node: Sendable {
         enum Kind: Sendable {
@@ -51,6 +59,13 @@ package struct YAMLValue: Sendable {
     package static func parse(_ text: String, keys: KeyEquality = .text) throws(YAMLError) -> YAMLValue? {
         var builder = DocumentBuilder(events: try EventParser(text), keyEquality: keys)
         return try builder.onlyDocument()
+    }
+
+    /// Reads as Go's `yaml.Unmarshal` does: only the first document, and of a repeated key only the last value.
+    package static func parseLeniently(_ text: String) throws(YAMLError) -> (root: YAMLValue?, ignored: [Ignored]) {
+        var builder = DocumentBuilder(events: try EventParser(text), keyEquality: .text, isLenient: true)
+        let root = try builder.onlyDocument()
+        return (root, builder.ignored)
     }
 
     package var mark: YAMLMark { nodes[index].mark }

@@ -92,7 +92,8 @@ extension NodeRunner {
         guard let colon = text.utf8.firstIndex(of: UInt8(ascii: ":")) else {
             throw BuildingError("\"\(text)\" in addHost is invalid: write host:address")
         }
-        return ExtraHost(address: String(text[text.utf8.index(after: colon)...]), name: String(text[..<colon]))
+        let (name, address) = (String(text[..<colon]), String(text[text.utf8.index(after: colon)...]))
+        return ExtraHost(address: address == RunWork.hostGateway ? try HostGateway.address() : address, name: name)
     }
 }
 

@@ -30,7 +30,7 @@ extension DockerfileLowering {
             arguments: arguments, environment: walk.scope.variables.entries, proxies: proxies(walk),
             workingDirectory: walk.scope.workingDirectory, user: walk.scope.config.user, mounts: mounts,
             network: network(run), wantsHostNetwork: wantsHostNetwork(run, located, walk),
-            hosts: recipe.image.addHost, script: executable.map { Array($0.chompedContent.utf8) },
+            hosts: recipe.image.hostLines, script: executable.map { Array($0.chompedContent.utf8) },
             scriptName: executable?.name)
         return Made(work: .run(work), sources: sources, history: "RUN " + arguments.joined(separator: " "))
     }

@@ -20,7 +20,7 @@ package struct DockerfileImage: Sendable, Equatable {
     package var target: String?
     /// Ordered by key; values as Go's fmt prints the YAML scalar.
     package var args: [BuildArgument] = []
-    /// `host:ip`, as written.
+    /// As written, which is how werf's digest has them. Each is a valid `HostEntry`.
     package var addHost: [String] = []
     package var network: String?
     package var secrets: [Secret] = []

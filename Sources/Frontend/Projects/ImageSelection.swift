@@ -15,13 +15,25 @@ extension Project {
     /// Patterns are names or shell globs (`*` stays inside a path component); `!PATTERN` takes images away again,
     /// unless an included pattern is the very name. No including pattern means all images.
     package func select(_ patterns: [String], finalOnly: Bool = false) throws(ConfigError) -> ImageSelection {
+        let chosen = try Self.match(patterns, among: images.map(\.name))
+        let kept = images.filter { chosen.contains($0.name) && ($0.final || !finalOnly) }.map(\.name)
+        return ImageSelection(chosen: kept, needed: closure(of: kept))
+    }
+
+    /// The documents of the images that the patterns select, each once; the whole text without patterns.
+    package func rendered(selecting patterns: [String]) throws(ConfigError) -> String {
+        guard !patterns.isEmpty else { return rendered }
+        let chosen = try Self.match(patterns, among: sections.flatMap(\.names))
+        return sections.filter { !chosen.isDisjoint(with: $0.names) }.map(\.text).joined(separator: "---\n")
+    }
+
+    private static func match(_ patterns: [String], among names: [String]) throws(ConfigError) -> Set<String> {
         var included: [String] = []
         var excluded: [String] = []
         for pattern in patterns {
             try Self.check(pattern)
             if pattern.hasPrefix("!") { excluded.append(String(pattern.dropFirst())) } else { included.append(pattern) }
         }
-        let names = images.map(\.name)
         var chosen = Set(included.isEmpty ? names : [])
         for pattern in included {
             let glob = try Self.glob(pattern)
@@ -33,8 +45,7 @@ extension Project {
             let glob = try Self.glob(pattern)
             for name in names where !included.contains(name) && glob.matches(name) { chosen.remove(name) }
         }
-        let kept = images.filter { chosen.contains($0.name) && ($0.final || !finalOnly) }.map(\.name)
-        return ImageSelection(chosen: kept, needed: closure(of: kept))
+        return chosen
     }
 
     /// The images and all that they depend on, in the order of the file. Unknown names are left out.

@@ -10,6 +10,8 @@ package struct Project: Sendable, Equatable {
     package let meta: ProjectMeta
     /// In the order of the file; a document with a list of names gives one value per name.
     package let images: [DockerfileImage]
+    /// The documents of `rendered` that define images, in the order of the file.
+    package internal(set) var sections: [ImageSection] = []
     /// The file after its templates were executed.
     package let rendered: String
     /// The path that was read, relative to the project's root.
@@ -31,6 +33,12 @@ package struct Project: Sendable, Equatable {
     }
 
     package func image(named name: String) -> DockerfileImage? { places[name].map { images[$0] } }
+}
+
+/// One document of the rendered file, and the images that it defines.
+package struct ImageSection: Sendable, Equatable {
+    package let names: [String]
+    package let text: String
 }
 
 /// The part of the meta document that matters to building and publishing.

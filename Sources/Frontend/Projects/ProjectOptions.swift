@@ -23,6 +23,12 @@ package struct ProjectOptions: Sendable {
     package var forceStaged = false
     /// `--skip-image-spec-stage`: `imageSpec` is checked, and no image gets one.
     package var skipsImageSpec = false
+    /// For `config render`: `ssh`, other platforms and Stapel images are no errors. The latter get a section only.
+    package var acceptsUnsupported = false
+    /// `--config-limit-factor`
+    package var limits = ConfigLimits()
+    /// The project's root from the top of its repository, "" for the top itself: `.Files` may climb that far.
+    package var pathInRepository = ""
     /// Absolute paths for secrets' `src`; nil leaves `~` and relative paths as written.
     package var homeDirectory: String?
     package var projectDirectory: String?

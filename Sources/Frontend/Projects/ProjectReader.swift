@@ -2,9 +2,6 @@
 import Images
 
 package enum ProjectReader {
-    /// Images of one project, a list of names counted by its names.
-    static let maximumImages = 10_000
-
     /// - Parameters:
     ///   - environment: the process's variables; templates see those that giterminism allows.
     ///   - commit: what `.Commit` tells templates.
@@ -13,7 +10,7 @@ package enum ProjectReader {
     ) throws(ConfigError) -> Project {
         let (path, text) = try findConfig(options, files.config)
         let giterminism = try readGiterminism(options, files.others)
-        try refuseIncludes(files.others)
+        try refuseIncludes(files.others, options.limits)
         let rendering = ConfigRendering(
             files: files, options: options, giterminism: giterminism, environment: environment, commit: commit)
         let (rendered, source) = try rendering.render(path, text)
@@ -34,8 +31,10 @@ package enum ProjectReader {
             throw ConfigError(
                 file: "--giterminism-config", problem: "the path \(options.giterminismPath) is outside the project.")
         }
-        guard let text = try ConfigFile.read(path, in: files) else { return Giterminism() }
-        return try Giterminism(text: text, file: path)
+        guard let text = try ConfigFile.read(path, in: files, options.limits) else { return Giterminism() }
+        let giterminism = try Giterminism(text: text, file: path, limits: options.limits)
+        for warning in giterminism.warnings { options.warn?(warning.description) }
+        return giterminism
     }
 
     // MARK: Files
@@ -47,24 +46,25 @@ package enum ProjectReader {
             guard let path = RelativePath.cleanClimbing(written) else {
                 throw ConfigError(file: "--config", problem: "the path \(written) is outside the project.")
             }
-            guard let text = try ConfigFile.read(path, in: files) else {
+            guard let text = try ConfigFile.read(path, in: files, options.limits) else {
                 throw ConfigError(file: path, problem: "file not found in the project.")
             }
             return (path, text)
         }
         for path in ["werf.yaml", "werf.yml"] {
-            if let text = try ConfigFile.read(path, in: files) { return (path, text) }
+            if let text = try ConfigFile.read(path, in: files, options.limits) { return (path, text) }
         }
         throw ConfigError(
             file: "werf.yaml", problem: "neither werf.yaml nor werf.yml was found in the project.",
             hint: "Create one and commit it, or specify another file with --config.")
     }
 
-    private static func refuseIncludes(_ files: any ProjectFiles) throws(ConfigError) {
+    private static func refuseIncludes(_ files: any ProjectFiles, _ limits: ConfigLimits) throws(ConfigError) {
         let path = "werf-includes.yaml"
-        guard let text = try ConfigFile.read(path, in: files) else { return }
-        let source = ConfigSource(file: path)
-        guard let node = try YAMLComposer.compose(text, source: source), let pair = node.pairs?.first else { return }
+        guard let text = try ConfigFile.read(path, in: files, limits) else { return }
+        let source = ConfigSource(file: path, limits: limits)
+        var composer = YAMLComposer(source: source)
+        guard let node = try composer.compose(text), let pair = node.pairs?.first else { return }
         throw source.error(
             pair.keyLine, pair.keyColumn, "includes from other repositories are not supported by this version of weft.")
     }
@@ -75,11 +75,15 @@ package enum ProjectReader {
         _ rendered: String, from source: ConfigSource, options: ProjectOptions, giterminism: Giterminism
     ) throws(ConfigError) -> Project {
         var meta: (document: MetaDocument, line: Int)?
-        var imageNodes: [YAMLNode] = []
+        var documents: [(node: YAMLNode, text: String, stapelNames: [String]?)] = []
+        var values = 0
         for document in ConfigDocuments.split(rendered) {
-            guard let node = try YAMLComposer.compose(document.text, source: source, firstLine: document.firstLine)
-            else {
-                continue
+            var composer = YAMLComposer(source: source, firstLine: document.firstLine)
+            guard let node = try composer.compose(document.text) else { continue }
+            values += composer.values
+            guard values <= options.limits.configValues else {
+                let problem = "the file expands to more than \(options.limits.configValues) values."
+                throw source.error(node, problem, hint: options.limits.hint)
             }
             let fields = try FieldReader(node, in: source, section: "a section")
             if fields.has("configVersion") {
@@ -88,7 +92,9 @@ package enum ProjectReader {
                 }
                 meta = (try MetaDocument(node, in: source, options: options), node.line)
             } else if fields.has("dockerfile") {
-                imageNodes.append(node)
+                documents.append((node, document.text, nil))
+            } else if options.acceptsUnsupported, let names = try UnknownDocument.stapelNames(fields) {
+                documents.append((node, document.text, names))
             } else {
                 throw UnknownDocument.refusal(fields)
             }
@@ -101,21 +107,36 @@ package enum ProjectReader {
         let context = DocumentContext(
             source: source, options: options, giterminism: giterminism, meta: meta.meta,
             forcedPlatforms: try Platform.forced(options))
-        let images = try readImages(imageNodes, context)
-        return Project(name: meta.name, meta: meta.meta, images: images, rendered: rendered, configPath: source.file)
+        let (images, sections) = try readImages(documents, context)
+        var project = Project(
+            name: meta.name, meta: meta.meta, images: images, rendered: rendered, configPath: source.file)
+        project.sections = sections
+        return project
     }
 
     private static func readImages(
-        _ nodes: [YAMLNode], _ context: DocumentContext
-    ) throws(ConfigError) -> [DockerfileImage] {
+        _ documents: [(node: YAMLNode, text: String, stapelNames: [String]?)], _ context: DocumentContext
+    ) throws(ConfigError) -> ([DockerfileImage], [ImageSection]) {
+        let limits = context.options.limits
         var images: [DockerfileImage] = []
-        for node in nodes {
-            images += try ImageDocument(node, context: context).images()
-            guard images.count <= maximumImages else {
-                throw context.source.error(node, "a project can have \(maximumImages) images at most.")
+        var sections: [ImageSection] = []
+        var unread: Set<String> = []
+        for (node, text, stapelNames) in documents {
+            let read = stapelNames == nil ? try ImageDocument(node, context: context).images() : []
+            images += read
+            unread.formUnion(stapelNames ?? [])
+            sections.append(ImageSection(names: stapelNames ?? read.map(\.name), text: text))
+            guard images.count + unread.count <= limits.images else {
+                throw context.source.error(
+                    node, "a project can have \(limits.images) images at most.", hint: limits.hint)
             }
         }
-        try ImageRelations(images: images).check()
-        return images
+        try ImageRelations(images: images, unread: unread).check()
+        if !unread.isEmpty {
+            context.options.warn?(
+                "\(context.source.file): Stapel images (\(unread.count)) are not validated, and can't be built by this "
+                    + "version of weft.")
+        }
+        return (images, sections)
     }
 }

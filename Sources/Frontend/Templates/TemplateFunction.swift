@@ -10,7 +10,7 @@ struct TemplateFunction {
 package struct TemplateCall {
     package let name: String
     package let arguments: [TemplateValue]
-    let budget: TemplateBudget
+    package let budget: TemplateBudget
     let debug: ((String) -> Void)?
     var access: HostAccess?
 
@@ -72,7 +72,7 @@ package struct TemplateCall {
 
     /// A list result; its elements are charged.
     func made(_ items: [TemplateValue]) throws(FunctionFailure) -> TemplateValue {
-        try budget.spend(steps: items.count)
+        try budget.spend(elements: items.count)
         return .list(of: items)
     }
 }

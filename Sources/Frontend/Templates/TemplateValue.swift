@@ -55,18 +55,12 @@ package enum TemplateValue {
         default: typeName
         }
     }
-
-    var isCollection: Bool {
-        switch self {
-        case .list, .map: true
-        default: false
-        }
-    }
 }
 
 /// A list never changes after it was made; a class only so that a render can let go of deep ones without recursion.
 package final class TemplateList {
     package fileprivate(set) var items: [TemplateValue]
+    fileprivate var isInHeap = false
 
     package init(_ items: [TemplateValue]) {
         self.items = items
@@ -76,6 +70,7 @@ package final class TemplateList {
 /// A map is shared, as in Go: `set` changes it for all who hold it.
 package final class TemplateMap {
     package var entries: [String: TemplateValue]
+    fileprivate var isInHeap = false
 
     package init(_ entries: [String: TemplateValue] = [:]) {
         self.entries = entries
@@ -99,9 +94,12 @@ package protocol TemplateObject {
     var typeName: String { get }
     /// A field (no arguments) or a method; nil when there is no such member.
     func call(_ member: String, _ arguments: [TemplateValue]) throws(FunctionFailure) -> TemplateValue?
+    /// The steps that `call` will cost, beyond reading its arguments.
+    func steps(of member: String, _ arguments: [TemplateValue]) -> Int
 }
 
 extension TemplateObject {
+    package func steps(of member: String, _ arguments: [TemplateValue]) -> Int { 0 }
     package var text: String? { nil }
     package var documentText: String? { nil }
     package var typeName: String { "object" }
@@ -131,15 +129,22 @@ package struct FunctionFailure: Error {
 final class ValueHeap {
     private var values: [TemplateValue] = []
 
-    func keep(_ value: TemplateValue) {
-        if value.isCollection { values.append(value) }
+    /// A collection that is new to the heap counts as one element, also when it is empty.
+    func keep(_ value: TemplateValue, _ budget: TemplateBudget) throws(FunctionFailure) {
+        switch value {
+        case .list(let list) where !list.isInHeap: list.isInHeap = true
+        case .map(let map) where !map.isInHeap: map.isInHeap = true
+        default: return
+        }
+        values.append(value)
+        try budget.spend(elements: 1)
     }
 
     func clear() {
         for value in values {
             switch value {
-            case .list(let list): list.items = []
-            case .map(let map): map.entries = [:]
+            case .list(let list): (list.items, list.isInHeap) = ([], false)
+            case .map(let map): (map.entries, map.isInHeap) = ([:], false)
             default: break
             }
         }

@@ -39,6 +39,10 @@ struct Kubeconfig: Sendable {
     /// Bytes of one file.
     static let bytesMax = 1 << 20
 
+    init(bytes: [UInt8], folder: String) throws(KubernetesError) {
+        try self.init(YAMLText.decode(bytes) ?? String(decoding: bytes, as: UTF8.self), folder: folder)
+    }
+
     /// - Parameter folder: paths in the file begin there.
     init(_ text: String, folder: String) throws(KubernetesError) {
         let root: YAMLValue?

@@ -61,7 +61,7 @@ package struct KubernetesConfigs: Sendable {
     private func file(_ path: String) throws -> Kubeconfig {
         let folder = path.lastIndex(of: "/").map { String(path[..<$0]) } ?? "."
         do {
-            return try Kubeconfig(String(decoding: try read(path), as: UTF8.self), folder: folder)
+            return try Kubeconfig(bytes: try read(path), folder: folder)
         } catch { throw KubernetesError("the kubeconfig \(path): \(error)") }
     }
 
@@ -69,7 +69,7 @@ package struct KubernetesConfigs: Sendable {
         guard let data = Data(base64Encoded: text, options: .ignoreUnknownCharacters), data.count <= Kubeconfig.bytesMax
         else { throw KubernetesError("the base64 kubeconfig is not valid base64") }
         do {
-            return try Kubeconfig(String(decoding: data, as: UTF8.self), folder: ".")
+            return try Kubeconfig(bytes: Array(data), folder: ".")
         } catch { throw KubernetesError("the base64 kubeconfig: \(error)") }
     }
 }

@@ -8,6 +8,7 @@ import FoundationEssentials
 package import Git
 import Images
 package import Projects
+import Synchronization
 import SystemPackage
 import TemplateRuntime
 
@@ -95,8 +96,15 @@ package struct OpenedProject {
         options.homeDirectory = environment["HOME"]
         options.sha256 = { Digests.BlobDigest(of: $0).hex }
         options.templateHost = SystemTemplateHost()
-        options.warn = { Failure.note("Warning: " + $0) }
         options.projectDirectory = repository.projectDirectory.string
+        options.pathInRepository = repository.projectPath
+        options.limits = flags.configLimits
+        options.acceptsUnsupported = flags.acceptsUnsupported
+        // A file is read more than once.
+        let printed = Mutex<Set<String>>([])
+        options.warn = { text in
+            if printed.withLock({ $0.insert(text).inserted }) { Failure.note("Warning: \(text)") }
+        }
         if flags.debugTemplates { options.debug = { Failure.note($0) } }
         return options
     }

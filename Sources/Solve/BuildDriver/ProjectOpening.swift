@@ -1,4 +1,5 @@
 // Where a project is and how it is read: the values of the flags of the same names.
+package import Projects
 
 package struct ProjectOpening: Sendable {
     package var dir: String?
@@ -16,11 +17,15 @@ package struct ProjectOpening: Sendable {
     package var platform: [String]
     package var projectName: String?
     package var skipImageSpecStage: Bool
+    package var configLimits: ConfigLimits
+    /// For `config render`, which builds nothing.
+    package var acceptsUnsupported = false
 
     package init(
         dir: String?, gitWorkTree: String?, config: String?, configTemplatesDir: String?, configRenderPath: String?,
         giterminismConfig: String, looseGiterminism: Bool, dev: Bool, devBranch: String, devIgnore: [String],
-        env: String, debugTemplates: Bool, platform: [String], projectName: String?, skipImageSpecStage: Bool
+        env: String, debugTemplates: Bool, platform: [String], projectName: String?, skipImageSpecStage: Bool,
+        configLimits: ConfigLimits
     ) {
         self.dir = dir
         self.gitWorkTree = gitWorkTree
@@ -37,5 +42,6 @@ package struct ProjectOpening: Sendable {
         self.platform = platform
         self.projectName = projectName
         self.skipImageSpecStage = skipImageSpecStage
+        self.configLimits = configLimits
     }
 }

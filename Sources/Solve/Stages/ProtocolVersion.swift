@@ -4,7 +4,7 @@
 /// (Compatibility.md#protocol-versions).
 package enum ProtocolVersion {
     package static let oldest: UInt32 = 1
-    package static let current: UInt32 = 2
+    package static let current: UInt32 = 3
 
     /// The oldest version whose nodes compute the step's key and carry it out as this one does. A field that changes the
     /// result, the key or the use of caches raises it; one that a node may ignore does not.
@@ -16,7 +16,8 @@ package enum ProtocolVersion {
 
     private static func required(for work: StageWork) -> UInt32 {
         switch work {
-        case .config, .base, .run, .copy, .makeDirectory, .collect: 1
+        case .run(let run): run.hosts.contains { $0.hasSuffix(":" + RunWork.hostGateway) } ? 3 : 1
+        case .config, .base, .copy, .makeDirectory, .collect: 1
         }
     }
 }

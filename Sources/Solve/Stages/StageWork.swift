@@ -72,8 +72,10 @@ package struct RunWork: Sendable {
     /// RUN or the image asks for the host's own network, not only for a way out. It is in no key, and counts only where
     /// the host's user builds: on a node the build's class decides.
     package let wantsHostNetwork: Bool
-    /// More lines for /etc/hosts: `host:address`.
+    /// More lines for /etc/hosts: `host:address`, where the address may be `hostGateway`.
     package let hosts: [String]
+    /// Stands for an address of the host that runs the step.
+    package static let hostGateway = "host-gateway"
     /// A script that is the program itself (`RUN <<EOF` with a `#!` line), placed beside the process.
     package let script: [UInt8]?
     package let scriptName: String?

@@ -21,15 +21,24 @@ struct ConfigCommand: AsyncParsableCommand {
                 EXAMPLES
                   weft config render
                   weft config render --env production --dev
+                  weft config render backend 'worker-*'
                 """)
+
+        @Argument(
+            help: ArgumentHelp(
+                "Names or patterns of the images to print (default: the whole file).", valueName: "image"),
+            completion: Completions.images)
+        var images: [String] = []
 
         @OptionGroup(title: "Project") var project: ProjectFlags
         @OptionGroup(title: "Output") var log: LogFlags
 
         func run() async throws {
             do {
-                let opened = try project.options.keepingRendered { try OpenedProject.open(project.options) }
-                Output.print(opened.project.rendered)
+                var options = project.options
+                options.acceptsUnsupported = true
+                let opened = try options.keepingRendered { try OpenedProject.open(options) }
+                Output.print(try opened.project.rendered(selecting: images))
             } catch let error as ConfigError {
                 if let text = error.renderedText { Output.print(text) }
                 throw error
@@ -64,7 +73,19 @@ struct ConfigCommand: AsyncParsableCommand {
                 EXAMPLES
                   weft config graph
                   weft config graph --json
+                  weft config graph --werf-format backend
                 """)
+
+        @Argument(
+            help: ArgumentHelp("Names or patterns of the images to print (default: all).", valueName: "image"),
+            completion: Completions.images)
+        var images: [String] = []
+
+        @Flag(help: "Print only final images.")
+        var finalImagesOnly = false
+
+        @Flag(help: "Print `dependsOn` as werf does: a mapping with the key `dependencies`.")
+        var werfFormat = false
 
         @Flag(help: "Print JSON.")
         var json = false
@@ -74,21 +95,10 @@ struct ConfigCommand: AsyncParsableCommand {
 
         func run() async throws {
             let opened = try project.options.keepingRendered { try OpenedProject.open(project.options) }
-            let nodes = opened.project.images.map { image in
-                GraphNode(image: image.name, dependsOn: Set(image.dependencies.map(\.image)).sorted())
-            }
-            if json { return Output.line(try JSONText.of(nodes)) }
-            for node in nodes {
-                Output.line("- image: " + node.image)
-                guard !node.dependsOn.isEmpty else { continue }
-                Output.line("  dependsOn:")
-                for name in node.dependsOn { Output.line("  - " + name) }
-            }
+            let selection = try opened.project.select(images, finalOnly: finalImagesOnly)
+            let graph = ImageGraph(opened.project, selection: selection)
+            if json { return Output.line(try werfFormat ? JSONText.of(graph.werfNodes) : JSONText.of(graph.nodes)) }
+            for line in werfFormat ? graph.werfYAML : graph.yaml { Output.line(line) }
         }
-    }
-
-    struct GraphNode: Encodable {
-        let image: String
-        let dependsOn: [String]
     }
 }

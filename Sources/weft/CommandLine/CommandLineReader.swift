@@ -121,7 +121,7 @@ extension ConfigCommand.List: EnvironmentCommand {
 }
 
 extension ConfigCommand.Graph: EnvironmentCommand {
-    static let environment = ConfigCommand.Render.environment
+    static let environment = ConfigCommand.Render.environment + [EnvironmentFlag("--werf-format", .isSet)]
 }
 
 extension StageCommand.Image: EnvironmentCommand {

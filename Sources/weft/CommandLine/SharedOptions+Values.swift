@@ -1,5 +1,6 @@
 // The shared flags as the plain values that BuildDriver takes.
 import BuildDriver
+import Projects
 
 extension ProjectFlags {
     var options: ProjectOpening {
@@ -8,7 +9,7 @@ extension ProjectFlags {
             configRenderPath: configRenderPath, giterminismConfig: giterminismConfig,
             looseGiterminism: looseGiterminism, dev: dev, devBranch: devBranch, devIgnore: devIgnore, env: env,
             debugTemplates: debugTemplates, platform: platform, projectName: projectName,
-            skipImageSpecStage: skipImageSpecStage)
+            skipImageSpecStage: skipImageSpecStage, configLimits: configLimitFactor ?? ConfigLimits())
     }
 }
 

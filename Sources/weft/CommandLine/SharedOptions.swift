@@ -1,5 +1,6 @@
 // Flags that several commands share; names, defaults and environment forms are werf's.
 import ArgumentParser
+import Projects
 
 struct ProjectFlags: ParsableArguments {
     @Option(
@@ -23,6 +24,18 @@ struct ProjectFlags: ParsableArguments {
 
     @Option(help: ArgumentHelp("File to save the rendered config to.", valueName: "path"), completion: .file())
     var configRenderPath: String?
+
+    @Option(
+        help: ArgumentHelp(
+            "Multiply the limits on the size of the configuration and the work of its templates (default: 1).",
+            valueName: "number"),
+        transform: { (text: String) throws -> ConfigLimits in
+            guard let limits = Int(text).flatMap(ConfigLimits.init(factor:)) else {
+                throw ValidationError("expected an integer from 1 to \(ConfigLimits.factors.upperBound)")
+            }
+            return limits
+        })
+    var configLimitFactor: ConfigLimits?
 
     @Option(
         help: ArgumentHelp("Giterminism configuration, relative to the project.", valueName: "path"),
@@ -68,7 +81,7 @@ struct ProjectFlags: ParsableArguments {
         EnvironmentFlag("--dev-ignore", .list), EnvironmentFlag("--env", .text),
         EnvironmentFlag("--debug-templates", .isSet), EnvironmentFlag("--project-name", .text),
         EnvironmentFlag("--platform", .text, "WERF_PLATFORM", "DOCKER_DEFAULT_PLATFORM"),
-        EnvironmentFlag("--skip-image-spec-stage", .isSet),
+        EnvironmentFlag("--skip-image-spec-stage", .isSet), EnvironmentFlag("--config-limit-factor", .text),
     ]
 }
 

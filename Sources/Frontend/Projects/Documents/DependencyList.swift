@@ -19,9 +19,14 @@ struct DependencyList {
         for key in ["before", "after"] where fields.has(key) {
             throw fields.error(key, "`\(key)` can't be used in a dependency of a Dockerfile image.")
         }
-        try fields.allow(["image", "imports"])
-        guard let image = try fields.string("image"), !image.isEmpty else {
-            throw source.error(node, "a dependency needs `image`, the name of an image of this file.")
+        try fields.allow(["from", "image", "imports"])
+        // werf 3 calls the key `from`, and still reads `image`.
+        let names = [try fields.string("from"), try fields.string("image")].compactMap(\.self).filter { !$0.isEmpty }
+        guard let image = names.first else {
+            throw source.error(node, "a dependency needs `image` or `from`, the name of an image of this file.")
+        }
+        guard names.count == 1 else {
+            throw fields.error("image", "a dependency can't have both `from` and `image`.", hint: "Keep one of them.")
         }
         var imports: [Dependency.Import] = []
         for item in try fields.list("imports") ?? [] {

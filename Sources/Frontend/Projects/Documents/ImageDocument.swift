@@ -15,8 +15,9 @@ struct ImageDocument {
     }
 
     func images() throws(ConfigError) -> [DockerfileImage] {
-        try fields.refuse(["ssh": "forwarding an SSH agent is"])
-        try fields.allow(Self.keys)
+        let acceptsUnsupported = context.options.acceptsUnsupported
+        if !acceptsUnsupported { try fields.refuse(["ssh": "forwarding an SSH agent is"]) }
+        try fields.allow(Self.keys + (acceptsUnsupported ? ["ssh"] : []))
         var image = DockerfileImage(
             name: "", dockerfile: try dockerfile(), location: context.source.location(fields.node))
         try readBuild(into: &image)
@@ -67,10 +68,11 @@ struct ImageDocument {
         image.network = try network()
         image.staged = try fields.bool("staged") ?? context.meta.staged
         if context.options.forceStaged { image.staged = true }
-        image.addHost = try HostEntries(fields).entries
+        image.addHost = try hosts()
         image.args = try arguments()
         let platforms = try fields.platforms(host: context.options.hostPlatform)
         image.platforms = context.platforms(written: platforms)
+        guard !context.options.acceptsUnsupported else { return }
         if let foreign = image.platforms.first(where: { $0 != context.options.hostPlatform }) {
             throw context.unsupported(foreign, fields: fields)
         }
@@ -85,6 +87,16 @@ struct ImageDocument {
                 hint: "`network` takes default, host or none.")
         }
         return name
+    }
+
+    private func hosts() throws(ConfigError) -> [String] {
+        let entries = try fields.stringOrStrings("addHost") ?? []
+        for (text, node) in entries where HostEntry(text) == nil {
+            throw fields.source.error(
+                node, "`\(text)` in `addHost` is not HOST:ADDRESS or HOST=ADDRESS.",
+                hint: "ADDRESS is an IPv4 or IPv6 address or `host-gateway`, as in `gateway:10.0.0.1`.")
+        }
+        return entries.map(\.text)
     }
 
     private func nonEmpty(_ key: String) throws(ConfigError) -> String? {

@@ -4,6 +4,8 @@ import Templates
 
 struct ImageRelations {
     let images: [DockerfileImage]
+    /// Images of the file that were not read, and may be depended on.
+    var unread: Set<String> = []
 
     func check() throws(ConfigError) {
         try checkNames()
@@ -30,7 +32,7 @@ struct ImageRelations {
         var platforms: [String: [Platform]] = [:]
         for image in images { platforms[image.name] = image.platforms }
         for image in images {
-            for dependency in image.dependencies {
+            for dependency in image.dependencies where !unread.contains(dependency.image) {
                 guard let available = platforms[dependency.image] else {
                     let near = nearestName(to: dependency.image, among: images.map(\.name))
                     throw error(

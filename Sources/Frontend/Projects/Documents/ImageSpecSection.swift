@@ -76,7 +76,7 @@ enum ImageSpecSection {
         }
         func number(_ key: String) throws(ConfigError) -> Int {
             guard let node = fields.node(key) else { return 0 }
-            guard case .int(let number) = node.scalar?.resolved, (0...numberMax).contains(number) else {
+            guard let number = node.scalar?.integer, (0...numberMax).contains(number) else {
                 throw fields.error(
                     key, "`\(key)` in `healthcheck` must be an integer from 0 to \(numberMax).",
                     hint: key == "retries" ? nil : "Write seconds without a unit: `\(key): 30`.")

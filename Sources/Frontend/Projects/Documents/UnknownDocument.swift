@@ -9,6 +9,14 @@ enum UnknownDocument {
         "import", "docker", "disableGitAfterPatch",
     ]
 
+    /// The names of a Stapel image; nil for any other document.
+    static func stapelNames(_ fields: FieldReader) throws(ConfigError) -> [String]? {
+        guard stapelKeys.contains(where: fields.has), let key = ["image", "artifact"].first(where: fields.has) else {
+            return nil
+        }
+        return try fields.stringOrStrings(key)?.map(\.text) ?? [""]
+    }
+
     static func refusal(_ fields: FieldReader) -> ConfigError {
         let source = fields.source
         if let pair = stapelKeys.lazy.compactMap(fields.pair).first {

@@ -14,6 +14,9 @@ package struct Giterminism: Sendable {
     /// `includes.allowIncludesUpdate`
     package private(set) var allowsIncludesUpdate = false
 
+    /// What the file holds and werf ignores: unknown keys, repeated keys and further documents.
+    package private(set) var warnings: [ConfigError] = []
+
     private var environmentVariables = NameRules()
     private var secretEnvironmentVariables: Set<String> = []
     private var secretFiles: [String] = []
@@ -51,27 +54,30 @@ package struct Giterminism: Sendable {
         return globs.contains { $0.matches(full) }
     }
 
-    /// Reads the text of the file. Every key is checked; an unknown one is an error.
-    package init(text: String, file: String) throws(ConfigError) {
-        let source = ConfigSource(file: file)
-        guard let node = try YAMLComposer.compose(text, source: source) else {
+    /// Reads the text of the file. What is ignored allows nothing.
+    package init(text: String, file: String, limits: ConfigLimits = ConfigLimits()) throws(ConfigError) {
+        let source = ConfigSource(file: file, limits: limits)
+        var composer = YAMLComposer(source: source, isLenient: true)
+        guard let node = try composer.compose(text) else {
             throw source.error(1, "the file is empty.", hint: "Write `giterminismConfigVersion: 1`.")
         }
+        warnings = composer.warnings
         let root = try FieldReader(node, in: source, section: "the giterminism file")
-        try root.allow(["giterminismConfigVersion", "cli", "config", "helm", "includes"])
-        guard try root.string("giterminismConfigVersion") == "1" else {
+        expect(root, ["giterminismConfigVersion", "cli", "config", "helm", "includes"])
+        let version = root.node("giterminismConfigVersion")?.scalar
+        guard version?.text == "1" || version?.integer == 1 else {
             throw root.error("giterminismConfigVersion", "`giterminismConfigVersion` must be 1.")
         }
         if let cli = try root.fields("cli") {
-            try cli.allow(["allowCustomTags"])
+            expect(cli, ["allowCustomTags"])
             allowsCustomTags = try cli.bool("allowCustomTags") ?? false
         }
         if let helm = try root.fields("helm") {
-            try helm.allow(["allowUncommittedFiles"])
+            expect(helm, ["allowUncommittedFiles"])
             uncommittedHelmFiles = try helm.globs("allowUncommittedFiles")
         }
         if let includes = try root.fields("includes") {
-            try includes.allow(["allowIncludesUpdate"])
+            expect(includes, ["allowIncludesUpdate"])
             allowsIncludesUpdate = try includes.bool("allowIncludesUpdate") ?? false
         }
         if let config = try root.fields("config") { try read(config) }
@@ -79,26 +85,33 @@ package struct Giterminism: Sendable {
 }
 
 extension Giterminism {
+    private mutating func expect(_ fields: FieldReader, _ known: [String]) {
+        warnings += fields.unknownKeys(known, consequence: " is ignored")
+    }
+
     private mutating func read(_ config: FieldReader) throws(ConfigError) {
-        try config.allow([
-            "allowUncommitted", "allowUncommittedTemplates", "goTemplateRendering", "secrets", "stapel", "dockerfile",
-        ])
+        expect(
+            config,
+            [
+                "allowUncommitted", "allowUncommittedTemplates", "goTemplateRendering", "secrets", "stapel",
+                "dockerfile",
+            ])
         allowsUncommittedConfig = try config.bool("allowUncommitted") ?? false
         uncommittedTemplates = try config.globs("allowUncommittedTemplates")
         if let rendering = try config.fields("goTemplateRendering") {
-            try rendering.allow(["allowEnvVariables", "allowUncommittedFiles"])
+            expect(rendering, ["allowEnvVariables", "allowUncommittedFiles"])
             environmentVariables = try NameRules(rendering, key: "allowEnvVariables")
             uncommittedTemplateFiles = try rendering.globs("allowUncommittedFiles")
         }
         if let secrets = try config.fields("secrets") {
-            try secrets.allow(["allowEnvVariables", "allowFiles", "allowValueIds"])
+            expect(secrets, ["allowEnvVariables", "allowFiles", "allowValueIds"])
             secretEnvironmentVariables = Set(try secrets.strings("allowEnvVariables") ?? [])
             secretValueIDs = Set(try secrets.strings("allowValueIds") ?? [])
             _ = try secrets.globs("allowFiles")
             secretFiles = try secrets.strings("allowFiles") ?? []
         }
         if let dockerfile = try config.fields("dockerfile") {
-            try dockerfile.allow(["allowUncommitted", "allowUncommittedDockerignoreFiles", "allowContextAddFiles"])
+            expect(dockerfile, ["allowUncommitted", "allowUncommittedDockerignoreFiles", "allowContextAddFiles"])
             uncommittedDockerfiles = try dockerfile.globs("allowUncommitted")
             uncommittedIgnoreFiles = try dockerfile.globs("allowUncommittedDockerignoreFiles")
             contextAddFiles = try dockerfile.globs("allowContextAddFiles")
@@ -107,14 +120,14 @@ extension Giterminism {
     }
 
     private mutating func readStapel(_ stapel: FieldReader) throws(ConfigError) {
-        try stapel.allow(["allowFromLatest", "git", "mount"])
+        expect(stapel, ["allowFromLatest", "git", "mount"])
         allowsFromLatest = try stapel.bool("allowFromLatest") ?? false
         if let git = try stapel.fields("git") {
-            try git.allow(["allowBranch"])
+            expect(git, ["allowBranch"])
             allowsGitBranch = try git.bool("allowBranch") ?? false
         }
         if let mount = try stapel.fields("mount") {
-            try mount.allow(["allowBuildDir", "allowFromPaths"])
+            expect(mount, ["allowBuildDir", "allowFromPaths"])
             allowsMountOfBuildDirectory = try mount.bool("allowBuildDir") ?? false
             mountPaths = try mount.globs("allowFromPaths")
         }

@@ -1,5 +1,6 @@
 // werf.yaml → the text after its templates: werf's functions and data on top of the template engine.
 import Templates
+import YAML
 
 struct ConfigRendering {
     let files: ProjectFileSet
@@ -10,7 +11,7 @@ struct ConfigRendering {
 
     /// The rendered text, and where its lines stand.
     func render(_ path: String, _ text: String) throws(ConfigError) -> (text: String, source: ConfigSource) {
-        var engine = TemplateEngine()
+        var engine = TemplateEngine(limits: options.limits.templates)
         engine.debug = options.debug
         (engine.host, engine.warn) = (options.templateHost, options.warn)
         addFunctions(to: &engine)
@@ -18,7 +19,9 @@ struct ConfigRendering {
             for (name, file, text) in try templates() { try engine.add(text, as: name, file: file) }
             try engine.add(text, as: path)
             let rendered = try engine.render(path, data())
-            return (rendered, ConfigSource(file: path, rendered: !Self.keepsLines(text, rendered)))
+            return (
+                rendered, ConfigSource(file: path, rendered: !Self.keepsLines(text, rendered), limits: options.limits)
+            )
         } catch let error as TemplateError {
             throw Self.explain(error)
         } catch let error as ConfigError {
@@ -56,7 +59,7 @@ struct ConfigRendering {
         let prefix = folder.isEmpty ? 0 : folder.utf8.count + 1
         var templates: [(String, String, String)] = []
         for path in try ConfigFile.list(folder, in: files.templates) where path.hasSuffix(".tmpl") {
-            guard let text = try ConfigFile.read(path, in: files.templates) else { continue }
+            guard let text = try ConfigFile.read(path, in: files.templates, options.limits) else { continue }
             templates.append((String(decoding: path.utf8.dropFirst(prefix), as: UTF8.self), path, text))
         }
         return templates
@@ -64,7 +67,7 @@ struct ConfigRendering {
 
     private func data() -> TemplateValue {
         .map(of: [
-            "Files": .object(TemplateFiles(files: files.templateFiles)),
+            "Files": .object(TemplateFiles(files: files.templateFiles, options: options)),
             "Env": .string(options.environmentName),
             "Commit": .map(of: [
                 "Hash": .string(commit.hash),
@@ -78,10 +81,10 @@ struct ConfigRendering {
     private func addFunctions(to engine: inout TemplateEngine) {
         engine.define("env", arguments: 1...2) { (call) throws(FunctionFailure) in try environmentVariable(call) }
         engine.define("toYaml", arguments: 1...1) { (call) throws(FunctionFailure) in
-            .string(try YAMLWriter.write(call.arguments[0]))
+            .string(try YAMLWriter.write(call.arguments[0], call.budget))
         }
         engine.define("fromYaml", arguments: 1...1) { (call) throws(FunctionFailure) in
-            try Self.parsed(try call.string(0))
+            try parsed(call)
         }
         if let sha256 = options.sha256 {
             engine.define("sha256sum", arguments: 1...1) { (call) throws(FunctionFailure) in
@@ -109,21 +112,17 @@ struct ConfigRendering {
         return .string("")
     }
 
-    private static func parsed(_ text: String) throws(FunctionFailure) -> TemplateValue {
-        do {
-            guard let node = try YAMLComposer.compose(text, source: ConfigSource(file: "the text")) else {
-                return .map(of: [:])
-            }
-            guard case .mapping = node.content else {
-                throw FunctionFailure("the text is \(node.kind), not a mapping.")
-            }
-            return node.templateValue
-        } catch let error as ConfigError {
-            throw FunctionFailure("\(error)")
-        } catch let error as FunctionFailure {
-            throw error
-        } catch {
-            throw FunctionFailure("\(error)")
-        }
+    /// Lenient, as in werf: the first document counts, and the last value of a repeated key.
+    private func parsed(_ call: TemplateCall) throws(FunctionFailure) -> TemplateValue {
+        guard let text = YAMLText.decode(try call.bytes(0)) else { throw FunctionFailure("the text is not UTF-8.") }
+        try call.budget.spend(steps: text.utf8.count / TemplateBudget.parsedBytesPerStep)
+        try call.budget.spend(bytes: text.utf8.count)
+        var composer = YAMLComposer(source: ConfigSource(file: "the text", limits: options.limits), isLenient: true)
+        let node: YAMLNode?
+        do { node = try composer.compose(text) } catch { throw FunctionFailure("\(error)") }
+        try call.budget.spend(elements: composer.values)
+        guard let node, !node.isNull else { return .map(of: [:]) }
+        guard case .mapping = node.content else { throw FunctionFailure("the text is \(node.kind), not a mapping.") }
+        return node.templateValue
     }
 }

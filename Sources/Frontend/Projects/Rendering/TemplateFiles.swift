@@ -1,61 +1,92 @@
 // `.Files` of a template: Get, Glob, Exists, IsDir.
 import Templates
 
-struct TemplateFiles: TemplateObject {
-    let files: any ProjectFiles
+/// Paths start at the project's root and may climb to the top of its repository. Each lookup is done once in a render.
+final class TemplateFiles: TemplateObject {
+    private struct Lookup: Hashable {
+        let member: String
+        let argument: [UInt8]
+    }
+
+    /// What a lookup costs the first time: a glob walks directories, the others find one path.
+    private static let globSteps = 10_000
+    private static let pathSteps = 500
+
+    private let files: any ProjectFiles
+    private let options: ProjectOptions
+    private var results: [Lookup: TemplateValue] = [:]
+    private var contents: [[UInt8]: TemplateValue] = [:]
+    private var contentBytes = 0
+
+    init(files: any ProjectFiles, options: ProjectOptions) {
+        self.files = files
+        self.options = options
+    }
 
     var members: [String] { ["Exists", "Get", "Glob", "IsDir"] }
+
+    func steps(of member: String, _ arguments: [TemplateValue]) -> Int {
+        guard case .string(let written)? = arguments.first else { return 0 }
+        guard case nil = results[Lookup(member: member, argument: Array(written.utf8))] else { return 0 }
+        return member == "Glob" ? Self.globSteps : Self.pathSteps
+    }
 
     func call(_ member: String, _ arguments: [TemplateValue]) throws(FunctionFailure) -> TemplateValue? {
         guard members.contains(member) else { return nil }
         guard arguments.count == 1, case .string(let written) = arguments[0] else {
             throw FunctionFailure("one path is expected, as a string.")
         }
-        // werf joins it to the project's folder: a slash at its beginning says nothing.
-        let argument = String(written.drop { $0 == "/" })
-        if member == "Glob" { return try glob(argument) }
-        guard let path = RelativePath.clean(argument) else {
-            throw FunctionFailure("the path \(argument) is outside the project.")
-        }
+        let lookup = Lookup(member: member, argument: Array(written.utf8))
+        let result: TemplateValue
         do {
-            switch member {
-            case "Exists": return .bool(try files.exists(path))
-            case "IsDir": return .bool(try files.isDirectory(path))
-            default:
-                guard let bytes = try ConfigFile.bytes(path, in: files) else {
-                    throw FunctionFailure("the file \(argument) does not exist.")
-                }
-                return Self.value(bytes)
-            }
-        } catch let failure as FunctionFailure {
-            throw failure
+            // werf joins it to the project's directory: a slash at its beginning says nothing.
+            result = try results[lookup] ?? find(member, String(written.drop { $0 == "/" }))
         } catch {
-            throw FunctionFailure("\(error)")
+            throw error as? FunctionFailure ?? FunctionFailure("\(error)")
+        }
+        results[lookup] = result
+        // A template may change the map that it gets.
+        if case .map(let map) = result { return .map(of: map.entries) }
+        return result
+    }
+
+    private func find(_ member: String, _ argument: String) throws -> TemplateValue {
+        guard let path = RelativePath.cleanClimbing(argument),
+            RelativePath.clean(RelativePath.join(options.pathInRepository, path)) != nil
+        else { throw FunctionFailure("the path \(argument) is outside the repository.") }
+        switch member {
+        case "Exists": return .bool(try files.exists(path))
+        case "IsDir": return .bool(try files.isDirectory(path))
+        case "Glob": return try glob(argument)
+        default:
+            guard let value = try content(path) else { throw FunctionFailure("the file \(argument) does not exist.") }
+            return value
         }
     }
 
-    private static func value(_ bytes: [UInt8]) -> TemplateValue {
-        String(validating: bytes, as: UTF8.self).map(TemplateValue.string) ?? .object(TemplateBytes(bytes))
+    private func content(_ path: String) throws -> TemplateValue? {
+        if let known = contents[Array(path.utf8)] { return known }
+        guard let bytes = try ConfigFile.bytes(path, in: files, options.limits) else { return nil }
+        contentBytes += bytes.count
+        let limits = options.limits.templates
+        guard contentBytes <= limits.workBytes else {
+            throw limits.exceeded("the template reads more than \(limits.workBytes) bytes of files.")
+        }
+        let value = String(validating: bytes, as: UTF8.self).map(TemplateValue.string) ?? .object(TemplateBytes(bytes))
+        contents[Array(path.utf8)] = value
+        return value
     }
 
     /// A map from path to content; empty without a match, as in werf.
-    private func glob(_ pattern: String) throws(FunctionFailure) -> TemplateValue {
+    private func glob(_ pattern: String) throws -> TemplateValue {
         var entries: [String: TemplateValue] = [:]
-        var size = 0
-        do {
-            for path in try files.glob(pattern) {
-                guard let bytes = try ConfigFile.bytes(path, in: files) else { continue }
-                size += bytes.count
-                guard size <= ConfigFile.maximumGlobBytes else {
-                    throw FunctionFailure(
-                        "the files matching \(pattern) total more than \(ConfigFile.maximumGlobBytes) bytes.")
-                }
-                entries[path] = Self.value(bytes)
+        let before = contentBytes
+        for path in try files.glob(pattern) {
+            entries[path] = try content(path)
+            guard contentBytes - before <= options.limits.globBytes else {
+                throw options.limits.templates.exceeded(
+                    "the files matching \(pattern) total more than \(options.limits.globBytes) bytes.")
             }
-        } catch let failure as FunctionFailure {
-            throw failure
-        } catch {
-            throw FunctionFailure("\(error)")
         }
         return .map(of: entries)
     }

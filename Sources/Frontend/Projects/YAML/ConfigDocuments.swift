@@ -1,44 +1,55 @@
 // One rendered text → its documents, split as in werf: at lines of `---`, with blanks or a comment behind at most.
 
 struct ConfigDocument: Equatable {
+    /// With its last line end, which belongs to a block scalar that ends the document.
     let text: String
     /// The line of the whole text on which the document begins.
     let firstLine: Int
 }
 
 enum ConfigDocuments {
-    /// Documents of blanks and comments only are left out.
+    private static let byteOrderMark = Array("\u{FEFF}".utf8)
+
+    /// Documents of blanks and comments only are left out. So is a byte order mark at the start of a line: an included
+    /// file brings its own.
     static func split(_ text: String) -> [ConfigDocument] {
         var documents: [ConfigDocument] = []
-        var lines: [Substring.UTF8View] = []
+        var content: [UInt8] = []
+        var hasContent = false
         var firstLine = 1
         var number = 0
         func finish() {
-            let content = lines.map { String(Substring($0)) }.joined(separator: "\n")
-            if !lines.allSatisfy(isBlank) { documents.append(ConfigDocument(text: content, firstLine: firstLine)) }
-            lines = []
-            firstLine = number + 1
+            if hasContent {
+                documents.append(ConfigDocument(text: String(decoding: content, as: UTF8.self), firstLine: firstLine))
+            }
+            (content, hasContent, firstLine) = ([], false, number + 1)
         }
-        for line in text[...].utf8.split(separator: UInt8(ascii: "\n"), omittingEmptySubsequences: false) {
+        var rest = Array(text.utf8)[...]
+        while !rest.isEmpty {
+            var line = takeLine(from: &rest)
+            while line.starts(with: byteOrderMark) { line.removeFirst(byteOrderMark.count) }
             number += 1
-            if isSeparator(line) { finish() } else { lines.append(line) }
+            if line.starts(with: "---".utf8), isBlank(line.dropFirst(3)) {
+                finish()
+            } else {
+                content += line
+                hasContent = hasContent || !isBlank(line)
+            }
         }
         finish()
         return documents
     }
 
-    private static func isSeparator(_ line: Substring.UTF8View) -> Bool {
-        guard line.starts(with: "---".utf8) else { return false }
-        let rest = line.dropFirst(3).drop(while: isSpace)
-        return rest.isEmpty || rest.first == UInt8(ascii: "#")
+    /// With its end, which in YAML is LF, CR LF or CR.
+    private static func takeLine(from text: inout ArraySlice<UInt8>) -> ArraySlice<UInt8> {
+        let start = text.firstIndex { $0 == UInt8(ascii: "\n") || $0 == UInt8(ascii: "\r") }
+        let end = start.map { $0 + (text[$0...].starts(with: "\r\n".utf8) ? 2 : 1) } ?? text.endIndex
+        defer { text = text[end...] }
+        return text[..<end]
     }
 
-    private static func isBlank(_ line: Substring.UTF8View) -> Bool {
-        let rest = line.drop(while: isSpace)
-        return rest.isEmpty || rest.first == UInt8(ascii: "#")
-    }
-
-    private static func isSpace(_ byte: UInt8) -> Bool {
-        byte == UInt8(ascii: " ") || byte == UInt8(ascii: "\t") || byte == UInt8(ascii: "\r")
+    private static func isBlank(_ line: ArraySlice<UInt8>) -> Bool {
+        let first = line.first { !" \t\r\n".utf8.contains($0) }
+        return first == nil || first == UInt8(ascii: "#")
     }
 }

@@ -4,6 +4,7 @@ struct ConfigSource: Sendable {
     let file: String
     /// Lines count in the text after templates, and differ from the file's own.
     var rendered = false
+    var limits = ConfigLimits()
 
     func error(_ line: Int, _ problem: String, hint: String? = nil) -> ConfigError {
         ConfigError(file: file, line: line, rendered: rendered, problem: problem, hint: hint)

@@ -49,8 +49,12 @@ struct FieldReader {
 
     func int(_ key: String) throws(ConfigError) -> Int? {
         guard let value = node(key) else { return nil }
-        guard case .int(let int) = value.scalar?.resolved else { throw wrongType(key, value, "an integer") }
-        return int
+        if let integer = value.scalar?.integer { return integer }
+        switch value.scalar?.resolved {
+        case .float, .unsigned:
+            throw source.error(value, "`\(key)` in \(section) must be an integer, not \(value.scalar?.text ?? "").")
+        default: throw wrongType(key, value, "an integer")
+        }
     }
 
     func list(_ key: String) throws(ConfigError) -> [YAMLNode]? {
@@ -94,11 +98,17 @@ struct FieldReader {
 
     /// Every key must be in `known`; the first that is not is the error.
     func allow(_ known: [String]) throws(ConfigError) {
-        for pair in pairs where !known.contains(pair.key) {
+        if let first = unknownKeys(known).first { throw first }
+    }
+
+    /// A message for each key that is not in `known`. `consequence` continues its sentence.
+    func unknownKeys(_ known: [String], consequence: String = "") -> some Collection<ConfigError> {
+        pairs.filter { !known.contains($0.key) }.lazy.map { pair in
             let hint =
                 nearestName(to: pair.key, among: known).map { "Did you mean `\($0)`?" }
                 ?? "Known keys are: \(known.sorted().joined(separator: ", "))."
-            throw source.error(pair.keyLine, pair.keyColumn, "unknown key `\(pair.key)` in \(section).", hint: hint)
+            return source.error(
+                pair.keyLine, pair.keyColumn, "unknown key `\(pair.key)` in \(section)\(consequence).", hint: hint)
         }
     }
 

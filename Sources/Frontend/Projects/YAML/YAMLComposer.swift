@@ -3,39 +3,39 @@ import YAML
 
 struct YAMLComposer {
     /// Levels of lists and mappings.
-    static let maximumDepth = 64
-    /// Nodes of one document, aliases counted each time they are used.
-    static let maximumNodes = 200_000
-    /// Bytes of one text.
-    static let maximumBytes = 4 << 20
+    static let maximumDepth = 128
 
     let source: ConfigSource
     /// Lines before the text that is parsed.
     let firstLine: Int
-    private var nodes = 0
+    /// Takes the first document, and the last value of a repeated key, where a strict reading fails.
+    let isLenient: Bool
+    /// Nodes so far, aliases counted each time they are used.
+    private(set) var values = 0
+    /// What a lenient reading left out.
+    private(set) var warnings: [ConfigError] = []
 
-    init(source: ConfigSource, firstLine: Int = 1) {
+    init(source: ConfigSource, firstLine: Int = 1, isLenient: Bool = false) {
         self.source = source
         self.firstLine = firstLine
+        self.isLenient = isLenient
     }
 
     /// The tree of one document; nil when it holds nothing but blanks and comments.
-    static func compose(_ text: String, source: ConfigSource, firstLine: Int = 1) throws(ConfigError) -> YAMLNode? {
-        var composer = YAMLComposer(source: source, firstLine: firstLine)
-        return try composer.compose(text)
-    }
-
-    private mutating func compose(_ text: String) throws(ConfigError) -> YAMLNode? {
-        guard text.utf8.count <= Self.maximumBytes else {
-            throw source.error(firstLine, "the YAML text is longer than \(Self.maximumBytes) bytes.")
+    mutating func compose(_ text: String) throws(ConfigError) -> YAMLNode? {
+        let limits = source.limits
+        guard text.utf8.count <= limits.documentBytes else {
+            throw source.error(
+                firstLine, "the YAML text is longer than \(limits.documentBytes) bytes.", hint: limits.hint)
         }
-        try checkAliases(of: text)
         let root: YAMLValue?
+        let ignored: [YAMLValue.Ignored]
         do {
-            root = try YAMLValue.parse(text)
+            (root, ignored) = isLenient ? try YAMLValue.parseLeniently(text) : (try YAMLValue.parse(text), [])
         } catch {
             throw describe(error)
         }
+        warnings = ignored.map(describe)
         guard let root else { return nil }
         return try convert(root, depth: 1)
     }
@@ -45,9 +45,10 @@ struct YAMLComposer {
     private mutating func convert(_ node: YAMLValue, depth: Int) throws(ConfigError) -> YAMLNode {
         let line = firstLine - 1 + node.mark.line
         let column = node.mark.column
-        nodes += 1
-        guard nodes <= Self.maximumNodes else {
-            throw source.error(line, column, "the document expands to more than \(Self.maximumNodes) values.")
+        values += 1
+        guard values <= source.limits.documentValues else {
+            let problem = "the document expands to more than \(source.limits.documentValues) values."
+            throw source.error(line, column, problem, hint: source.limits.hint)
         }
         guard depth <= Self.maximumDepth else { throw tooDeep(line, column) }
         switch node.content {
@@ -77,7 +78,8 @@ struct YAMLComposer {
             }
             let converted = try convert(value, depth: depth + 1)
             if scalar.text == "<<", scalar.isPlain {
-                merged += try mergedPairs(of: converted)
+                // Only a lenient reading has several: the later one wins.
+                merged = try mergedPairs(of: converted) + merged
                 continue
             }
             guard seen.insert(scalar.text).inserted else {
@@ -103,7 +105,7 @@ struct YAMLComposer {
             }
         case .scalar: throw source.error(node, "`<<` merges mappings only, and this is \(node.kind).")
         }
-        nodes += merged.count
+        values += merged.count
         return merged
     }
 
@@ -111,6 +113,16 @@ struct YAMLComposer {
 
     private func tooDeep(_ line: Int, _ column: Int) -> ConfigError {
         source.error(line, column, "lists and mappings are nested deeper than \(Self.maximumDepth) levels.")
+    }
+
+    private func describe(_ ignored: YAMLValue.Ignored) -> ConfigError {
+        switch ignored {
+        case .repeatedKey(let key, let mark):
+            source.error(
+                firstLine - 1 + mark.line, mark.column, "the key `\(key)` is set again below; this value is ignored.")
+        case .laterDocuments(let mark):
+            source.error(firstLine - 1 + mark.line, "only the first document is read; the rest is ignored.")
+        }
     }
 
     private func describe(_ error: YAMLError) -> ConfigError {

@@ -36,6 +36,15 @@ struct YAMLScalar: Sendable {
         }
     }
 
+    /// yaml.v2 also decodes `1.0` into an integer field.
+    var integer: Int? {
+        switch resolved {
+        case .int(let value): value
+        case .float(let value): Int(exactly: value)
+        default: nil
+        }
+    }
+
     /// The text that Go's fmt prints for the decoded value (`%v`).
     var printed: String {
         switch resolved {

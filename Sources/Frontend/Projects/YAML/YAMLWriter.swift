@@ -3,26 +3,33 @@ import Templates
 
 struct YAMLWriter {
     /// Levels of lists and maps.
-    static let maximumDepth = 64
-    /// Bytes of one text.
-    static let maximumBytes = 16 << 20
+    static let maximumDepth = YAMLComposer.maximumDepth
+    private static let stepsPerValue = 4
 
+    private let budget: TemplateBudget
     private var output = ""
 
     /// Without a line end at the end.
-    static func write(_ value: TemplateValue) throws(FunctionFailure) -> String {
-        var writer = YAMLWriter()
+    static func write(_ value: TemplateValue, _ budget: TemplateBudget) throws(FunctionFailure) -> String {
+        var writer = YAMLWriter(budget: budget)
         try writer.append(value, indentation: 0, depth: 0)
         while writer.output.utf8.last == UInt8(ascii: "\n") { writer.output.unicodeScalars.removeLast() }
+        try budget.spend(bytes: writer.output.utf8.count)
         return writer.output
     }
+
+    /// A string as a scalar on one line.
+    static func scalar(_ text: String) -> String { isPlain(text) ? text : quoted(text) }
+
+    private init(budget: TemplateBudget) { self.budget = budget }
 
     /// Writes a value from the present column on, and ends the line.
     private mutating func append(_ value: TemplateValue, indentation: Int, depth: Int) throws(FunctionFailure) {
         guard depth <= Self.maximumDepth else { throw FunctionFailure("a value is nested too deeply for YAML.") }
-        guard output.utf8.count <= Self.maximumBytes else {
-            throw FunctionFailure("the YAML output is longer than \(Self.maximumBytes) bytes.")
+        guard output.utf8.count <= budget.limits.outputBytes else {
+            throw budget.limits.exceeded("the YAML output is longer than \(budget.limits.outputBytes) bytes.")
         }
+        try budget.spend(steps: Self.stepsPerValue)
         let margin = String(repeating: " ", count: indentation)
         switch value {
         case .list(let list) where !list.items.isEmpty:
@@ -63,7 +70,7 @@ struct YAMLWriter {
             double.isNaN ? ".nan" : double.isInfinite ? (double < 0 ? "-.inf" : ".inf") : GoFloat.shortest(double)
         case .list: "[]"
         case .map, .object: "{}"
-        case .string(let text): Self.isPlain(text) ? text : Self.quoted(text)
+        case .string(let text): Self.scalar(text)
         }
     }
 

@@ -55,25 +55,29 @@ extension TemplateEvaluator {
 
     // MARK: Fields
 
-    /// The fields after an operand; only the last one can be a method with arguments.
+    /// The fields after an operand; only the last one can be a method with arguments. As in Go, a field of no value
+    /// (a missing key, or a pipeline that gave nil) is no value, and a field of a key that is set to nil is an error.
     private func follow(
         _ operand: TemplateOperand, _ dot: TemplateValue, _ arguments: [TemplateValue]
     ) throws(TemplateError) -> TemplateValue {
         var value = try base(of: operand, dot)
+        if case .none = value { return .none }
         for (index, name) in operand.fields.enumerated() {
             let isLast = index == operand.fields.count - 1
-            value = try field(name, of: value, isLast ? arguments : [], operand.offset)
+            guard let next = try field(name, of: value, isLast ? arguments : [], operand.offset) else { return .none }
+            value = next
         }
         return value
     }
 
+    /// nil for a missing key.
     private func field(
         _ name: String, of value: TemplateValue, _ arguments: [TemplateValue], _ offset: Int
-    ) throws(TemplateError) -> TemplateValue {
+    ) throws(TemplateError) -> TemplateValue? {
         switch value {
         case .map(let map):
             guard arguments.isEmpty else { throw fail(offset, "`.\(name)` is a field and takes no arguments.") }
-            return map.entries[name] ?? .none
+            return map.entries[name]
         case .object(let object): return try member(name, of: object, arguments, offset)
         case .none: throw fail(offset, "can't evaluate `.\(name)` of a nil value.")
         default: throw fail(offset, "can't evaluate `.\(name)`: a value of type \(value.typeName) has no fields.")
@@ -86,9 +90,11 @@ extension TemplateEvaluator {
     ) throws(TemplateError) -> TemplateValue {
         do {
             for case .string(let text) in arguments { try budget.spend(steps: text.utf8.count) }
+            try budget.spend(steps: object.steps(of: name, arguments))
             if let result = try object.call(name, arguments) {
+                if case .map(let map) = result { try budget.spend(elements: map.entries.count) }
                 if case .string(let text) = result { try budget.spend(bytes: text.utf8.count) }
-                heap.keep(result)
+                try heap.keep(result, budget)
                 return result
             }
         } catch {
@@ -139,7 +145,7 @@ extension TemplateEvaluator {
             let call = TemplateCall(name: name, arguments: arguments, budget: budget, debug: debug, access: access)
             let result = try function.body(call)
             if let warning = access?.warning.take() { warn?(fail(offset, warning).description) }
-            heap.keep(result)
+            try heap.keep(result, budget)
             return result
         } catch {
             throw fail(offset, "`\(name)`: \(error.problem)")

@@ -3,6 +3,8 @@
 final class TemplateEvaluator {
     /// Functions that need the evaluator itself.
     static let specialFunctions = ["and", "or", "include", "tpl", "include_debug", "tpl_debug"]
+    /// What `tpl` costs for an empty text.
+    private static let stepsPerParser = 16
 
     let functions: [String: TemplateFunction]
     let limits: TemplateLimits
@@ -114,6 +116,7 @@ final class TemplateEvaluator {
                 guard try turn(.int(index), item) else { break }
             }
         case .map(let map):
+            try spend(map.entries.count, pipeline.offset)
             for key in map.sortedKeys {
                 // The body may remove keys that are still to come.
                 guard let item = map.entries[key] else { continue }
@@ -181,6 +184,9 @@ final class TemplateEvaluator {
         let caller = source
         let name = "the text of `tpl` at \(caller.place(offset))"
         try spend(bytes: text.utf8.count, offset)
+        try spend(Self.stepsPerParser + text.utf8.count / TemplateBudget.parsedBytesPerStep, offset)
+        // Finding the caller's line reads its text up to here.
+        try spend(offset / TemplateBudget.bytesPerStep, offset)
         templates[name] = nil
         do {
             try TemplateEngine.add(
@@ -250,7 +256,8 @@ final class TemplateEvaluator {
     private func write(_ text: String, _ offset: Int) throws(TemplateError) {
         let size = text.utf8.count
         guard output.count + size <= limits.outputBytes else {
-            throw source.error(offset, "the rendered text is longer than \(limits.outputBytes) bytes.")
+            let failure = limits.exceeded("the rendered text is longer than \(limits.outputBytes) bytes.")
+            throw source.error(offset, failure.problem)
         }
         try spend(bytes: size, offset)
         output += text.utf8

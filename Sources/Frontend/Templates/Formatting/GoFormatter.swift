@@ -175,7 +175,7 @@ struct GoFormatter {
 
     private mutating func write(_ text: some StringProtocol) throws(FunctionFailure) {
         guard output.count + text.utf8.count <= budget.limits.outputBytes else {
-            throw FunctionFailure("the result is longer than \(budget.limits.outputBytes) bytes.")
+            throw budget.limits.resultTooLong
         }
         try budget.spend(bytes: text.utf8.count + 1)
         output += text.utf8

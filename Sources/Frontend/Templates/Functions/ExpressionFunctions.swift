@@ -3,6 +3,8 @@
 extension BuiltinFunctions {
     /// Instructions times scalars that count as one step.
     private static let workPerStep = 16
+    /// What compiling a short expression costs.
+    private static let stepsPerCompilation = 32
 
     static func addExpressions(_ table: inout [String: TemplateFunction]) {
         for must in ["", "must"] {
@@ -52,7 +54,7 @@ extension BuiltinFunctions {
             throw FunctionFailure("argument 1 must be a string, not \(call.arguments[0].typeName).")
         }
         let work = expression.workPerScalar.multipliedReportingOverflow(by: text.count + 1)
-        try call.budget.spend(steps: work.overflow ? .max : work.partialValue / workPerStep + 1)
+        try call.budget.spend(steps: work.overflow ? .max : work.partialValue / workPerStep + stepsPerCompilation)
         return (expression, text)
     }
 
@@ -60,7 +62,8 @@ extension BuiltinFunctions {
         of expression: RegularExpression, in text: [Unicode.Scalar], limit: Int = .max, _ call: TemplateCall
     ) throws(FunctionFailure) -> [[Int?]] {
         try expression.matches(in: text, limit: limit) { (scanned) throws(FunctionFailure) in
-            try call.budget.spend(steps: scanned * expression.workPerScalar / workPerStep + 1)
+            try call.budget.spend(steps: scanned * expression.workPerScalar / workPerStep)
+            try call.budget.spend(elements: 1)
         }
     }
 

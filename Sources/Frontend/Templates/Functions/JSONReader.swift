@@ -23,7 +23,7 @@ struct JSONReader {
     }
 
     private mutating func readValue(depth: Int) throws(FunctionFailure) -> TemplateValue {
-        try budget.spend(steps: 1)
+        try budget.spend(elements: 1)
         guard depth <= budget.limits.valueDepth else { throw failure("nested too deeply") }
         skipSpace()
         guard offset < bytes.count else { throw failure("a value is missing") }

@@ -94,7 +94,7 @@ struct JSONWriter {
 
     private mutating func write(_ text: String) throws(FunctionFailure) {
         guard output.count + text.utf8.count <= budget.limits.outputBytes else {
-            throw FunctionFailure("the result is longer than \(budget.limits.outputBytes) bytes.")
+            throw budget.limits.resultTooLong
         }
         try budget.spend(bytes: text.utf8.count)
         output += text.utf8

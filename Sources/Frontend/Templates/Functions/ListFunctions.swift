@@ -16,7 +16,7 @@ extension BuiltinFunctions {
             var items: [TemplateValue] = []
             for index in call.arguments.indices {
                 let more = try call.list(index)
-                try call.budget.spend(steps: more.count)
+                try call.budget.spend(elements: more.count)
                 items += more
             }
             return .list(of: items)
@@ -43,7 +43,7 @@ extension BuiltinFunctions {
         guard step != 0 else { return .list(of: [TemplateValue]()) }
         var items: [TemplateValue] = []
         for number in stride(from: start, to: end, by: step) {
-            try call.budget.spend(steps: 1)
+            try call.budget.spend(elements: 1)
             items.append(.int(number))
         }
         return .list(of: items)
@@ -58,7 +58,7 @@ extension BuiltinFunctions {
         guard step != 0, start != end || step > 0 else { return .string("") }
         var texts: [String] = []
         for number in stride(from: start, through: end, by: step) {
-            try call.budget.spend(steps: 1)
+            try call.budget.spend(elements: 1)
             texts.append(String(number))
         }
         return try call.made(texts.joined(separator: " "))
@@ -100,6 +100,7 @@ extension BuiltinFunctions {
         table.add("chunk", 2) { (call) throws(FunctionFailure) in
             let (size, items) = (try call.int(0), try call.list(1))
             guard size > 0 else { throw FunctionFailure("the chunk size must be greater than 0.") }
+            try call.budget.spend(elements: items.count)
             let chunks = stride(from: 0, to: items.count, by: size).map { start in
                 TemplateValue.list(of: Array(items[start..<min(start + size, items.count)]))
             }

@@ -3,7 +3,7 @@
 extension BuiltinFunctions {
     static func addMaps(_ table: inout [String: TemplateFunction]) {
         table.add("dict", atLeast: 0) { (call) throws(FunctionFailure) in
-            try call.budget.spend(steps: call.count)
+            try call.budget.spend(elements: call.count)
             var entries: [String: TemplateValue] = [:]
             for index in stride(from: 0, to: call.count, by: 2) {
                 entries[try call.text(index)] = index + 1 < call.count ? call.arguments[index + 1] : .string("")
@@ -17,7 +17,8 @@ extension BuiltinFunctions {
             // What is set in a map that is not there would be lost.
             if case .none = call.arguments[0] { throw call.wrongType(0, "a map") }
             let map = try call.map(0)
-            map.entries[try call.string(1)] = call.arguments[2]
+            let replaced = map.entries.updateValue(call.arguments[2], forKey: try call.string(1))
+            if case nil = replaced { try call.budget.spend(elements: 1) }
             return .map(map)
         }
         table.add("unset", 2) { (call) throws(FunctionFailure) in
@@ -74,7 +75,7 @@ extension BuiltinFunctions {
     private static func copied(
         _ entries: [String: TemplateValue], _ call: TemplateCall
     ) throws(FunctionFailure) -> TemplateValue {
-        try call.budget.spend(steps: entries.count)
+        try call.budget.spend(elements: entries.count)
         return .map(of: entries)
     }
 
@@ -111,7 +112,7 @@ extension BuiltinFunctions {
             if case .map(let inner) = value, case .map(let existing)? = target.entries[key] {
                 try merge(inner, into: existing, overwrites: overwrites, budget, depth: depth + 1)
             } else if overwrites || target.entries[key]?.isTrue != true {
-                target.entries[key] = value
+                if case nil = target.entries.updateValue(value, forKey: key) { try budget.spend(elements: 1) }
             }
         }
     }
@@ -119,7 +120,7 @@ extension BuiltinFunctions {
     private static func deepCopy(
         _ value: TemplateValue, _ budget: TemplateBudget, depth: Int
     ) throws(FunctionFailure) -> TemplateValue {
-        try budget.spend(steps: 1)
+        try budget.spend(elements: 1)
         guard depth <= budget.limits.valueDepth else { throw FunctionFailure("a value is nested too deeply to copy.") }
         switch value {
         case .list(let list):

@@ -84,23 +84,28 @@ extension BuiltinFunctions {
             return .string(texts.joined(separator: separator))
         }
         table.add("splitList", 2) { (call) throws(FunctionFailure) in
-            let parts = try call.string(1).parts(separatedBy: try call.string(0))
-            return try call.made(parts.map(TemplateValue.string))
+            let parts = try parts(call, text: 1)
+            try call.budget.spend(elements: parts.count)
+            return .list(of: parts)
         }
         table.add("split", 2) { (call) throws(FunctionFailure) in
-            try numbered(try call.string(1).parts(separatedBy: try call.string(0)), call)
+            try numbered(try parts(call, text: 1), call)
         }
         table.add("splitn", 3) { (call) throws(FunctionFailure) in
             let limit = try call.int(1)
             if limit == 0 { return .map(of: [:]) }
-            let parts = try call.string(2).parts(separatedBy: try call.string(0), limit: limit < 0 ? .max : limit)
-            return try numbered(parts, call)
+            return try numbered(try parts(call, text: 2, limit: limit < 0 ? .max : limit), call)
         }
+    }
+
+    /// Stops at one part more than a template may create, which the caller's charge then rejects.
+    private static func parts(_ call: TemplateCall, text: Int, limit: Int = .max) throws(FunctionFailure) -> [String] {
+        try call.string(text).parts(separatedBy: try call.string(0), limit: min(limit, call.budget.limits.elements + 1))
     }
 
     /// `split` gives a map with the keys `_0`, `_1`, …
     private static func numbered(_ parts: [String], _ call: TemplateCall) throws(FunctionFailure) -> TemplateValue {
-        try call.budget.spend(steps: parts.count)
+        try call.budget.spend(elements: parts.count)
         var entries: [String: TemplateValue] = [:]
         for (index, part) in parts.enumerated() { entries["_\(index)"] = .string(part) }
         return .map(of: entries)

@@ -17,7 +17,8 @@ struct TemplateParser {
         _ source: TemplateSource, limits: TemplateLimits, checkFunction: @escaping (String) -> String?
     ) throws(TemplateError) {
         guard source.bytes.count <= limits.templateBytes else {
-            throw source.error(0, "a template can't be longer than \(limits.templateBytes) bytes.")
+            let failure = limits.exceeded("a template can't be longer than \(limits.templateBytes) bytes.")
+            throw source.error(0, failure.problem)
         }
         self.source = source
         self.limits = limits

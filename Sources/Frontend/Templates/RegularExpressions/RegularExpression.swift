@@ -30,6 +30,8 @@ package struct RegularExpression: Sendable {
     let groupNames: [String: Int]
     /// Every way through the program begins with `^`: matches begin where the text does.
     private let isAnchored: Bool
+    /// Every match begins with a scalar of one of these; nil when a match may be empty.
+    private let firstScalars: [ScalarClass]?
 
     /// What one scalar of a text may cost: each instruction looks at it, and may copy the positions of all groups.
     var workPerScalar: Int { program.count * (1 + slots / 16) }
@@ -41,6 +43,7 @@ package struct RegularExpression: Sendable {
         try compiler.compile(tree)
         program = compiler.program
         isAnchored = Self.isAnchored(program)
+        firstScalars = isAnchored ? nil : Self.firstScalars(program)
         slots = 2 * (parser.groups + 1)
         groupNames = parser.groupNames
     }
@@ -61,6 +64,23 @@ package struct RegularExpression: Sendable {
         return true
     }
 
+    private static func firstScalars(_ program: [Instruction]) -> [ScalarClass]? {
+        var classes: [ScalarClass] = []
+        var pending = [0]
+        var seen: Set<Int> = []
+        while let index = pending.popLast() {
+            guard seen.insert(index).inserted else { continue }
+            switch program[index] {
+            case .save, .assert: pending.append(index + 1)
+            case .jump(let target): pending.append(target)
+            case .split(let preferred, let other): pending += [preferred, other]
+            case .scalar(let wanted): classes.append(wanted)
+            case .match: return nil
+            }
+        }
+        return classes
+    }
+
     /// Anywhere in the text.
     package func hasMatch(in text: String) -> Bool {
         firstMatch(in: Array(text.unicodeScalars), from: 0) != nil
@@ -78,6 +98,14 @@ package struct RegularExpression: Sendable {
         var best: [Int?]?
         var position = start
         while position <= text.count {
+            if best == nil, current.threads.isEmpty, let firstScalars {
+                let from = position
+                while position < text.count, !firstScalars.contains(where: { $0.contains(text[position]) }) {
+                    position += 1
+                }
+                // What the list has seen belongs to the position that was left.
+                if position > from { current.clear() }
+            }
             if best == nil {
                 add(0, Array(repeating: nil, count: slots), at: position, in: text, to: &current)
             }

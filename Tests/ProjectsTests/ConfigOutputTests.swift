@@ -1,0 +1,52 @@
+// What `config render` and `config graph` print for a selection of images.
+import Projects
+import Testing
+
+@Suite struct `The output of config commands` {
+    private static let sections = [
+        "# two\nimage: [z, '1']\ndockerfile: D\nfinal: false\n",
+        "image: app\ndockerfile: D\ndependencies: [{from: z}, {image: '1'}, {from: z}]\n",
+    ]
+    private static let text = meta + sections.joined(separator: "---\n")
+
+    private func graph(_ text: String, _ patterns: [String] = []) throws -> ImageGraph {
+        let project = try read(text)
+        return ImageGraph(project, selection: try project.select(patterns))
+    }
+
+    @Test func `has each selected section once`() throws {
+        let project = try read(Self.text)
+        #expect(try project.rendered(selecting: []) == Self.text)
+        #expect(try project.rendered(selecting: ["app"]) == Self.sections[1])
+        #expect(try project.rendered(selecting: ["!app"]) == Self.sections[0])
+        #expect(try project.rendered(selecting: ["*"]) == Self.sections.joined(separator: "---\n"))
+        #expect(throws: ConfigError.self) { try project.rendered(selecting: ["nope"]) }
+    }
+
+    @Test func `has Stapel sections only where they are accepted`() throws {
+        let stapel = "image: s\nfrom: alpine\n"
+        let text = meta + stapel + "---\nimage: a\ndockerfile: D\ndependencies: [{from: s}]\n"
+        #expect(problem(text).contains("stapel images (implied by `from`) are not supported"))
+        #expect(try read(text) { $0.acceptsUnsupported = true }.rendered(selecting: ["s"]) == stapel)
+        #expect(problem(text + "targt: x") { $0.acceptsUnsupported = true }.contains("unknown key `targt`"))
+        #expect(problem(meta + "from: a") { $0.acceptsUnsupported = true }.contains("stapel images"))
+    }
+
+    @Test(arguments: ["ssh: default", "platform: [linux/arm64]"])
+    func `has keys that a build rejects`(line: String) throws {
+        let text = meta + "image: a\ndockerfile: D\n" + line
+        #expect(problem(text).contains("not supported"))
+        #expect(try read(text) { $0.acceptsUnsupported = true }.rendered == text)
+    }
+
+    @Test func `has both shapes of the graph`() throws {
+        #expect(
+            try graph(Self.text).yaml == ["- image: z", "- image: 1", "- image: app", "  dependsOn:", "  - 1", "  - z"])
+        #expect(
+            try graph(Self.text, ["!z"]).werfYAML == [
+                "- image: \"1\"", "- image: app", "  dependsOn:", "    dependencies:", "    - z", "    - \"1\"",
+            ])
+        #expect(try graph(meta).werfYAML == ["[]"])
+        #expect(try graph(meta + "image: ~\ndockerfile: D").werfYAML == ["- {}"])
+    }
+}
