@@ -107,6 +107,7 @@ import Testing
         try project.commit()
         #expect(try project.context().contentName(patterns: ["sub/*/x"]) != before)
         try project.git("submodule", "-q", "deinit", "--force", "app/sub")
+        try project.git("config", "protocol.file.allow", "never")
         _ = try project.context().contentName(patterns: ["a"])
         _ = try project.context(ignored: ["sub"]).contentName(patterns: [".", "sub/*/x"])
         #expect(throws: (any Error).self) { try project.context().contentName(patterns: ["sub"]) }

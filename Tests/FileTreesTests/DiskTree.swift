@@ -105,7 +105,7 @@ private struct DiskWalk {
             object += Array(GitObject.mode(of: child.kind).utf8) + [UInt8(ascii: " ")] + child.name + [0]
             for index in 0..<Int(child.id.byteCount) { object.append(child.id[byte: index]) }
         }
-        let place = builder.reserve(GitObject.id(.tree, of: object), source: 0)
+        let place = builder.reserve(GitObject.id(.tree, of: object))
         guard place.isNew else { return place.directory }
         var entries: [FileTree.Entry] = []
         for child in sorted {

@@ -182,7 +182,7 @@ import Testing
         #expect(throws: FileTreeError.tooManyFiles(limit: FileTree.filesMax)) { try repository.files(of: commit) }
     }
 
-    @Test func `submodules count by their own trees, and must be checked out to be entered`() throws {
+    @Test func `submodules count by their own trees, and must be checked out or fetched to be entered`() throws {
         let fixture = try GitFixture(committing: ["top.txt": "top\n"])
         let inner = try GitFixture(committing: ["s.txt": "sub\n"], inside: fixture.url, named: "inner")
         try fixture.write(".gitignore", "inner\n")
@@ -207,10 +207,10 @@ import Testing
         #expect(try String(contentsOf: written, encoding: .utf8) == "sub\n")
 
         try fixture.git("submodule", "--quiet", "deinit", "-f", "m")
+        try fixture.remove("inner")
         let without = try repository.files(of: repository.head)
-        #expect(throws: FileTreeError.submoduleMissing(path: "m")) {
-            try TreeChecksum.lsTree(without.tree, matcher: texts)
-        }
+        let error = #expect(throws: FileTreeError.self) { try TreeChecksum.lsTree(without.tree, matcher: texts) }
+        #expect(error?.description.hasPrefix("the submodule \"m\" is not checked out") == true)
         #expect(
             try TreeChecksum.lsTree(without.tree, matcher: IncludeGlobs(["m"]))
                 == "992c91f68d520d9899ab9d2925a1a6fea32f11d856dcbc127310019a0c6129db")

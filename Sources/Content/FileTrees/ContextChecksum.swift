@@ -71,7 +71,7 @@ package struct ContextChecksum<Contents: FileContents>: Sendable {
 
     private func lines(of path: PathBytes) throws -> [Line] {
         let formatted = GoPath.formatted(path)
-        guard let node = files.node(at: formatted, isLinkFollowed: true) else {
+        guard let node = try files.node(at: formatted, isLinkFollowed: true) else {
             throw FileTreeError.noMatch([GoPath.text(path)])
         }
         var lines: [Line] = []
@@ -80,7 +80,7 @@ package struct ContextChecksum<Contents: FileContents>: Sendable {
             lines.append(Line(name: name, content: content))
         } else {
             // Not `path` itself: a link may have led here, and what is below is found by walking.
-            collect(node, at: [], path: formatted, into: &lines)
+            try collect(node, at: [], path: formatted, into: &lines)
         }
         if let bad = lines.first(where: { $0.name.contains(UInt8(ascii: "\n")) }) {
             throw FileTreeError.newlineInName(GoPath.text(bad.name))
@@ -88,15 +88,16 @@ package struct ContextChecksum<Contents: FileContents>: Sendable {
         return lines
     }
 
-    private func collect(_ node: Int, at name: PathBytes, path: PathBytes, into lines: inout [Line]) {
+    private func collect(_ node: Int, at name: PathBytes, path: PathBytes, into lines: inout [Line]) throws {
         switch files.nodes[node] {
+        case .skipped: try files.requireKnown(node)
         case .directory(let children):
             for (child, index) in children {
-                collect(index, at: name + [GoPath.slash] + child, path: files.joined(path, child), into: &lines)
+                try collect(index, at: name + [GoPath.slash] + child, path: files.joined(path, child), into: &lines)
             }
         case .content(let content):
             var content = content
-            if case .link = content, let target = files.node(at: path, isLinkFollowed: true),
+            if case .link = content, let target = try files.node(at: path, isLinkFollowed: true),
                 case .content(let found) = files.nodes[target]
             {
                 content = found

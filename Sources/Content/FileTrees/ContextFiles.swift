@@ -27,9 +27,12 @@ package struct ContextFiles: Sendable {
     enum Node: Sendable {
         case directory([PathBytes: Int])
         case content(Content)
+        /// A submodule whose files are not known, by its path from the top of the tree.
+        case skipped(PathBytes)
     }
 
     private(set) var nodes: [Node] = [.directory([:])]
+    private var hasSkipped = false
 
     package init() {}
 
@@ -46,7 +49,24 @@ package struct ContextFiles: Sendable {
     }
 
     /// Adds a file, and the folders that lead to it; what stands in the way is replaced.
-    package mutating func add(_ path: PathBytes, _ content: Content) {
+    package mutating func add(_ path: PathBytes, _ content: Content) { add(path, node: .content(content)) }
+
+    /// Marks a submodule that was left out, after all files were added. An answer that could depend on its files is not
+    /// given: `submoduleMissing` is thrown instead.
+    package mutating func skip(_ submodule: PathBytes, below scope: PathBytes) {
+        let path = GoPath.relative(submodule, to: GoPath.formatted(scope))
+        var place = 0
+        for element in path.split(separator: GoPath.slash) {
+            guard let next = children(of: place)?[PathBytes(element)] else { break }
+            // An added file has replaced it.
+            if case .content = nodes[next] { return }
+            place = next
+        }
+        hasSkipped = true
+        if path.isEmpty { nodes[0] = .skipped(submodule) } else { add(path, node: .skipped(submodule)) }
+    }
+
+    private mutating func add(_ path: PathBytes, node: Node) {
         var place = 0
         let cleaned = GoPath.isClean(path) ? path : GoPath.clean([GoPath.slash] + path)
         let elements = cleaned.split(separator: GoPath.slash).map { PathBytes($0) }
@@ -62,7 +82,7 @@ package struct ContextFiles: Sendable {
                 nodes[place] = .directory(children)
                 place = nodes.count - 1
             }
-            if index == elements.count - 1 { nodes[place] = .content(content) }
+            if index == elements.count - 1 { nodes[place] = node }
         }
     }
 
@@ -72,7 +92,8 @@ package struct ContextFiles: Sendable {
 
     /// The node at `path`, which may be a link when `isLinkFollowed` is false. Absolute targets and `..` stay inside the
     /// context. Nil when nothing is there, or links lead in a circle.
-    func node(at path: PathBytes, isLinkFollowed: Bool) -> Int? {
+    func node(at path: PathBytes, isLinkFollowed: Bool) throws(FileTreeError) -> Int? {
+        try requireKnown(0)
         var ahead = path.split(separator: GoPath.slash).map { PathBytes($0) }
         ahead.reverse()
         var trail = [0]
@@ -80,10 +101,12 @@ package struct ContextFiles: Sendable {
         while let element = ahead.popLast() {
             if element == [UInt8(ascii: ".")] { continue }
             if element == Array("..".utf8) {
+                if hasSkipped, trail.count > 1 { try requireExistence(of: trail[trail.count - 1]) }
                 if trail.count > 1 { trail.removeLast() }
                 continue
             }
             guard let next = children(of: trail[trail.count - 1])?[element] else { return nil }
+            try requireKnown(next)
             guard case .content(.link(let target)) = nodes[next], isLinkFollowed || !ahead.isEmpty else {
                 trail.append(next)
                 continue
@@ -94,5 +117,22 @@ package struct ContextFiles: Sendable {
             ahead += target.split(separator: GoPath.slash).map { PathBytes($0) }.reversed()
         }
         return trail[trail.count - 1]
+    }
+
+    func requireKnown(_ node: Int) throws(FileTreeError) {
+        if case .skipped(let submodule) = nodes[node] { throw .submoduleMissing(path: submodule) }
+    }
+
+    /// A directory that holds only skipped submodules does not exist if they are empty.
+    private func requireExistence(of directory: Int) throws(FileTreeError) {
+        var (pending, skipped) = ([directory], [Int]())
+        while let node = pending.popLast() {
+            switch nodes[node] {
+            case .content: return
+            case .directory(let children): pending += children.values
+            case .skipped: skipped.append(node)
+            }
+        }
+        if let first = skipped.min() { try requireKnown(first) }
     }
 }

@@ -11,9 +11,9 @@ extension ContextFiles {
             do { pattern = try GoGlob(GoPath.text(element)) } catch { throw .badPattern(error.pattern, error.reason) }
             var next: Set<PathBytes> = []
             for path in found {
-                guard let node = node(at: path, isLinkFollowed: true) else { continue }
+                guard let node = try node(at: path, isLinkFollowed: true) else { continue }
                 if element.elementsEqual("**".utf8) {
-                    collectFolders(node, path, into: &next)
+                    try collectFolders(node, path, into: &next)
                 } else if let children = children(of: node) {
                     for name in children.keys where pattern.matches(name) { next.insert(joined(path, name)) }
                 }
@@ -24,10 +24,12 @@ extension ContextFiles {
         return found.map { $0.isEmpty ? [UInt8(ascii: ".")] : $0 }.sorted { $0.lexicographicallyPrecedes($1) }
     }
 
-    private func collectFolders(_ node: Int, _ path: PathBytes, into found: inout Set<PathBytes>) {
+    private func collectFolders(_ node: Int, _ path: PathBytes, into found: inout Set<PathBytes>) throws(FileTreeError)
+    {
+        try requireKnown(node)
         guard let children = children(of: node) else { return }
         found.insert(path)
-        for (name, child) in children { collectFolders(child, joined(path, name), into: &found) }
+        for (name, child) in children { try collectFolders(child, joined(path, name), into: &found) }
     }
 
     func joined(_ path: PathBytes, _ name: PathBytes) -> PathBytes {

@@ -3,39 +3,48 @@ import GoCompat
 
 extension FileTree {
     /// Files and links below `scope` that `matcher` matches, in git's order, submodules entered.
-    /// Throws when it has to look into a submodule that is not checked out.
     package func files(
         scope: PathBytes = [], matcher: any PathMatcher = AllPaths()
     ) throws(FileTreeError) -> [TreeFile] {
+        try listing(scope: scope, matcher: matcher) { _ in true }.files
+    }
+
+    /// The same, but of the submodules below `scope` only those that `entering` accepts are entered.
+    package func listing(
+        scope: PathBytes, matcher: any PathMatcher = AllPaths(), entering: (PathBytes) -> Bool
+    ) throws(FileTreeError) -> Listing {
         let scope = GoPath.formatted(scope)
-        guard let node = try node(at: scope) else { return [] }
-        var found: [TreeFile] = []
-        try collect(node, at: scope, matcher, into: &found)
+        var found = Listing()
+        guard let (tree, node) = try locate(scope) else { return found }
+        try tree.collect(node, at: scope, matcher, entering, into: &found)
         return found
     }
 
     private func collect(
-        _ node: Node, at path: PathBytes, _ matcher: any PathMatcher, into found: inout [TreeFile]
+        _ node: Node, at path: PathBytes, _ matcher: any PathMatcher, _ entering: (PathBytes) -> Bool,
+        into found: inout Listing
     ) throws(FileTreeError) {
         if node.kind.hasContent {
             guard matcher.isMatched(path) else { return }
-            found.append(TreeFile(path: path, kind: node.kind, id: node.id, source: node.source))
+            found.files.append(TreeFile(path: path, kind: node.kind, id: node.id, source: node.source))
             return
         }
         guard matcher.isOfInterest(path) else { return }
-        guard let directory = node.directory else { throw .submoduleMissing(path: GoPath.text(path)) }
-        for entry in directories[directory].entries {
-            try collect(
-                self.node(at: entry, in: directory), at: self.path(path, name(of: entry)), matcher, into: &found)
+        if node.kind == .submodule, !entering(path) { return found.skipped.append(path) }
+        guard let (tree, directory) = try enter(node, at: path) else { return }
+        for entry in tree.directories[directory].entries {
+            try tree.collect(
+                tree.node(at: entry, in: directory), at: self.path(path, tree.name(of: entry)), matcher, entering,
+                into: &found)
         }
     }
 
     /// Names and kinds of a directory's entries, in git's order; nil when `path` is no directory.
     package func entries(at path: PathBytes) throws(FileTreeError) -> [(name: PathBytes, kind: FileKind)]? {
-        guard let node = try node(at: path) else { return nil }
-        if node.kind == .submodule, node.directory == nil { throw .submoduleMissing(path: GoPath.text(path)) }
-        guard let directory = node.directory else { return nil }
-        return directories[directory].entries.map { (PathBytes(name(of: $0)), entries[$0].kind) }
+        guard let (outer, node) = try locate(path), let (tree, directory) = try outer.enter(node, at: path) else {
+            return nil
+        }
+        return tree.directories[directory].entries.map { (PathBytes(tree.name(of: $0)), tree.entries[$0].kind) }
     }
 
     func path(_ folder: PathBytes, _ name: some Collection<UInt8>) -> PathBytes {

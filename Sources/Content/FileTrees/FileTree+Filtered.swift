@@ -14,25 +14,32 @@ extension FileTree {
     }
 
     /// Nil when nothing is left. Only directories that lose or change something are hashed, so the result depends on
-    /// what is kept and not on how much was entered. A submodule that is not checked out is kept whole.
-    package func filteredID(of node: Node, at path: PathBytes, _ filter: (PathBytes, Node) -> Filtering) -> ObjectID? {
+    /// what is kept and not on how much was entered.
+    package func filteredID(at path: PathBytes, _ filter: (PathBytes, Node) -> Filtering) throws -> ObjectID? {
+        guard let (tree, node) = try locate(path) else { return nil }
+        return try tree.filteredID(of: node, at: path, filter)
+    }
+
+    private func filteredID(
+        of node: Node, at path: PathBytes, _ filter: (PathBytes, Node) -> Filtering
+    ) throws -> ObjectID? {
         switch filter(path, node) {
         case .keep: return node.id
         case .drop: return nil
         case .replace(let id): return id
         case .enter: break
         }
-        guard let directory = node.directory else { return node.id }
-        let range = directories[directory].entries
-        let ids = range.map {
-            filteredID(of: self.node(at: $0, in: directory), at: self.path(path, name(of: $0)), filter)
+        guard let (tree, directory) = try enter(node, at: path) else { return node.id }
+        let range = tree.directories[directory].entries
+        let ids = try range.map {
+            try tree.filteredID(of: tree.node(at: $0, in: directory), at: self.path(path, tree.name(of: $0)), filter)
         }
-        if zip(range, ids).allSatisfy({ entries[$0].id == $1 }) { return node.id }
+        if zip(range, ids).allSatisfy({ tree.entries[$0].id == $1 }) { return node.id }
         var object: [UInt8] = []
         for case (let entry, let id?) in zip(range, ids) {
-            object += entries[entry].kind.gitMode.utf8
+            object += tree.entries[entry].kind.gitMode.utf8
             object.append(UInt8(ascii: " "))
-            object += name(of: entry)
+            object += tree.name(of: entry)
             object.append(0)
             object += id.bytes
         }
@@ -43,19 +50,7 @@ extension FileTree {
         return ObjectID(bytes: hasher.finish())
     }
 
-    /// All files and links below `scope` but those of submodules that are not checked out.
-    package func presentFiles(scope: PathBytes) throws(FileTreeError) -> [TreeFile] {
-        guard let top = try node(at: scope) else { return [] }
-        var files: [TreeFile] = []
-        _ = filteredID(of: top, at: scope) { path, node in
-            guard node.kind.hasContent else { return .enter }
-            files.append(TreeFile(path: path, kind: node.kind, id: node.id, source: node.source))
-            return .keep
-        }
-        return files
-    }
-
-    /// The entries called `name` of all directories; equal directories count once.
+    /// The entries called `name` of all directories outside submodules; equal directories count once.
     package func nodes(named name: String) -> [Node] {
         let name = Array(name.utf8)[...]
         return directories.indices.compactMap { node(at: name, in: $0) }

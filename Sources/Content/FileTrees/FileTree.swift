@@ -38,7 +38,7 @@ package struct FileTree: Sendable {
     package struct Node: Sendable, Equatable {
         package let kind: FileKind
         package let id: ObjectID
-        /// The directory's place in this tree; nil for files, and for a submodule that is not checked out.
+        /// The directory's place in this tree; nil for files and submodules.
         package let directory: Int?
         package let source: Int
     }
@@ -53,30 +53,34 @@ package struct FileTree: Sendable {
 
     struct Directory: Sendable {
         let id: ObjectID
-        let source: Int
         var entries: Range<Int> = 0..<0
         var fileCount = 0
+        var hasSubmodules = false
     }
 
     var names: [UInt8] = []
     var entries: [Entry] = []
     var directories: [Directory] = []
     let rootDirectory: Int
+    /// `TreeFile.source` of this tree's own files.
+    package var source = 0
+    /// Without it, a question that leads into a submodule throws `submoduleMissing`.
+    package var submodules: (any SubmoduleTrees)?
 
     package var root: Node { node(ofDirectory: rootDirectory, kind: .directory) }
 
-    /// Files and links, those of checked-out submodules included.
+    /// Files and links, without those of submodules.
     package var fileCount: Int { directories[rootDirectory].fileCount }
 
     func node(ofDirectory index: Int, kind: FileKind) -> Node {
-        Node(kind: kind, id: directories[index].id, directory: index, source: directories[index].source)
+        Node(kind: kind, id: directories[index].id, directory: index, source: source)
     }
 
     func node(at entry: Int, in directory: Int) -> Node {
         let entry = entries[entry]
         return Node(
             kind: entry.kind, id: entry.id, directory: entry.directory < 0 ? nil : Int(entry.directory),
-            source: directories[directory].source)
+            source: source)
     }
 
     func name(of entry: Int) -> ArraySlice<UInt8> {
@@ -85,21 +89,30 @@ package struct FileTree: Sendable {
     }
 
     /// The entry at `path`, links not followed; the root for the empty path; nil when there is none.
-    /// Throws `submoduleMissing` when the path leads into a submodule that is not checked out.
-    package func node(at path: PathBytes) throws(FileTreeError) -> Node? {
-        var node = root
-        var walked: PathBytes = []
+    /// Submodules on the way are opened, one at the path's end is not.
+    package func node(at path: PathBytes) throws(FileTreeError) -> Node? { try locate(path)?.node }
+
+    /// The entry at `path`, and the tree that it is a node of.
+    func locate(_ path: PathBytes) throws(FileTreeError) -> (tree: FileTree, node: Node)? {
+        let (tree, node, isReached) = try walk(path)
+        return isReached ? (tree, node) : nil
+    }
+
+    /// The last entry that exists on the way to `path`.
+    private func walk(_ path: PathBytes) throws(FileTreeError) -> (tree: FileTree, node: Node, isReached: Bool) {
+        var (tree, node) = (self, root)
         for element in path.split(separator: GoPath.slash) {
-            guard let directory = node.directory else {
-                if node.kind == .submodule { throw .submoduleMissing(path: GoPath.text(walked)) }
-                return nil
+            if node.kind == .submodule,
+                let inner = try tree.enter(node, at: GoPath.formatted(PathBytes(path[..<element.startIndex])))
+            {
+                (tree, node) = (inner.tree, inner.tree.root)
             }
-            guard let next = self.node(at: element, in: directory) else { return nil }
+            guard let directory = node.directory, let next = tree.node(at: element, in: directory) else {
+                return (tree, node, false)
+            }
             node = next
-            if !walked.isEmpty { walked.append(GoPath.slash) }
-            walked += element
         }
-        return node
+        return (tree, node, true)
     }
 
     /// What a path leads to when it has no link on its way.
@@ -110,21 +123,8 @@ package struct FileTree: Sendable {
 
     /// As `node(at:)`, but nil when a link stands before the path's end, which `node(at:)` does not follow.
     package func lookUp(_ path: PathBytes) throws(FileTreeError) -> LookUp? {
-        var node = root
-        var rest = path[...]
-        while !rest.isEmpty {
-            let end = rest.firstIndex(of: GoPath.slash) ?? rest.endIndex
-            if node.kind == .link { return nil }
-            if node.kind == .submodule, node.directory == nil {
-                throw .submoduleMissing(path: GoPath.text(path[..<max(path.startIndex, rest.startIndex - 1)]))
-            }
-            guard let directory = node.directory, let next = self.node(at: rest[..<end], in: directory) else {
-                return .missing
-            }
-            node = next
-            rest = end == rest.endIndex ? [] : rest[(end + 1)...]
-        }
-        return .found(node)
+        let (_, node, isReached) = try walk(path)
+        return isReached ? .found(node) : node.kind == .link ? nil : .missing
     }
 
     func node(at name: ArraySlice<UInt8>, in directory: Int) -> Node? {

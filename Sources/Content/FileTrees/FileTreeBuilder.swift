@@ -3,7 +3,7 @@ import GoCompat
 
 /// Reserve the root, then define each reserved directory once; `finish` when nothing is left to define.
 package struct FileTreeBuilder {
-    /// A directory or submodule that an entry refers to, still to be defined.
+    /// A directory that an entry refers to, still to be defined.
     package struct Reserved: Sendable {
         package let directory: Int
         package let id: ObjectID
@@ -16,9 +16,9 @@ package struct FileTreeBuilder {
     package init() {}
 
     /// The place for the tree `id`, and whether it is new: equal trees share one place.
-    package mutating func reserve(_ id: ObjectID, source: Int) -> (directory: Int, isNew: Bool) {
+    package mutating func reserve(_ id: ObjectID) -> (directory: Int, isNew: Bool) {
         if let directory = known[id] { return (directory, false) }
-        tree.directories.append(FileTree.Directory(id: id, source: source))
+        tree.directories.append(FileTree.Directory(id: id))
         known[id] = tree.directories.count - 1
         return (tree.directories.count - 1, true)
     }
@@ -26,14 +26,9 @@ package struct FileTreeBuilder {
     func id(of directory: Int) -> ObjectID { tree.directories[directory].id }
 
     /// Defines a directory by the bytes of its tree object: `<octal mode> <name> NUL <id>`, repeated.
-    /// `submodule` gives the place of a submodule's tree by name and commit, or nil when it is not checked out.
     /// Returns the directories that were met for the first time.
-    package mutating func define(
-        _ directory: Int, treeObject bytes: ArraySlice<UInt8>,
-        submodule: (_ name: ArraySlice<UInt8>, _ commit: ObjectID, _ builder: inout FileTreeBuilder) throws -> Int?
-    ) throws -> [Reserved] {
+    package mutating func define(_ directory: Int, treeObject bytes: ArraySlice<UInt8>) throws -> [Reserved] {
         let id = tree.directories[directory].id
-        let source = tree.directories[directory].source
         var reserved: [Reserved] = []
         var defined: [FileTree.Entry] = []
         var rest = bytes
@@ -45,13 +40,11 @@ package struct FileTreeBuilder {
             try Self.check(name: name, in: id)
             var child: Int?
             if kind == .directory {
-                let place = reserve(entryID, source: source)
+                let place = reserve(entryID)
                 if place.isNew {
                     reserved.append(Reserved(directory: place.directory, id: entryID, name: PathBytes(name)))
                 }
                 child = place.directory
-            } else if kind == .submodule {
-                child = try submodule(name, entryID, &self)
             }
             defined.append(try entry(name: name, kind: kind, id: entryID, directory: child))
         }
@@ -107,6 +100,8 @@ package struct FileTreeBuilder {
                 throw .tooDeep(path: tree.directories[directory].id.hex, limit: FileTree.depthMax)
             }
             tree.directories[directory].fileCount = all
+            let hasSubmodules = tree.directories[directory].entries.contains(where: tree.leadsToSubmodule)
+            tree.directories[directory].hasSubmodules = hasSubmodules
         }
         return tree
     }

@@ -1,4 +1,5 @@
 // What can be wrong with a tree, a glob, or the files of a context.
+import GoCompat
 package import SystemPackage
 
 package enum FileTreeError: Error, Equatable, CustomStringConvertible {
@@ -10,7 +11,9 @@ package enum FileTreeError: Error, Equatable, CustomStringConvertible {
     /// A name that no tree may have (`..`, `.git`, a slash), and the folder it stands in.
     case badName(String, folder: String)
     case malformedTree(String, String)
-    case submoduleMissing(path: String)
+    /// A question led into a submodule that was left out of a listing; whoever made the listing opens it and asks again.
+    case submoduleMissing(path: PathBytes)
+    case submoduleUnavailable(path: String, reason: String)
     /// A socket, fifo or device: its path and what it is.
     case specialFile(path: String, kind: String)
     case noMatch([String])
@@ -40,8 +43,10 @@ package enum FileTreeError: Error, Equatable, CustomStringConvertible {
         case .malformedTree(let id, let reason):
             "the git tree \(id) cannot be read: \(reason). Run `git fsck` for details."
         case .submoduleMissing(let path):
-            "the submodule \"\(path)\" is not checked out at the commit that is built. "
-                + "Run `git submodule update --init --recursive`."
+            "the submodule \"\(GoPath.text(path))\" was not read."
+        case .submoduleUnavailable(let path, let reason):
+            "the submodule \"\(path)\" is not checked out at the commit that is built, and can't be fetched: \(reason) "
+                + "A checkout is used instead if there is one: `git submodule update --init --recursive`."
         case .specialFile(let path, let kind):
             "\(path): is a \(kind): only files, directories and links can be hashed and be part of a build context. "
                 + "Remove it or ignore it."

@@ -28,8 +28,7 @@ package struct TreeCache: Sendable {
         return tree
     }
 
-    /// Keeps a tree that holds no submodules: what those are depends on what is checked out. Not being able to is no
-    /// error.
+    /// Keeps a tree that holds no submodules: the stored form lacks `hasSubmodules`. Not being able to is no error.
     package func keep(_ tree: FileTree) {
         guard let bytes = tree.stored(atMost: Self.bytesMax) else { return }
         _ = unsafe mkdir(folder.string, 0o700)
@@ -68,8 +67,7 @@ extension FileTree {
 
     fileprivate func stored(atMost bytesMax: Int) -> [UInt8]? {
         let count = directories.count * Self.directoryBytes + entries.count * Self.entryBytes + names.count
-        guard count < bytesMax, rootDirectory == 0, directories.allSatisfy({ $0.source == 0 }),
-            entries.allSatisfy({ $0.kind != .submodule })
+        guard count < bytesMax, rootDirectory == 0, !hasSubmodules
         else { return nil }
         var body: [UInt8] = []
         body.reserveCapacity(count + 24)
@@ -108,7 +106,7 @@ extension FileTree {
         entries.reserveCapacity(entryCount)
         for _ in 0..<directoryCount {
             guard let id = rest.id() else { return nil }
-            var directory = Directory(id: id, source: 0)
+            var directory = Directory(id: id)
             directory.entries = rest.number(4)..<rest.number(4)
             directory.fileCount = rest.number(4)
             directories.append(directory)

@@ -5,7 +5,7 @@ import GoCompat
 package enum TreeChecksum {
     /// SHA-256 (lower-case hex) over the object ids of what `matcher` selects below `scope`, ordered by path; empty text
     /// when nothing is selected. A directory that is matched whole counts as its tree id, a single file as its blob id
-    /// alone: neither its name nor its mode. Throws when it has to look into a submodule that is not checked out.
+    /// alone: neither its name nor its mode.
     package static func lsTree(
         _ tree: FileTree, scope: PathBytes = [], matcher: any PathMatcher = AllPaths()
     ) throws(FileTreeError) -> String {
@@ -83,17 +83,15 @@ private struct SelectionWalk {
         into selection: inout Selection
     ) throws(FileTreeError) {
         guard let element = elements.first else { return try match(node, at: path, into: &selection) }
-        guard let directory = node.directory else {
-            if node.kind == .submodule { throw .submoduleMissing(path: GoPath.text(path)) }
-            return
-        }
+        guard let (tree, directory) = try tree.enter(node, at: path) else { return }
+        let walk = SelectionWalk(tree: tree, matcher: matcher)
         guard let next = tree.node(at: element[...], in: directory) else { return }
         let nextPath = tree.path(path, element)
         guard next.kind == .submodule, elements.count > 1 else {
-            return try descend(from: next, at: nextPath, along: elements.dropFirst(), into: &selection)
+            return try walk.descend(from: next, at: nextPath, along: elements.dropFirst(), into: &selection)
         }
         var inner = Selection()
-        try descend(from: next, at: nextPath, along: elements.dropFirst(), into: &inner)
+        try walk.descend(from: next, at: nextPath, along: elements.dropFirst(), into: &inner)
         if !inner.isEmpty { selection.submodules.append((nextPath, inner)) }
     }
 
@@ -108,10 +106,11 @@ private struct SelectionWalk {
             if matcher.isMatched(path) { selection.entries.append((path, node.id)) }
             return
         }
-        guard let directory = node.directory else { throw .submoduleMissing(path: GoPath.text(path)) }
-        if node.kind == .directory { return try matchChildren(of: directory, at: path, into: &selection) }
+        guard let (tree, directory) = try tree.enter(node, at: path) else { return }
+        let walk = SelectionWalk(tree: tree, matcher: matcher)
+        if node.kind == .directory { return try walk.matchChildren(of: directory, at: path, into: &selection) }
         var inner = Selection()
-        try matchChildren(of: directory, at: path, into: &inner)
+        try walk.matchChildren(of: directory, at: path, into: &inner)
         // As werf does: a submodule of which only nested submodules are selected does not count.
         if !inner.entries.isEmpty { selection.submodules.append((path, inner)) }
     }

@@ -2,7 +2,6 @@
 import FileTrees
 import GoCompat
 import Synchronization
-import SystemPackage
 
 extension TreeFile {
     fileprivate static let filteredSource = -1
@@ -19,8 +18,7 @@ final class CheckoutFilters: Sendable {
     private static let scopesMax = 4
 
     private let tree: FileTree
-    /// By `TreeFile.source`.
-    private let readers: [ObjectReader]
+    private let sources: Submodules
     private let warn: @Sendable (String) -> Void
     private let state = Mutex(State())
 
@@ -36,8 +34,10 @@ final class CheckoutFilters: Sendable {
         /// Files of git-lfs that stay pointers here; nil once the user was warned.
         var pointers: Set<PathBytes>? = []
         var portable = CheckoutConversions()
-        /// Directories that `portable` was asked for; nil when it covers the whole tree.
-        var scopesAsked: Int? = 0
+        /// By `TreeFile.source`, the directories of that repository that `portable` covers.
+        var scopes: [Int: Set<PathBytes>] = [:]
+        /// The sources whose attribute files are known to be here.
+        var prefetched: Set<Int> = []
     }
 
     private struct AttributesFile {
@@ -46,8 +46,8 @@ final class CheckoutFilters: Sendable {
         let isConverting: Bool
     }
 
-    init(_ tree: FileTree, _ readers: [ObjectReader], warn: @escaping @Sendable (String) -> Void) {
-        (self.tree, self.readers, self.warn) = (tree, readers, warn)
+    init(_ tree: FileTree, _ sources: Submodules, warn: @escaping @Sendable (String) -> Void) {
+        (self.tree, self.sources, self.warn) = (tree, sources, warn)
     }
 
     /// `files` in their order; those that a checkout would change are filtered ones.
@@ -76,17 +76,33 @@ final class CheckoutFilters: Sendable {
 
     func conversions(below scope: PathBytes) throws -> CheckoutConversions {
         try state.withLock { state in
-            guard let asked = state.scopesAsked else { return state.portable }
-            let blobs = asked > 0 ? [] : tree.nodes(named: ".gitattributes").filter(\.kind.hasContent)
-            guard try asked > 0 || blobs.contains(where: isConverting) else {
-                state.scopesAsked = nil
-                return state.portable
+            for source in sources.sources {
+                if scope.starts(with: source.prefix) {
+                    try cover(PathBytes(scope.dropFirst(source.prefix.count)), of: source, &state)
+                } else if source.path == scope || GoPath.isStrictlyInside(source.path, base: scope) {
+                    try cover([], of: source, &state)
+                }
             }
-            let scope = asked < Self.scopesMax ? scope : []
-            _ = try learn(tree.presentFiles(scope: scope), &state)
-            state.scopesAsked = scope.isEmpty ? nil : asked + 1
             return state.portable
         }
+    }
+
+    /// Makes `state.portable` cover a directory of one repository, without its submodules.
+    private func cover(_ directory: PathBytes, of source: TreeSource, _ state: inout State) throws {
+        let covered = state.scopes[source.tree.source] ?? []
+        if covered.contains([]) || covered.contains(directory) { return }
+        if covered.isEmpty {
+            let blobs = source.tree.nodes(named: ".gitattributes").filter(\.kind.hasContent)
+            try prefetchAttributes(of: source, &state)
+            guard try blobs.contains(where: isConverting) else { return state.scopes[source.tree.source] = [[]] }
+        }
+        let directory = covered.count < Self.scopesMax ? directory : []
+        // It throws for a directory inside a submodule, which holds no file of this repository.
+        let files = (try? source.tree.listing(scope: directory) { _ in false }.files) ?? []
+        let prefix = source.prefix
+        _ = try learn(
+            files.map { TreeFile(path: prefix + $0.path, kind: $0.kind, id: $0.id, source: $0.source) }, &state)
+        state.scopes[source.tree.source, default: []].insert(directory)
     }
 
     // MARK: Attributes
@@ -102,8 +118,15 @@ final class CheckoutFilters: Sendable {
         return true
     }
 
+    /// They are read one by one, which in a partial clone would be one request each.
+    private func prefetchAttributes(of source: TreeSource, _ state: inout State) throws {
+        guard state.prefetched.insert(source.tree.source).inserted else { return }
+        try source.objects.partialClone.prefetch(
+            source.tree.nodes(named: ".gitattributes").filter(\.kind.hasContent).map(\.id))
+    }
+
     private func isConverting(_ node: FileTree.Node) throws -> Bool {
-        let text = String(decoding: try readers[node.source].blob(node.id), as: UTF8.self)
+        let text = String(decoding: try sources[node.source].objects.blob(node.id), as: UTF8.self)
         return ["filter", "ident", "encoding", "crlf"].contains(where: text.contains)
     }
 
@@ -127,6 +150,7 @@ final class CheckoutFilters: Sendable {
         let path = (folder.isEmpty ? [] : folder + [slash]) + Array(".gitattributes".utf8)
         var found: AttributesFile?
         if let node = try tree.node(at: path), node.kind.hasContent, node.kind != .link {
+            try prefetchAttributes(of: sources[node.source], &state)
             found = AttributesFile(
                 file: TreeFile(path: path, kind: .file, id: node.id, source: node.source),
                 isConverting: try isConverting(node))
@@ -139,7 +163,7 @@ final class CheckoutFilters: Sendable {
     private func convert(
         _ files: [TreeFile], of source: Int, _ attributes: [TreeFile], _ state: inout State
     ) throws {
-        let checkout = try Checkout(readers[source], below: folder(of: source))
+        let checkout = try Checkout(sources[source].objects, below: sources[source].prefix)
         defer { checkout.remove() }
         let drivers = try state.drivers[source] ?? FilterDrivers(checkout.git, in: checkout.repository)
         state.drivers[source] = drivers
@@ -153,13 +177,12 @@ final class CheckoutFilters: Sendable {
         }
     }
 
-    /// A submodule's place in the work tree, with a slash; empty for the repository itself.
-    private func folder(of source: Int) -> PathBytes {
-        let (top, own) = (readers[0].repository.string.utf8, readers[source].repository.string.utf8)
-        return source == 0 ? [] : PathBytes(own.dropFirst(top.count + 1)) + [slash]
-    }
-
     // MARK: Contents
+
+    /// `files` as the commit holds them.
+    func originals(of files: [TreeFile]) -> [TreeFile] {
+        state.withLock { state in files.map { $0.isFiltered ? state.originals[$0.id] ?? $0 : $0 } }
+    }
 
     /// Gives filtered files to `sink`, the first as `firstIndex`.
     func read(_ files: ArraySlice<TreeFile>, firstIndex: Int, into sink: inout some FileSink) throws {
@@ -175,7 +198,7 @@ final class CheckoutFilters: Sendable {
         while start < originals.count {
             let source = originals[start].source
             let sameSource = originals[start...].prefix(Self.filesAtOnce).prefix { $0.source == source }
-            let checkout = try Checkout(readers[source], below: folder(of: source))
+            let checkout = try Checkout(sources[source].objects, below: sources[source].prefix)
             defer { checkout.remove() }
             let found = try state.withLock { try attributes(above: Array(sameSource), &$0) }
             try checkout.add(found.map(\.file).filter { $0.source == source })

@@ -9,7 +9,7 @@ package struct Commit: Sendable, Equatable {
     package let time: CommitTime
 
     /// Nil when `bytes` are no commit object.
-    init?(id: ObjectID, bytes: [UInt8]) {
+    package init?(id: ObjectID, bytes: [UInt8]) {
         var tree: ObjectID?
         var parents: [ObjectID] = []
         var time: CommitTime?

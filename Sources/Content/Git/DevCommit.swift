@@ -5,16 +5,34 @@ import Linux
 extension Repository {
     /// Branch of the development mode, as in werf.
     package static let devBranch = "_werf-dev"
+    /// Times that another build may move the branch first.
+    private static let devAttemptsMax = 100
 
     /// A commit of all tracked and untracked files (`.gitignore` respected) but those that a pattern of `ignore`
     /// names, which stay as they are in HEAD. It is kept on `branch`; equal content gives the same commit again, and
-    /// HEAD itself when nothing was ever changed. The objects go into the repository's store.
-    package func devCommit(ignore: [String] = [], branch: String = devBranch) throws -> Commit {
+    /// HEAD itself when nothing was ever changed. The objects go into the repository's store, those of a submodule into
+    /// its own.
+    package func devCommit(ignore: [String] = [], outputs: OutputFiles? = nil, branch: String = devBranch) throws
+        -> Commit
+    {
         let reference = "refs/heads/" + branch
         let current = try git.ask(["symbolic-ref", "--quiet", "HEAD"], in: workTree)
-        guard Self.line(current.output) != reference else { throw GitError.branchIsCheckedOut(branch) }
-        let tree = try workTreeTree(ignore: ignore)
-        let tip = try tip(of: reference)
+        guard current.firstLine != reference else { throw GitError.branchIsCheckedOut(branch) }
+        let tree = try workTreeTree(excluding: DevExclusions(patterns: ignore, files: outputs?.paths ?? []))
+        var (tip, attempts) = (try tip(of: reference), 1)
+        while true {
+            do {
+                return try commit(tree, on: reference, at: tip)
+            } catch let error as GitError {
+                // Of builds that start together one moves the branch, and the others find their tree on it.
+                let moved = try self.tip(of: reference)
+                guard moved != tip, attempts < Self.devAttemptsMax else { throw error }
+                (tip, attempts) = (moved, attempts + 1)
+            }
+        }
+    }
+
+    private func commit(_ tree: ObjectID, on reference: String, at tip: Commit?) throws -> Commit {
         let isHeadIncluded = try tip.map { try isAncestor(head, of: $0.id) } ?? true
         let last = try tip ?? commit(head)
         if last.tree == tree, isHeadIncluded {
@@ -27,40 +45,30 @@ extension Repository {
         return try commit(new)
     }
 
-    /// The tree of the work tree, made in an index of our own that begins as a copy of the user's: unchanged files
-    /// are then not read again.
-    private func workTreeTree(ignore: [String]) throws -> ObjectID {
-        let index = try PrivateIndex(of: self, readsAssumedUnchanged: true)
-        if !ignore.isEmpty {
-            // Staged changes of ignored files are taken back.
-            let patterns = Self.pathspecs(ignore.map { ":(top,glob)" + $0 } + ignore.map { ":(top)" + $0 })
-            let reset = ["reset", "--quiet", head.hex, "--pathspec-from-file=-", "--pathspec-file-nul"]
-            _ = try index.run(reset, input: patterns)
+    /// - Parameter seconds: the commit's Unix time; nil is now.
+    func commitTree(_ tree: ObjectID, parents: [ObjectID], seconds: Int64? = nil) throws -> ObjectID {
+        let identity = ["AUTHOR", "COMMITTER"].flatMap { role in
+            ["GIT_\(role)_NAME=werf", "GIT_\(role)_EMAIL=werf@werf.io"]
+                + (seconds.map { ["GIT_\(role)_DATE=@\(max(0, $0)) +0000"] } ?? [])
         }
-        let add = ["add", "--all", "--pathspec-from-file=-", "--pathspec-file-nul"]
-        let everything = Self.pathspecs([":."] + ignore.map { ":!" + $0 })
-        _ = try index.run(add, input: everything)
-        return try id(index.run(["write-tree"]), of: "write-tree")
-    }
-
-    private func commitTree(_ tree: ObjectID, parents: [ObjectID]) throws -> ObjectID {
-        let identity = ["AUTHOR", "COMMITTER"].flatMap { ["GIT_\($0)_NAME=werf", "GIT_\($0)_EMAIL=werf@werf.io"] }
         let arguments = ["commit-tree", tree.hex] + parents.flatMap { ["-p", $0.hex] }
         let message = Array("Work tree in development mode\n".utf8)
         let output = try git.run(arguments, in: workTree, input: message, variables: identity)
-        return try id(output, of: "commit-tree")
+        return try Self.id(output, of: "commit-tree")
     }
 
     private func tip(of reference: String) throws -> Commit? {
         let arguments = ["rev-parse", "--verify", "--quiet", reference + "^{commit}"]
         let answer = try git.ask(arguments, in: workTree)
-        return answer.status == .exited(0) ? try commit(id(answer.output, of: "rev-parse")) : nil
+        return answer.status == .exited(0) ? try commit(Self.id(answer.output, of: "rev-parse")) : nil
     }
 
     /// Only when the branch is still where it was seen.
     private func move(_ reference: String, to new: ObjectID, from old: ObjectID?) throws(GitError) {
         let before = old?.hex ?? String(repeating: "0", count: new.hex.utf8.count)
-        _ = try git.run(["update-ref", "-m", "development mode", reference, new.hex, before], in: workTree)
+        // Git's default wait for another build's lock of the branch is 100 ms.
+        let update = ["-c", "core.filesRefLockTimeout=10000", "update-ref", "-m", "development mode"]
+        _ = try git.run(update + [reference, new.hex, before], in: workTree)
     }
 
     /// True when `ancestor` is `commit` or one of its ancestors.
@@ -74,15 +82,9 @@ extension Repository {
         }
     }
 
-    private func id(_ output: [UInt8], of command: String) throws(GitError) -> ObjectID {
-        let line = Self.line(output)
+    static func id(_ output: [UInt8], of command: String) throws(GitError) -> ObjectID {
+        let line = String(decoding: output.prefix { $0 != UInt8(ascii: "\n") }, as: UTF8.self)
         guard let id = ObjectID(line) else { throw .unexpectedOutput(command: command, line) }
         return id
     }
-
-    private static func line(_ output: [UInt8]) -> String {
-        String(decoding: output.prefix { $0 != UInt8(ascii: "\n") }, as: UTF8.self)
-    }
-
-    private static func pathspecs(_ specs: [String]) -> [UInt8] { Array(specs.joined(separator: "\0").utf8) }
 }

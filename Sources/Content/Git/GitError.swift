@@ -3,6 +3,7 @@ package import SystemPackage
 
 package enum GitError: Error, Equatable, CustomStringConvertible {
     case programMissing
+    case tooOld(GitVersion)
     case notARepository(String)
     case bareRepository(String)
     case noWorkTree(String)
@@ -18,6 +19,12 @@ package enum GitError: Error, Equatable, CustomStringConvertible {
     case objectMissing(String, repository: String)
     case objectTooLarge(String, bytes: Int, limitBytes: Int)
     case unexpectedObject(String, wanted: String, found: String)
+    case fetchFailed(url: String, message: String)
+    case fetchTimedOut(url: String, timeout: Duration)
+    case commitNotInRemote(String, url: String)
+    case badRemoteURL(String)
+    case noSubmoduleURL
+    case tooManySubmodules(limit: Int)
     case branchIsCheckedOut(String)
     case system(operation: String, path: String, code: Errno)
     /// The files, from the project's root, that differ from the commit.
@@ -30,7 +37,9 @@ package enum GitError: Error, Equatable, CustomStringConvertible {
     package var description: String {
         switch self {
         case .programMissing:
-            "the program git was not found in PATH. Install git 2.38 or newer."
+            "the program git was not found in PATH. Install git \(GitVersion.oldestSupported) or newer."
+        case .tooOld(let version):
+            "git \(version) is too old. Install git \(GitVersion.oldestSupported) or newer."
         case .notARepository(let path):
             "\(path): is not inside a git repository. Run `git init` there and commit the project, or use --dir."
         case .bareRepository(let path):
@@ -60,6 +69,21 @@ package enum GitError: Error, Equatable, CustomStringConvertible {
             "the git object \(id) has \(bytes) bytes; the limit for one read is \(limit)."
         case .unexpectedObject(let id, let wanted, let found):
             "the git object \(id) is a \(found), not a \(wanted)."
+        case .fetchFailed(let url, let message) where message.contains("transport 'file' not allowed"):
+            "git allows submodules no local path such as \(url). If you trust the repository, run "
+                + "`git config protocol.file.allow always`."
+        case .fetchFailed(let url, let message):
+            "git fetch from \(url) failed: \(message)\(message.hasSuffix(".") ? "" : ".")"
+        case .fetchTimedOut(let url, let timeout):
+            "git fetch from \(url) timed out after \(timeout.components.seconds) s without progress."
+        case .commitNotInRemote(let id, let url):
+            "\(url) does not have the commit \(id). Push it."
+        case .badRemoteURL(let url):
+            "\(url) is not a valid URL of a git repository."
+        case .noSubmoduleURL:
+            ".gitmodules has no URL for it."
+        case .tooManySubmodules(let limit):
+            "the build needs more than \(limit) submodules."
         case .branchIsCheckedOut(let branch):
             "the branch \(branch) is checked out; the development mode needs a branch of its own (--dev-branch)."
         case .system(let operation, let path, .noSpace), .system(let operation, let path, .diskQuotaExceeded):

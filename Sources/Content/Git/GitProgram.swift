@@ -12,6 +12,11 @@ package struct GitProgram: Sendable {
     private let setpriv: String?
     /// Who runs git; nil: who runs this process.
     private(set) var owner: RepositoryOwner?
+    /// The caller's variables that a fetch gets beside `environment`.
+    private(set) var remoteVariables: [String]
+    private(set) var mayFetch = true
+    /// How long a fetch may make no progress.
+    package var fetchTimeout = Duration.seconds(60)
 
     /// `environment` (`NAME=value`) replaces the process's own.
     package init(environment: [String]? = nil) {
@@ -20,6 +25,8 @@ package struct GitProgram: Sendable {
         executable = Command.find("git", in: path)
         setpriv = Command.find("setpriv", in: path)
         self.environment = variables.filter { !Self.isRepositoryVariable($0) } + Self.settings
+        let prefixes = ["GIT_CONFIG_", "GIT_SSH", "GIT_SSL_", "GIT_ASKPASS=", "SSH_AUTH_SOCK="]
+        remoteVariables = variables.filter { prefixes.contains(where: $0.hasPrefix) }
     }
 
     private static let settings = [
@@ -32,16 +39,23 @@ package struct GitProgram: Sendable {
         var git = self
         git.owner = owner
         git.environment = owner.environment(environment) + Self.settings
+        git.remoteVariables = owner.remoteVariables(remoteVariables, callersEnvironment: environment)
         return git
     }
 
     /// The same git, for which a partial clone fetches no missing object. Versions without the first variable are left
     /// no protocol to fetch with.
     func withoutFetching() -> GitProgram {
-        let variables = ["GIT_NO_LAZY_FETCH": "1", "GIT_ALLOW_PROTOCOL": "none"]
+        var git = setting(["GIT_NO_LAZY_FETCH=1", "GIT_ALLOW_PROTOCOL=none"])
+        git.mayFetch = false
+        return git
+    }
+
+    /// The same git with these variables (`NAME=value`).
+    func setting(_ variables: [String]) -> GitProgram {
+        let replaced = Set(variables.map { $0.prefix { $0 != "=" } })
         var git = self
-        git.environment.removeAll { variables[String($0.prefix { $0 != "=" })] != nil }
-        git.environment += variables.map { "\($0)=\($1)" }
+        git.environment = environment.filter { !replaced.contains($0.prefix { $0 != "=" }) } + variables
         return git
     }
 
@@ -63,6 +77,8 @@ package struct GitProgram: Sendable {
         let status: ExitStatus
         let output: [UInt8]
         let message: String
+
+        var firstLine: String { String(decoding: output.prefix { $0 != UInt8(ascii: "\n") }, as: UTF8.self) }
 
         /// The repository that git does not read for whose it is.
         var untrusted: String? {
@@ -136,10 +152,8 @@ package struct GitProgram: Sendable {
 
     func command(_ arguments: [String], in directory: FilePath, variables: [String] = []) throws -> Command {
         guard let executable else { throw GitError.programMissing }
-        let replaced = Set(variables.map { $0.prefix { $0 != "=" } })
         var line = [executable] + commandLine(arguments, in: directory)
         if let owner, let setpriv { line = [setpriv] + owner.arguments + ["--"] + line }
-        let kept = environment.filter { !replaced.contains($0.prefix { $0 != "=" }) }
-        return Command(line, environment: kept + variables, .sameGroup)
+        return Command(line, environment: setting(variables).environment, .sameGroup)
     }
 }

@@ -50,14 +50,15 @@ package final class GitProjectFiles: Sendable {
     }
 
     /// Fetches committed files that are going to be read.
-    package func expect(_ paths: [String]) {
-        let nodes = paths.filter { !isFromDisk($0) }.compactMap { path -> TreeFile? in
+    package func expect(_ paths: [String]) { expected.fetch(blobs(paths), from: files) }
+
+    private func blobs(_ paths: [String]) -> [TreeFile] {
+        paths.filter { !isFromDisk($0) }.compactMap { path -> TreeFile? in
             guard let place = try? place(of: path), let node = try? files.tree.node(at: place),
                 node.kind == .file || node.kind == .executable
             else { return nil }
             return TreeFile(path: place, kind: node.kind, id: node.id, source: node.source)
         }
-        expected.fetch(nodes, from: files)
     }
 
     private var commitView: CommitView { CommitView(files: files, expected: expected) }
@@ -158,6 +159,8 @@ package final class GitProjectFiles: Sendable {
             return try found(in: diskView())
         case .strict(let allows, let isDevelopment):
             let committed = try found(in: commitView)
+            // What is listed is read next, one file at a time; a failure is reported then.
+            try? files.prefetch(blobs(committed))
             if !isDevelopment { try checkChanges(matching: BasePath(base, matcher), but: allows) }
             guard let allows else { return committed }
             let onDisk = try found(in: diskView())

@@ -1,14 +1,14 @@
 // The entries of git's index file, as far as they tell whether git's own stat check can be trusted for them.
-import FileTrees
+package import FileTrees
 import Glibc
 import SystemPackage
 
 /// Git compares times in whole seconds, and re-reads a file only when its mtime is as new as the index. An edit that
 /// keeps the size and restores an older mtime within the second of the recorded ctime therefore stays hidden from git
 /// for good. The index has the nanoseconds that tell (gitformat-index(5), versions 2 to 4).
-struct IndexEntries {
-    struct Entry {
-        let path: PathBytes
+package struct IndexEntries {
+    package struct Entry {
+        package let path: PathBytes
         let mode: UInt32
         /// Few entries are ever asked for their id.
         fileprivate let idBytes: ArraySlice<UInt8>
@@ -16,11 +16,13 @@ struct IndexEntries {
         let changed: UInt64
         let isAssumedUnchanged: Bool
 
-        var id: ObjectID? { ObjectID(bytes: idBytes) }
+        package var id: ObjectID? { ObjectID(bytes: idBytes) }
     }
 
     /// Those whose ctime and mtime lie in different seconds, and those that git never checks. A fresh checkout has none.
-    private(set) var candidates: [Entry] = []
+    package private(set) var candidates: [Entry] = []
+    /// Those without a conflict.
+    package private(set) var submodules: [(path: PathBytes, commit: ObjectID)] = []
     /// Most entries are in another file (`core.splitIndex`), and are not seen here.
     private(set) var isSplit = false
     /// In the form of `Entry.changed`.
@@ -29,7 +31,11 @@ struct IndexEntries {
     /// Nil when there is no index, or one that this does not understand: git then says what is wrong with it.
     init?(at path: FilePath, idBytes: Int) {
         guard let file = try? IndexFile(path), let bytes = try? file.bytes() else { return nil }
-        written = Self.packed(file.modified)
+        self.init(bytes, idBytes: idBytes, written: Self.packed(file.modified))
+    }
+
+    package init?(_ bytes: [UInt8], idBytes: Int, written: UInt64 = 0) {
+        self.written = written
         guard parse(bytes, idBytes: idBytes) else { return nil }
     }
 
@@ -84,6 +90,10 @@ struct IndexEntries {
             if isCompressed { path.replaceSubrange((path.count - dropped)..., with: stored) }
             offset = isCompressed ? end + 1 : start + (end - start + 8) & ~7
             let mode = UInt32(number(start + 24, 4))
+            if mode == 0o160000, flags & 0x3000 == 0, let id = ObjectID(bytes: bytes[start + 40..<start + 40 + idBytes])
+            {
+                submodules.append((isCompressed ? path : PathBytes(stored), id))
+            }
             let isAssumedUnchanged = flags & 0x8000 != 0
             // Conflicts, sparse and intended entries, and submodules are not decided by stat data.
             guard isAssumedUnchanged || number(start, 4) != number(start + 8, 4), flags & 0x3000 == 0,

@@ -1,6 +1,7 @@
 // A temporary copy of the user's index, in which git re-reads every file whose stat data cannot be trusted.
 import FileTrees
 import Glibc
+import Linux
 import SystemPackage
 
 final class PrivateIndex {
@@ -44,8 +45,30 @@ final class PrivateIndex {
 
     /// Runs git in the work tree with this index.
     func run(_ arguments: [String], input: [UInt8] = []) throws(GitError) -> [UInt8] {
-        try repository.git.run(
-            arguments, in: repository.workTree, input: input, variables: ["GIT_INDEX_FILE=\(path.string)"])
+        let answer = try ask(arguments, input: input)
+        guard answer.status == .exited(0) else {
+            throw repository.git.failure(arguments, answer, in: repository.workTree)
+        }
+        return answer.output
+    }
+
+    /// The index stays one file, so that `IndexEntries` sees all of it.
+    func ask(_ arguments: [String], input: [UInt8] = []) throws(GitError) -> GitProgram.Answer {
+        try repository.git.ask(
+            ["-c", "core.splitIndex=false"] + arguments, in: repository.workTree, input: input,
+            variables: ["GIT_INDEX_FILE=\(path.string)"])
+    }
+
+    /// Git is asked only about an index that `IndexEntries` does not understand.
+    func submodules() throws(GitError) -> [(path: PathBytes, commit: ObjectID)] {
+        if let entries = repository.indexEntries(at: path) { return entries.submodules }
+        // `<mode> <id> <stage> TAB <path>`
+        return try run(["ls-files", "-z", "--stage"]).split(separator: 0).compactMap { entry in
+            guard entry.starts(with: "160000 ".utf8), let tab = entry.firstIndex(of: UInt8(ascii: "\t")) else {
+                return nil
+            }
+            return ObjectID(hex: entry[..<tab].dropFirst(7).dropLast(2)).map { (PathBytes(entry[(tab + 1)...]), $0) }
+        }
     }
 
     /// The copy keeps the mtime: git re-reads the files that are as new as their index ("racily clean" entries).

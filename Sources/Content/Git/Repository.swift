@@ -11,6 +11,8 @@ package struct Repository: Sendable {
     package let workTree: FilePath
     /// Where git keeps this work tree's index and HEAD.
     package let gitDirectory: FilePath
+    /// Where git keeps the objects and branches that linked work trees share.
+    let commonDirectory: FilePath
     /// HEAD's commit.
     package let head: ObjectID
     /// The project's folder from the top of the work tree; empty at the top.
@@ -33,21 +35,24 @@ package struct Repository: Sendable {
         let start = try workTree.map(real) ?? project
         let question = [
             "rev-parse", "--path-format=absolute", "--show-toplevel", "--git-dir", "--is-shallow-repository",
-            "HEAD^{commit}", "--",
+            "--git-common-dir", "HEAD^{commit}", "--",
         ]
         let (git, answer) = try ask(question, at: start, git)
-        guard answer.status == .exited(0) else { throw try problem(at: start, git, question, answer) }
         let lines = lines(of: answer)
-        guard lines.count >= 4, let head = ObjectID(lines[3]) else {
+        guard answer.status == .exited(0), lines.count >= 5, let head = ObjectID(lines[4]) else {
+            // A git that is too old prints the option that it does not know, so the usual path needs no `git version`.
+            if let version = try? GitVersion.installed(git), !version.isSupported { throw .tooOld(version) }
+            guard answer.status == .exited(0) else { throw try problem(at: start, git, question, answer) }
             throw .unexpectedOutput(command: "rev-parse", String(decoding: answer.output, as: UTF8.self))
         }
         let top = FilePath(lines[0])
         guard workTree == nil || top == start, let path = path(of: project, in: top) else {
             throw .outsideWorkTree(directory: directory.string, workTree: (workTree ?? top).string)
         }
+        let common = FilePath(lines[3])
         return Repository(
-            workTree: top, gitDirectory: FilePath(lines[1]), head: head, projectPath: path,
-            isShallow: lines[2] == "true", objects: ObjectReader(git, repository: top), git: git)
+            workTree: top, gitDirectory: FilePath(lines[1]), commonDirectory: common, head: head, projectPath: path,
+            isShallow: lines[2] == "true", objects: ObjectReader(git, repository: top, gitDirectory: common), git: git)
     }
 
     /// Asked by whom the folder belongs to, where root builds. One who may not reach it leaves it to git's own judgement
@@ -67,7 +72,7 @@ package struct Repository: Sendable {
         answer.output.split(separator: UInt8(ascii: "\n")).map { String(decoding: $0, as: UTF8.self) }
     }
 
-    private static func real(_ path: FilePath) throws(GitError) -> FilePath {
+    static func real(_ path: FilePath) throws(GitError) -> FilePath {
         guard let resolved = unsafe realpath(path.string, nil) else {
             throw .system(
                 operation: "looking up the directory", path: path.string, code: Errno(rawValue: errno))
@@ -102,7 +107,8 @@ package struct Repository: Sendable {
     package func withoutFetching() -> Repository {
         let git = git.withoutFetching()
         return Repository(
-            workTree: workTree, gitDirectory: gitDirectory, head: head, projectPath: projectPath, isShallow: isShallow,
+            workTree: workTree, gitDirectory: gitDirectory, commonDirectory: commonDirectory, head: head,
+            projectPath: projectPath, isShallow: isShallow,
             objects: ObjectReader(git, repository: workTree), git: git)
     }
 

@@ -32,8 +32,22 @@ struct RepositoryOwner: Sendable {
 
     /// The caller's variables may hold secrets that are not the owner's to see.
     func environment(_ variables: [String]) -> [String] {
-        UserAccount.shared(of: variables) + ["HOME=\(home ?? "/nonexistent")"]
+        UserAccount.shared(of: variables) + variables.filter { $0.hasPrefix("GIT_ALLOW_PROTOCOL=") }
+            + ["HOME=\(home ?? "/nonexistent")"]
     }
+
+    /// Under the owner's own sudo all of them; otherwise only an SSH agent that is the owner's.
+    func remoteVariables(_ variables: [String], callersEnvironment: [String]) -> [String] {
+        if callersEnvironment.contains("SUDO_UID=\(user)") { return variables }
+        return variables.filter { variable in
+            var status = stat()
+            let socket = String(variable.drop { $0 != "=" }.dropFirst())
+            return unsafe variable.hasPrefix("SSH_AUTH_SOCK=") && stat(socket, &status) == 0 && status.st_uid == user
+        }
+    }
+
+    /// By descriptor, for a file in one of the owner's directories: a path there could be swapped for a link.
+    func take(_ file: FileDescriptor) { _ = fchown(file.rawValue, user, group) }
 
     /// Files and folders that git is to work in for the owner.
     func take(_ path: FilePath) throws(GitError) {

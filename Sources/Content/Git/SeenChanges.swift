@@ -19,9 +19,13 @@ package final class SeenChanges: Sendable {
     }
 
     private let repository: Repository
+    private let outputs: OutputFiles?
     private let state = Mutex(State())
 
-    package init(_ repository: Repository) { self.repository = repository }
+    /// - Parameter outputs: files whose changes do not count.
+    package init(_ repository: Repository, outputs: OutputFiles? = nil) {
+        (self.repository, self.outputs) = (repository, outputs)
+    }
 
     /// Starts git, beside the caller.
     package func ask() throws {
@@ -36,7 +40,7 @@ package final class SeenChanges: Sendable {
     }
 
     private func known(_ state: inout State) throws -> [WorkTreeChange] {
-        let changes: [WorkTreeChange]
+        var changes: [WorkTreeChange]
         switch state.answer {
         case .unasked: changes = try repository.changes()
         case .asked(let running):
@@ -45,6 +49,7 @@ package final class SeenChanges: Sendable {
             changes = try repository.changes(running)
         case .known(let known): return known
         }
+        if let outputs { changes.removeAll { outputs.contains($0.path) } }
         state.answer = .known(changes)
         return changes
     }

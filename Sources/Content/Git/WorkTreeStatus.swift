@@ -1,5 +1,6 @@
 // What in the work tree is not in the commit: changed, staged and untracked files, ignored ones left out.
 package import FileTrees
+import GoCompat
 import Linux
 
 /// One path that differs.
@@ -47,6 +48,14 @@ extension Repository {
             changes.append(change)
         }
         return changes
+    }
+
+    /// A file on the disk that git ignores, at or below what `pattern` (from the top of the work tree) matches.
+    package func firstIgnoredFile(matching pattern: PathBytes) -> PathBytes? {
+        let pathspecs = [":(glob)" + GoPath.text(pattern), ":(glob)" + GoPath.text(pattern) + "/**"]
+        let arguments = ["ls-files", "-z", "--others", "--ignored", "--exclude-standard", "--"] + pathspecs
+        guard let output = try? git.run(arguments, in: workTree), !output.isEmpty else { return nil }
+        return PathBytes(output.prefix { $0 != 0 })
     }
 
     /// The changed paths that `matcher`, which sees paths from the top of the work tree, matches.

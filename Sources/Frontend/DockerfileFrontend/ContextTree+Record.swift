@@ -4,18 +4,17 @@ import FileTrees
 import Git
 import GoCompat
 import Stages
-import Tasks
 
 extension ContextTree {
     /// Paths in the context, kinds and contents of what the patterns take. Nothing of git is read but trees and links.
     func addFiles(_ patterns: [String], to hasher: inout InputHasher) throws {
-        let conversions = try conversions.value { try tree.conversions(scope) }
-        for pattern in patterns where try !add(literal: pattern, conversions, to: &hasher) {
+        for pattern in patterns where try !add(literal: pattern, to: &hasher) {
             let selection = try files(below: [], matching: ContextSelection([pattern], in: self))
             if selection.committed.isEmpty, selection.added.isEmpty {
                 hasher.add("nothing")
                 continue
             }
+            let conversions = try tree.conversions(scope)
             hasher.add("files")
             hasher.add(selection.committed.count)
             for file in selection.committed {
@@ -35,9 +34,7 @@ extension ContextTree {
 
     /// A path without wildcards, links or added files on its way is one entry of the tree, and a directory is not listed
     /// unless something in it is ignored or converted. False for any other pattern.
-    private func add(
-        literal pattern: String, _ conversions: CheckoutConversions, to hasher: inout InputHasher
-    ) throws -> Bool {
+    private func add(literal pattern: String, to hasher: inout InputHasher) throws -> Bool {
         let relative = pattern == "." ? [] : PathBytes(pattern.utf8)
         // --parents has the pivot `/./`, and trims white space, that of Unicode too.
         let isTrimmed = (0x21..<0x80).contains(relative.first ?? 0x21) && (0x21..<0x80).contains(relative.last ?? 0x21)
@@ -51,7 +48,10 @@ extension ContextTree {
             return true
         }
         guard node.kind != .link else { return false }
-        guard let id = tree.tree.filteredID(of: node, at: path, { filtering($0, $1, conversions) }) else {
+        // The attributes of a submodule that is taken whole decide what its files become.
+        try tree.tree.openSubmodules(scope: path, matcher: BasePath(scope, ignore))
+        let conversions = try tree.conversions(scope)
+        guard let id = try tree.tree.filteredID(at: path, { filtering($0, $1, conversions) }) else {
             hasher.add("nothing")
             return true
         }

@@ -29,7 +29,6 @@ final class ContextTree: ContextListing, Sendable {
     let added: AddedFiles?
     private let hashes: BlobHashes
     private let index: FileIndex?
-    let conversions = OnceValue<CheckoutConversions>()
     private let listedAdded = OnceValue<AddedListing>()
 
     init(
@@ -65,9 +64,16 @@ final class ContextTree: ContextListing, Sendable {
 
     /// The name that completes werf's checksum of `patterns`.
     func digestSupplement(of patterns: [String]) throws -> String {
-        var files = try files(below: [], matching: AllPaths())
+        let listing = try tree.tree.listing(scope: scope, matcher: BasePath(scope, ignore), entering: tree.tree.isOpen)
+        var files = try overlaid(listing.files, below: [], matching: AllPaths())
         let paths = files.committed.map { GoPath.relative($0.path, to: scope) } + files.added.map(\.path)
-        if let selection = try SupplementSelection(patterns, links: linkTargets(among: files)) {
+        let selection = try SupplementSelection(patterns, links: linkTargets(among: files))
+        let needed = listing.skipped.filter { selection?.mayReach(GoPath.relative($0, to: scope)) ?? true }
+        guard needed.isEmpty else {
+            for submodule in needed { _ = try tree.tree.entries(at: submodule) }
+            return try digestSupplement(of: patterns)
+        }
+        if let selection {
             let chosen = selection.choose(among: paths)
             files = Files(
                 committed: zip(files.committed, chosen).filter(\.1).map(\.0),
@@ -136,11 +142,17 @@ final class ContextTree: ContextListing, Sendable {
     }
 
     func files(below path: PathBytes, matching matcher: any PathMatcher) throws -> Files {
-        let listing = try addedListing()
-        // An ignored submodule need not be checked out.
+        // An ignored submodule is not opened.
         let committed =
             try ignore.isOfInterest(path)
             ? tree.tree.files(scope: fromTop(path), matcher: BasePath(scope, AllOf([matcher, ignore]))) : []
+        return try overlaid(committed, below: path, matching: matcher)
+    }
+
+    private func overlaid(_ committed: [TreeFile], below path: PathBytes, matching matcher: any PathMatcher) throws
+        -> Files
+    {
+        let listing = try addedListing()
         if listing.files.isEmpty { return Files(committed: committed, added: []) }
         return Files(
             committed: committed.filter { !isReplaced(GoPath.relative($0.path, to: scope), by: listing) },

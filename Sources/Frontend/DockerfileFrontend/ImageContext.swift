@@ -10,7 +10,6 @@ import Images
 import Projects
 package import Stages
 import SystemPackage
-import Tasks
 
 package final class ImageContext: ContextNames, Sendable {
     private let tree: ProjectTree
@@ -23,8 +22,8 @@ package final class ImageContext: ContextNames, Sendable {
     private let hasDeepExceptions: Bool
     private let added: AddedFiles?
     private let addedPaths: [String]
-    private let listed = OnceValue<[TreeFile]>()
-    private let named = OnceValue<ContextFiles>()
+    private let listed = ListingCache<[TreeFile]>()
+    private let stagedFiles: StagedFiles
 
     init(
         _ image: DockerfileImage, tree: ProjectTree, ignore: IgnorePatterns, digestIgnore: IgnorePatterns,
@@ -44,6 +43,7 @@ package final class ImageContext: ContextNames, Sendable {
             : AddedFiles(
                 project: tree.projectDirectory, context: image.context, paths: image.contextAddFiles, hasher: hasher)
         context = ContextTree(tree, scope: scope, ignore: ignore, added: added, hashes: hashes, index: hasher.index)
+        stagedFiles = StagedFiles(context, ignore: self.digestIgnore, hashes: hashes)
     }
 
     /// Throws when something that contextAddFiles names is not there, whether an instruction takes it or not.
@@ -80,7 +80,7 @@ package final class ImageContext: ContextNames, Sendable {
     private func takesMore(_ patterns: [String]) throws -> Bool {
         guard hasDeepExceptions else { return false }
         let globs = try SourceGlobs.including(patterns)
-        return try files().contains { file in
+        return try files(including: globs).contains { file in
             let path = GoPath.relative(file.path, to: scope)
             return globs?.isMatched(path) ?? true && !digestIgnore.isMatched(path)
         }
@@ -96,7 +96,7 @@ package final class ImageContext: ContextNames, Sendable {
             return false
         }
         let depth = pattern.count { $0 == "/" }
-        return try files().contains { file in
+        return try files(including: globs).contains { file in
             guard file.kind == .link else { return false }
             let path = GoPath.relative(file.path, to: scope)
             return path.count { $0 == slash } == depth && globs.isMatched(path)
@@ -127,29 +127,24 @@ package final class ImageContext: ContextNames, Sendable {
 
     /// werf's checksum; the name of all files where that knows some of them only, or none.
     private func staged(_ patterns: [String], _ checksum: (ContextChecksumBox) throws -> String) throws -> String {
-        guard try takesMore(patterns) else { return try staged(checksum) }
+        let takesMore = try takesMore(patterns)
         do {
-            return try completed(staged(checksum), patterns)
-        } catch FileTreeError.noMatch {
-            return try completed("", patterns)
+            let checksum = try stagedFiles.checksum(for: patterns, checksum)
+            return takesMore ? try completed(checksum, patterns) : checksum
+        } catch FileTreeError.noMatch(let sources) {
+            if takesMore { return try completed("", patterns) }
+            guard let hint = context.ignoredSourceHint(sources) else { throw FileTreeError.noMatch(sources) }
+            throw BuildingError("\(FileTreeError.noMatch(sources)) \(hint)")
         }
-    }
-
-    private func staged(_ body: (ContextChecksumBox) throws -> String) throws -> String {
-        let files = try named.value {
-            let committed = try tree.checkedOut(tree.tree.files(scope: scope, matcher: BasePath(scope, digestIgnore)))
-            var files = try ContextFiles(committed, below: scope, contents: tree.contents)
-            for (file, content) in try added?.contents() ?? [] { files.add(file.path, content) }
-            return files
-        }
-        return try body(ContextChecksumBox(files: files, contents: tree.contents, hashes: hashes))
     }
 
     // MARK: Files
 
-    /// Every committed file of the context that is not ignored, by its path from the top of the work tree.
-    private func files() throws -> [TreeFile] {
-        try listed.value { try tree.tree.files(scope: scope, matcher: BasePath(scope, context.ignore)) }
+    /// The committed files of the context that are not ignored, by their paths from the top of the work tree. Submodules in
+    /// which `globs` match nothing may be left out.
+    private func files(including globs: IncludeGlobs?) throws -> [TreeFile] {
+        try context.openSubmodules(matching: globs.map { $0 as any PathMatcher } ?? AllPaths())
+        return try listed.value(of: tree.tree, scope: scope, matcher: context.ignore, \.files)
     }
 
     /// Writes what `patterns` take into `directory`, which is made.
@@ -233,23 +228,5 @@ extension FileKind {
         case .executable: .executable
         default: .file
         }
-    }
-}
-
-/// Opens the existential so that the generic checksum can be asked.
-private struct ContextChecksumBox {
-    let files: ContextFiles
-    let contents: any FileContents
-    let hashes: BlobHashes
-
-    func sources(globs: [String]) throws -> String { try Self.globs(contents, self, globs) }
-    func sources(paths: [PathBytes]) throws -> String { try Self.paths(contents, self, paths) }
-
-    private static func globs(_ contents: some FileContents, _ box: Self, _ globs: [String]) throws -> String {
-        try ContextChecksum(box.files, contents: contents, hashes: box.hashes).sources(globs: globs)
-    }
-
-    private static func paths(_ contents: some FileContents, _ box: Self, _ paths: [PathBytes]) throws -> String {
-        try ContextChecksum(box.files, contents: contents, hashes: box.hashes).sources(paths: paths)
     }
 }

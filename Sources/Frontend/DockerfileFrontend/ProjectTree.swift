@@ -18,6 +18,8 @@ package struct ProjectTree: Sendable {
     let mayFilter: @Sendable ([TreeFile]) throws -> Bool
     /// The files below a directory that a checkout changes.
     let conversions: @Sendable (PathBytes) throws -> CheckoutConversions
+    /// A file that only the disk has because git ignores it, by a pattern from the top of the work tree.
+    let firstIgnoredFile: @Sendable (PathBytes) -> PathBytes?
     /// Changes that are not in the commit; empty where they don't matter.
     private let changes: @Sendable () throws -> [WorkTreeChange]
 
@@ -27,6 +29,7 @@ package struct ProjectTree: Sendable {
         checkedOut: @escaping @Sendable ([TreeFile]) throws -> [TreeFile],
         mayFilter: @escaping @Sendable ([TreeFile]) throws -> Bool,
         conversions: @escaping @Sendable (PathBytes) throws -> CheckoutConversions,
+        firstIgnoredFile: @escaping @Sendable (PathBytes) -> PathBytes?,
         changes: @escaping @Sendable () throws -> [WorkTreeChange]
     ) {
         self.tree = tree
@@ -37,6 +40,7 @@ package struct ProjectTree: Sendable {
         self.checkedOut = checkedOut
         self.mayFilter = mayFilter
         self.conversions = conversions
+        self.firstIgnoredFile = firstIgnoredFile
         self.changes = changes
     }
 
@@ -49,7 +53,8 @@ package struct ProjectTree: Sendable {
             tree: files.tree, contents: files, projectPath: repository.projectPath,
             projectDirectory: repository.projectDirectory, workTree: repository.workTree, checkedOut: files.checkedOut,
             mayFilter: files.mayFilter,
-            conversions: files.conversions, changes: { try changes?.all() ?? [] })
+            conversions: files.conversions, firstIgnoredFile: repository.firstIgnoredFile,
+            changes: { try changes?.all() ?? [] })
     }
 
     /// The folder of a context from the top of the work tree.

@@ -45,6 +45,15 @@ struct SupplementSelection {
         return chosen
     }
 
+    /// False when no file or link in `directory` could change the selection, or be part of it.
+    func mayReach(_ directory: PathBytes) -> Bool {
+        directory.isEmpty || globs.isOfInterest(directory)
+            || taken.union(needed).contains {
+                $0 == directory || GoPath.isStrictlyInside($0, base: directory)
+                    || !$0.isEmpty && GoPath.isStrictlyInside(directory, base: $0)
+            }
+    }
+
     private func holds(_ set: Set<PathBytes>, _ path: PathBytes) -> Bool {
         !set.isEmpty && Self.prefixes(of: path).contains(where: set.contains)
     }

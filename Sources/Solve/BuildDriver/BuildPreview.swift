@@ -25,6 +25,8 @@ package struct PreviewedImage: Sendable {
     package let sameAs: String?
     /// By stage number, the sources that the context lacks; only of stages that a build would run.
     package let missingSources: [Int: [String]]
+    /// What to do when git ignores one of them.
+    package let ignoredSourceHint: String?
 
     /// The number of the `dockerfile` stage of an unstaged image.
     package var whole: Int? { solved.stages.firstIndex(where: \.collectsSteps) }
@@ -56,7 +58,9 @@ extension BuildSession {
             return PreviewedImage(
                 image: request.image, solved: solved, state: state, fates: fates, titles: solved.titles,
                 otherVariants: solved.otherVariants, sameAs: sameAs,
-                missingSources: missingSources)
+                missingSources: missingSources,
+                ignoredSourceHint: reading.table.ignoredSourceHint(
+                    missingSources.values.joined().sorted(), image: solved.number))
         }
     }
 }

@@ -162,6 +162,7 @@ package struct BuildSession {
         let coordinator = try coordinator(reading, mode, on: backend, durations: learned.read(), deliver)
         parts.signals.call { coordinator.stop(.user) }
         var outcome = await coordinator.run()
+        outcome.addIgnoredSourceHint(reading.table)
         if backend.isVerified, outcome.failure == nil {
             outcome.verification = await verify(coordinator, backend.supply, backend.note)
         }

@@ -42,6 +42,15 @@ package enum ExportTarget {
         }
     }
 
+    /// What an export writes on this host. The directory of a layout may hold other files, too.
+    package var outputs: [String] {
+        switch self {
+        case .registry: []
+        case .layout(let directory, _): ["oci-layout", "index.json", "blobs"].map { directory.appending($0).string }
+        case .archive(let file, _): [file.string]
+        }
+    }
+
     // MARK: Names
 
     /// The name of an image at the target: a reference, except in a layout, where a tag is enough.

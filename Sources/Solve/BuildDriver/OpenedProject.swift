@@ -8,6 +8,7 @@ import FoundationEssentials
 package import Git
 import Images
 package import Projects
+import Reports
 import Synchronization
 import SystemPackage
 import TemplateRuntime
@@ -23,6 +24,7 @@ package struct OpenedProject {
     package let commit: String
     let isDevelopment: Bool
     let history: ProjectHistory
+    private let outputs: OutputFiles
 
     static let hostPlatform: Platform = {
         #if arch(arm64)
@@ -37,8 +39,12 @@ package struct OpenedProject {
         let opened = try read(flags, store: store)
         try opened.changes.settle()
         try flags.keepRendered(opened.project)
+        opened.recordOutputs()
         return opened
     }
+
+    /// After the command has written its files, so that later commands know them as weft's own.
+    package func recordOutputs() { outputs.record() }
 
     /// The project, while git may still be looking for what is not committed: the caller settles `changes` before it acts.
     package static func read(_ flags: ProjectOpening, store: RepoOptions?) throws -> OpenedProject {
@@ -46,15 +52,19 @@ package struct OpenedProject {
         let directory = FilePath(flags.dir ?? FileManager.default.currentDirectoryPath)
         let repository = try Repository.discover(
             from: directory, workTree: flags.gitWorkTree.map { FilePath($0) })
+        let current = FilePath(FileManager.default.currentDirectoryPath)
+        // werf or an older weft may have left the report, and recorded nothing.
+        let written = flags.outputs + [flags.configRenderPath ?? "", BuildReportPath.standard]
+        let outputs = OutputFiles(written.filter { !$0.isEmpty }.map { current.pushing(FilePath($0)) }, in: repository)
         // The loose mode reads configuration from the disk; contexts come from the commit all the same, as in werf.
         let isChecked = !flags.dev && !flags.looseGiterminism
         // Before git looks for changes: the store may be in the project. Opening the store reports a failure.
         if let store { try? Store.makeRootIgnoredByGit(FilePath(store.backendStoragePath)) }
-        let changes = SeenChanges(repository)
+        let changes = SeenChanges(repository, outputs: outputs)
         if isChecked { try changes.ask() }
         let commit =
             try flags.dev
-            ? repository.devCommit(ignore: flags.devIgnore, branch: flags.devBranch)
+            ? repository.devCommit(ignore: flags.devIgnore, outputs: outputs, branch: flags.devBranch)
             : repository.commit(repository.head)
         let cache = store.map { TreeCache(folder: NodeParts.hashesFolder(FilePath($0.backendStoragePath))) }
         let committed = try repository.files(of: commit.id, cache: cache) { Failure.note("Warning: \($0)") }
@@ -72,7 +82,7 @@ package struct OpenedProject {
             options: options, environment: environment, cache: cache)
         return OpenedProject(
             project: project, repository: repository, files: files, tree: tree, changes: changes,
-            commit: commit.id.hex, isDevelopment: flags.dev, history: history)
+            commit: commit.id.hex, isDevelopment: flags.dev, history: history, outputs: outputs)
     }
 
     private static func options(

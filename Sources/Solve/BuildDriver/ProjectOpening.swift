@@ -20,6 +20,8 @@ package struct ProjectOpening: Sendable {
     package var configLimits: ConfigLimits
     /// For `config render`, which builds nothing.
     package var acceptsUnsupported = false
+    /// Files and directories that the command writes, which are no changes of the project.
+    package var outputs: [String] = []
 
     package init(
         dir: String?, gitWorkTree: String?, config: String?, configTemplatesDir: String?, configRenderPath: String?,
@@ -43,5 +45,11 @@ package struct ProjectOpening: Sendable {
         self.projectName = projectName
         self.skipImageSpecStage = skipImageSpecStage
         self.configLimits = configLimits
+    }
+
+    package func writing(_ paths: [String?]) -> ProjectOpening {
+        var opening = self
+        opening.outputs += paths.compactMap { $0 }
+        return opening
     }
 }

@@ -6,6 +6,9 @@ package struct BuildReportPath: Equatable, Sendable {
         case env
     }
 
+    /// werf's default.
+    package static let standard = ".werf-build-report.json"
+
     /// With its extension.
     package let path: String
     package let format: Format

@@ -96,7 +96,7 @@ package struct BuildOutcome: Sendable {
     /// Stages that a check did not find.
     package let missing: [MissingStage]
     /// Nil when everything was done.
-    package let failure: String?
+    package var failure: String?
     /// Nanoseconds that runs, publications and images took, by keys that stay the same when contents change.
     package let durations: [String: Int64]
     /// It failed because something was lost with a node: the same request may succeed now.

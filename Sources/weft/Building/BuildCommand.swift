@@ -54,8 +54,9 @@ struct BuildCommand: AsyncParsableCommand {
         let reportPath = try build.saveBuildReport ? BuildReportPath(build.buildReportPath) : nil
         let trace = try trace.map { try TraceFile($0) }
         let opened = try project.options.keepingRendered {
-            try OpenedProject.read(project.options, store: repo.options)
+            try OpenedProject.read(project.options.writing([reportPath?.path, self.trace]), store: repo.options)
         }
+        defer { opened.recordOutputs() }
         try project.options.keepRendered(opened.project)
         let parts = try NodeParts(repo.options, network: network.backendNetwork) { event in
             trace?.record(event)

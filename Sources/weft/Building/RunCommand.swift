@@ -51,7 +51,7 @@ struct RunCommand: AsyncParsableCommand {
         let program = try start.program(arguments)
         let console = try Console(log, isResult: false)
         let reportPath = try build.saveBuildReport ? BuildReportPath(build.buildReportPath) : nil
-        let opened = try OpenedProject.open(project.options, store: repo.options)
+        let opened = try OpenedProject.open(project.options.writing([reportPath?.path]), store: repo.options)
         try check(opened.project)
         let parts = try NodeParts(repo.options, network: network.backendNetwork) { console.show($0) }
         let built: BaseImage
@@ -68,6 +68,7 @@ struct RunCommand: AsyncParsableCommand {
         }
         console.end()
         if let reportPath { try ReportFile.write(records, to: reportPath) }
+        opened.recordOutputs()
         let result: Result<Int32, any Error>
         do {
             result = .success(try await stoppable(built, program, parts))

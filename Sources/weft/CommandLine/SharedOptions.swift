@@ -1,6 +1,7 @@
 // Flags that several commands share; names, defaults and environment forms are werf's.
 import ArgumentParser
 import Projects
+import Reports
 
 struct ProjectFlags: ParsableArguments {
     @Option(
@@ -213,7 +214,7 @@ struct BuildFlags: ParsableArguments {
     @Option(
         help: ArgumentHelp("Build report file: .json or .env; .json if it has no extension.", valueName: "path"),
         completion: .file())
-    var buildReportPath = ".werf-build-report.json"
+    var buildReportPath = BuildReportPath.standard
 
     @Flag(
         name: [.long, .customLong("require-built-images"), .customShort("Z")],

@@ -37,7 +37,7 @@ extension PreviewedImage {
         missingSources.sorted { $0.key < $1.key }.flatMap { number, sources in
             let place = solved.stages[number].title.place
             return sources.map { "\(place): \(titles[number]): \"\($0)\" not found in the build context" }
-        }
+        } + (ignoredSourceHint.map { [$0] } ?? [])
     }
 
     var dockerfilePath: String {

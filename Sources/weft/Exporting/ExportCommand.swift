@@ -48,7 +48,9 @@ struct ExportCommand: AsyncParsableCommand {
         let labels = try Self.labels(target.addLabel)
         let reportPath = try build.saveBuildReport ? BuildReportPath(build.buildReportPath) : nil
         let console = try Console(log)
-        let opened = try OpenedProject.open(project.options, store: repo.options)
+        let outputs = [reportPath?.path] + targets.flatMap(\.outputs)
+        let opened = try OpenedProject.open(project.options.writing(outputs), store: repo.options)
+        defer { opened.recordOutputs() }
         let names = try opened.project.select(images, finalOnly: images.isEmpty || build.finalImagesOnly).chosen
         guard !names.isEmpty else { throw UsageError("no final images in \(opened.project.configPath)") }
         for target in targets { try target.check(names, project: opened.project.name) }

@@ -3,7 +3,7 @@ import Glibc
 package import SystemPackage
 
 /// An open file whose lock may be taken; it is given back with the last reference at the latest. Holds for threads of one
-/// process, too: each `Flock` has a descriptor of its own, which no other program inherits. Callers wait in their own way.
+/// process, too: each `Flock` has a descriptor of its own, which no other program inherits.
 package final class Flock: Sendable {
     package enum Kind: Sendable {
         case exclusive
@@ -27,6 +27,14 @@ package final class Flock: Sendable {
         file = FileDescriptor(rawValue: raw)
     }
 
+    /// The lock of a directory itself: nothing is created, so it is safe among another user's files.
+    package init(directory: FilePath) throws(Errno) {
+        // Safety: the path is lent for the length of the call.
+        let raw = unsafe open(directory.string, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
+        guard raw >= 0 else { throw Errno(rawValue: errno) }
+        file = FileDescriptor(rawValue: raw)
+    }
+
     deinit {
         release()
         try? file.close()
@@ -39,6 +47,13 @@ package final class Flock: Sendable {
             guard errno == EINTR else { throw Errno(rawValue: errno) }
         }
         return true
+    }
+
+    /// Blocks its thread until it holds the lock exclusively.
+    package func wait() throws(Errno) {
+        while flock(file.rawValue, LOCK_EX) != 0 {
+            guard errno == EINTR else { throw Errno(rawValue: errno) }
+        }
     }
 
     /// Closing alone would not do it: a child that another thread is starting has the descriptor until it runs its program.

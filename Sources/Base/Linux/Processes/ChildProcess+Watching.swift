@@ -19,12 +19,14 @@ extension ChildProcess {
 
     /// Blocks until the process has ended and its output is read. When this throws, the process is killed and reaped.
     /// - Parameters:
+    ///   - restartsTimeoutOnOutput: `timeout` limits each silence of the process, not its whole run.
     ///   - drainLimit: how long output is awaited after the end, as a grandchild may hold the stream; nil: until it is closed.
     ///   - take: may block, and the child then waits.
     ///   - stopping: called again and again after `stop` is raised or `timeout` is over, with the time since the first call,
     ///     until the process is gone. By default it kills the process.
     package func watch(
-        stop: StopSignal? = nil, timeout: Duration? = nil, drainLimit: Duration? = .seconds(2),
+        stop: StopSignal? = nil, timeout: Duration? = nil, restartsTimeoutOnOutput: Bool = false,
+        drainLimit: Duration? = .seconds(2),
         _ take: (Source, ArraySlice<UInt8>) throws -> Void,
         stopping: (ChildProcess, Duration) -> Void = { child, _ in child.signal(SIGKILL) }
     ) throws -> (status: ExitStatus, stopped: StopReason?) {
@@ -38,7 +40,7 @@ extension ChildProcess {
         var status: ExitStatus?
         while true {
             // Taken before the poll: what is in a pipe when the time is over is still read.
-            let isDue = due.map { $0 <= clock.now } ?? false
+            var isDue = due.map { $0 <= clock.now } ?? false
             let isRunning = status == nil
             let watched =
                 streams + [isRunning ? exit.raw : -1, isRunning && stopped == nil ? stop?.handle.raw ?? -1 : -1]
@@ -49,6 +51,9 @@ extension ChildProcess {
                 if count < 0, errno == EINTR { continue }
                 try Kernel.check(CInt(count), "read", "")
                 if count == 0 { streams[index] = -1 } else { try take(source, buffer[..<count]) }
+                if count > 0, restartsTimeoutOnOutput, isRunning, stopped == nil {
+                    (due, isDue) = (timeout.map { clock.now + $0 }, false)
+                }
             }
             if ready & 4 != 0 {
                 status = try wait()

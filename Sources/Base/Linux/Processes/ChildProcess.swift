@@ -85,6 +85,21 @@ package final class ChildProcess: Sendable {
         status.withLock { if $0 == nil { kill(id, number) } }
     }
 
+    /// For a child in our own process group, whose helpers would outlive it. Does nothing once it is reaped.
+    package func killWithDescendants() {
+        status.withLock { if $0 == nil { Self.killTree(id) } }
+    }
+
+    /// A stopped process starts and reaps no child, so the ids that it lists stay its children's.
+    private static func killTree(_ id: pid_t) {
+        kill(id, SIGSTOP)
+        let list = try? Kernel.readAll(Handle.open(path: "/proc/\(id)/task/\(id)/children"), limit: 1 << 20)
+        for child in String(decoding: list ?? [], as: UTF8.self).split(separator: " ").compactMap({ pid_t($0) }) {
+            killTree(child)
+        }
+        kill(id, SIGKILL)
+    }
+
     /// Blocks until it has ended, and reaps it.
     package func wait() throws(SystemError) -> ExitStatus {
         if let known = status.withLock({ $0 }) { return known }

@@ -1,0 +1,51 @@
+// The address of a git repository: a URL, scp's `host:path`, or a local path.
+
+/// Its description leaves out user and password, which often hold a token.
+package struct RemoteURL: Sendable, Equatable, CustomStringConvertible {
+    package let text: String
+
+    package init(_ text: String) { self.text = text }
+
+    /// Relative to the remote of the superproject.
+    package var isRelative: Bool { text.hasPrefix("./") || text.hasPrefix("../") }
+
+    /// False for what could pass for an option, or for a further line of a credential helper's input.
+    var isWellFormed: Bool { !text.isEmpty && !text.hasPrefix("-") && !text.utf8.contains { $0 < 0x20 } }
+
+    /// `base` counts as a directory. Each leading `../` takes one element off its path, and never its host.
+    package func resolved(against base: RemoteURL) throws(GitError) -> RemoteURL {
+        let start = base.pathStart
+        var elements = base.text[start...].split(separator: "/")
+        var rest = text.split(separator: "/")[...]
+        while let first = rest.first, first == "." || first == ".." {
+            rest.removeFirst()
+            if first == "..", elements.popLast() == nil { throw .badRemoteURL("\(self), relative to \(base)") }
+        }
+        let isRooted = base.text[start...].hasPrefix("/") || base.authority != nil
+        return RemoteURL(base.text[..<start] + (isRooted ? "/" : "") + (elements + rest).joined(separator: "/"))
+    }
+
+    /// Between `://` and the path.
+    private var authority: Substring? {
+        text.firstRange(of: "://").map { text[$0.upperBound...].prefix { $0 != "/" } }
+    }
+
+    private var pathStart: String.Index {
+        if let authority { return authority.endIndex }
+        return text.prefix { $0 != "/" }.lastIndex(of: ":").map(text.index(after:)) ?? text.startIndex
+    }
+
+    /// `user:password@`
+    private var userInfo: Substring? {
+        authority.flatMap { authority in authority.lastIndex(of: "@").map { authority[...$0] } }
+    }
+
+    package var description: String {
+        userInfo.map { String(text[..<$0.startIndex] + text[$0.endIndex...]) } ?? text
+    }
+
+    /// `message` without the password; a user name alone may be a token, too.
+    func redacting(_ message: String) -> String {
+        userInfo.map { message.replacing("://" + $0, with: "://") } ?? message
+    }
+}
