@@ -321,7 +321,8 @@ let modules: [Target] = [
     .target(
         name: "FuzzTargets",
         dependencies: [
-            "BlobStore", "Digests", "DockerfileStages", "Dockerfiles", "GoCompat", "Gossip", "HTTP2", "HTTPMessages",
+            "BlobStore", "Digests", "DockerfileStages", "Dockerfiles", "FileTrees", "Git", "GoCompat", "Gossip",
+            "HTTP2", "HTTPMessages",
             "Images", "Layers", "LinkTesting", "Linux", "MeshProtocol", "MeshSimulation", "Projects", "RPC",
             "Registry", "RegistryServer", "Reports", "Settings", "Solver", "Stages", "TLS", "Templates", .httpTypes,
             .system,

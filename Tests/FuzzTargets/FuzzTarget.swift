@@ -6,6 +6,7 @@ package enum FuzzTarget: String, CaseIterable, Sendable {
         template
     case tls
     case challenge, credentials, link, mirrors
+    case git
 
     /// Returns when the reader took the bytes, or refused them as it should.
     package func check(_ bytes: [UInt8]) throws(BrokenProperty) {
@@ -16,6 +17,7 @@ package enum FuzzTarget: String, CaseIterable, Sendable {
         case .dockerfile: try checkDockerfile(bytes)
         case .expansion: try checkExpansion(bytes)
         case .files: try checkFiles(bytes)
+        case .git: try checkGit(bytes)
         case .gossip: try checkGossip(bytes)
         case .http2: try checkHTTP2(bytes)
         case .ignore: try checkIgnorePatterns(bytes)
