@@ -321,11 +321,10 @@ let modules: [Target] = [
     .target(
         name: "FuzzTargets",
         dependencies: [
-            "BlobStore", "Digests", "DockerfileStages", "Dockerfiles", "FileTrees", "Git", "GoCompat", "Gossip",
-            "HTTP2", "HTTPMessages",
-            "Images", "Layers", "LinkTesting", "Linux", "MeshProtocol", "MeshSimulation", "Projects", "RPC",
-            "Registry", "RegistryServer", "Reports", "Settings", "Solver", "Stages", "TLS", "Templates", .httpTypes,
-            .system,
+            "BlobStore", "Digests", "DockerfileStages", "Dockerfiles", "Etcd", "FileTrees", "Git", "GoCompat", "Gossip",
+            "HTTP2", "HTTPMessages", "Images", "Layers", "LinkTesting", "Linux", "LockServer", "Locks", "MeshProtocol",
+            "MeshSimulation", "Projects", "RPC", "Registry", "RegistryServer", "Reports", "Settings", "Solver",
+            "Stages", "TLS", "Templates", .httpTypes, .system,
         ],
         path: "Tests/FuzzTargets", swiftSettings: .house),
     tests(of: "FuzzTargets"),

@@ -2,11 +2,8 @@
 // on its saved inputs as plain tests.
 
 package enum FuzzTarget: String, CaseIterable, Sendable {
-    case calls, dockerfile, expansion, files, gossip, http2, ignore, layer, manifest, message, project, registry,
-        template
-    case tls
-    case challenge, credentials, link, mirrors
-    case git
+    case calls, challenge, credentials, dockerfile, etcd, expansion, files, git, gossip, http2, ignore, layer, link
+    case locks, manifest, message, mirrors, project, registry, template, tls
 
     /// Returns when the reader took the bytes, or refused them as it should.
     package func check(_ bytes: [UInt8]) throws(BrokenProperty) {
@@ -15,6 +12,7 @@ package enum FuzzTarget: String, CaseIterable, Sendable {
         case .challenge: try checkChallenge(bytes)
         case .credentials: try checkCredentials(bytes)
         case .dockerfile: try checkDockerfile(bytes)
+        case .etcd: try checkEtcd(bytes)
         case .expansion: try checkExpansion(bytes)
         case .files: try checkFiles(bytes)
         case .git: try checkGit(bytes)
@@ -23,6 +21,7 @@ package enum FuzzTarget: String, CaseIterable, Sendable {
         case .ignore: try checkIgnorePatterns(bytes)
         case .layer: try checkLayer(bytes)
         case .link: try checkLinkHeader(bytes)
+        case .locks: try checkLocks(bytes)
         case .manifest: try checkManifest(bytes)
         case .message: try checkMessage(bytes)
         case .mirrors: try checkMirrors(bytes)

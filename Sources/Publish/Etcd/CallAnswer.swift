@@ -1,7 +1,7 @@
 // What came back of one call over gRPC, piece by piece, and what it says.
-import HTTPTypes
+package import HTTPTypes
 
-struct CallAnswer {
+package struct CallAnswer {
     /// One byte says whether the message is compressed, four how long it is.
     static let prefixBytes = 5
 
@@ -10,6 +10,8 @@ struct CallAnswer {
     private var words: String?
     private(set) var body: [UInt8] = []
 
+    package init() {}
+
     mutating func take(_ head: HTTPResponse) {
         httpStatus = head.status.code
         // A refusal may be all in the head.
@@ -17,15 +19,15 @@ struct CallAnswer {
     }
 
     /// Of a head, or trailers.
-    mutating func take(_ fields: HTTPFields) {
+    package mutating func take(_ fields: HTTPFields) {
         code = fields[.grpcStatus].map { Int($0) ?? GRPCCode.unknown } ?? code
         words = fields[.grpcMessage] ?? words
     }
 
-    mutating func take(_ piece: [UInt8]) { body += piece }
+    package mutating func take(_ piece: [UInt8]) { body += piece }
 
     /// The message, once all has come.
-    func message() throws(Refusal) -> ArraySlice<UInt8> {
+    package func message() throws(Refusal) -> ArraySlice<UInt8> {
         guard let code else { throw Refusal(httpStatus: httpStatus) }
         guard code == 0 else { throw Refusal(code: code, words.map(Self.decoded)) }
         let length = body.dropFirst().prefix(4).reduce(0) { $0 << 8 | Int($1) }

@@ -4,6 +4,9 @@ package struct EtcdLease: Hashable, Sendable {
     package let id: Int64
     /// Seconds until it ends, as etcd granted or counted them.
     package let seconds: Int64
+
+    /// Nil when `bytes` are not a lease response.
+    package static func read(_ bytes: ArraySlice<UInt8>) -> EtcdLease? { WrittenLease(bytes)?.lease }
 }
 
 extension EtcdClient {
@@ -14,7 +17,7 @@ extension EtcdClient {
             fields.number(2, id)
         }
         return try await ask(EtcdCall("lease grant", "Lease/LeaseGrant", body, isWrite: true)) {
-            WrittenLease($0)?.lease
+            EtcdLease.read($0)
         }
     }
 
@@ -22,7 +25,7 @@ extension EtcdClient {
     package func keepLease(_ id: Int64) async throws -> EtcdLease? {
         // A stream of questions and answers, of which there is one each.
         let call = EtcdCall("lease keepalive", "Lease/LeaseKeepAlive", Self.naming(id), isWrite: false)
-        let lease = try await ask(call) { WrittenLease($0)?.lease }
+        let lease = try await ask(call) { EtcdLease.read($0) }
         // An answer without a time is etcd's way to say that there is no such lease.
         return lease.seconds > 0 ? lease : nil
     }
@@ -40,7 +43,7 @@ extension EtcdClient {
     /// Nil when there is no such lease.
     package func lease(_ id: Int64) async throws -> EtcdLease? {
         let call = EtcdCall("lease time", "Lease/LeaseTimeToLive", Self.naming(id), isWrite: false)
-        let lease = try await ask(call) { WrittenLease($0)?.lease }
+        let lease = try await ask(call) { EtcdLease.read($0) }
         return lease.seconds > 0 ? lease : nil
     }
 

@@ -13,12 +13,18 @@ package struct MemberStatus: Hashable, Sendable {
     package let revision: Int64
     /// Alarms and troubles in etcd's words.
     package let errors: [String]
+
+    /// Nil when `bytes` are not a status response.
+    package static func read(_ bytes: ArraySlice<UInt8>) -> MemberStatus? { WrittenStatus(bytes)?.status }
 }
 
 package struct EtcdAlarm: Hashable, Sendable {
     package let member: UInt64
     /// `NOSPACE`: the quota is reached, and nothing can be written. `CORRUPT`: members differ.
     package let kind: String
+
+    /// Nil when `bytes` are not an alarm list.
+    package static func list(_ bytes: ArraySlice<UInt8>) -> [EtcdAlarm]? { WrittenAlarms(bytes)?.all }
 }
 
 extension EtcdClient {
@@ -26,11 +32,11 @@ extension EtcdClient {
     package func status(of endpoint: String, limit: Duration? = nil) async throws -> MemberStatus {
         var call = EtcdCall("status", "Maintenance/Status", [], isWrite: false)
         call.limit = limit
-        return try await ask(call, at: endpoint) { WrittenStatus($0)?.status }
+        return try await ask(call, at: endpoint) { MemberStatus.read($0) }
     }
 
     package func alarms() async throws -> [EtcdAlarm] {
-        try await ask(EtcdCall("alarms", "Maintenance/Alarm", [], isWrite: false)) { WrittenAlarms($0)?.all }
+        try await ask(EtcdCall("alarms", "Maintenance/Alarm", [], isWrite: false)) { EtcdAlarm.list($0) }
     }
 
     package func disarm(_ alarm: EtcdAlarm) async throws {

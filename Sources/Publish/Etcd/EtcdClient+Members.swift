@@ -8,11 +8,14 @@ package struct EtcdPeer: Hashable, Sendable {
     package let clientURLs: [String]
     /// Gets the data, and has no vote yet.
     package let isLearner: Bool
+
+    /// Nil when `bytes` are not a member list.
+    package static func list(_ bytes: ArraySlice<UInt8>) -> [EtcdPeer]? { WrittenMembers(bytes)?.all }
 }
 
 extension EtcdClient {
     package func members() async throws -> [EtcdPeer] {
-        try await ask(EtcdCall("member list", "Cluster/MemberList", [], isWrite: false)) { WrittenMembers($0)?.all }
+        try await ask(EtcdCall("member list", "Cluster/MemberList", [], isWrite: false)) { EtcdPeer.list($0) }
     }
 
     package func addMember(peerURLs: [String], asLearner: Bool) async throws -> EtcdPeer {

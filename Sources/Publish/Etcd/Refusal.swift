@@ -1,9 +1,9 @@
 // Sorts what etcd says when it does not do what it was asked: was a write done?
 
-struct Refusal: Error, Hashable {
+package struct Refusal: Error, Hashable {
     let kind: EtcdError.Kind
     let outcome: EtcdError.Outcome
-    let reason: String
+    package let reason: String
 
     /// Longest piece of etcd's own words that is kept, in characters.
     private static let reasonCharactersMax = 300

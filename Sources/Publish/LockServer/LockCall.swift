@@ -2,7 +2,7 @@
 import FoundationEssentials
 import Locks
 
-enum LockCall: Hashable, Sendable {
+package enum LockCall: Hashable, Sendable {
     case page
     case health(echo: String)
     case newClient
@@ -14,7 +14,7 @@ enum LockCall: Hashable, Sendable {
     static let bodyBytesMax = 4_096
 
     /// Several slashes are one: clients put the path behind an address that may end with one.
-    init(path: Substring, body: [UInt8]) throws(LockFault) {
+    package init(path: Substring, body: [UInt8]) throws(LockFault) {
         let parts = path.split(separator: "/").map(String.init)
         switch parts.count {
         case 0: self = .page

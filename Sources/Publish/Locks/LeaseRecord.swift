@@ -45,7 +45,7 @@ package struct LeaseRecord: Hashable, Codable, Sendable {
                 record.wait(acquirer, now: now)
                 return (record, nil)
             }
-            record.SharedHoldersCount += 1
+            record.SharedHoldersCount = min(record.SharedHoldersCount, .max - 1) + 1
             record.ExpireAtTimestamp = now + seconds
             return (record, record.handle)
         }
@@ -73,7 +73,8 @@ package struct LeaseRecord: Hashable, Codable, Sendable {
         _ handle: LockHandle, _ record: LeaseRecord?, now: Int64
     ) throws(LockRefusal) -> LeaseRecord? {
         var record = try held(handle, record)
-        record.SharedHoldersCount -= 1
+        // Others write the record, too: the count may be any number.
+        record.SharedHoldersCount = max(record.SharedHoldersCount, 1) - 1
         record.forgetLost(now: now)
         guard record.SharedHoldersCount <= 0 else { return record }
         guard record.QueueMembers?.isEmpty == false else { return nil }
