@@ -56,7 +56,9 @@ let modules: [Target] = [
     module("HTTPClient", in: .network, uses: ["CCurl", "HTTPMessages", "Linux", "TLS", .httpTypes]),
     module(
         "Registry", in: .publish,
-        uses: ["Digests", "HTTPClient", "HTTPMessages", "Images", "Linux", "TLS", .httpTypes, .logging, .system]),
+        uses: [
+            "Digests", "HTTPClient", "HTTPMessages", "Images", "Linux", "TLS", "Tasks", .httpTypes, .logging, .system,
+        ]),
     module("HTTP2", in: .network, uses: ["CNghttp2", .httpTypes]),
     // Before whoever keeps agreed records: it knows of etcd, and nothing of stages.
     module("Etcd", in: .publish, uses: ["HTTP2", "Linux", "TLS", "Wire", .httpTypes, .nioCore, .nioPosix, .system]),

@@ -132,6 +132,8 @@ def test_a_repo_and_its_clock(world):
     with open(world.path('docker/config.json'), 'w') as file:
         json.dump({'auths': {registry.host: {'auth': auth}}}, file)
     results = doctor(world, repo, DOCKER_CONFIG=world.path('docker'))
+    variable = open(world.path('docker/config.json')).read()
+    assert doctor(world, repo, DOCKER_AUTH_CONFIG=variable)['repo'] == results['repo']
     assert 'does not exist yet' in results['repo']['detail'] and results['clock']['status'] == 'ok', results
 
     def an_hour_ahead(request):

@@ -19,10 +19,10 @@ import Testing
 
     private func read(_ arguments: [String]) async throws -> (caches: [String], warnings: [String]) {
         let said = Said()
-        let others = try OtherRepos(
-            try RepoFlags.parse(arguments).options, NodeParts.registry(dockerConfig: "/nowhere")
-        ) {
-            event in
+        let configuration = RegistryConfiguration.ofCommand(
+            dockerConfig: "/nowhere", allowsPlainHTTP: false, skipsTLSVerification: false
+        ) { _ in }
+        let others = try OtherRepos(try RepoFlags.parse(arguments).options, configuration) { event in
             if case .warning(let text) = event { said.warnings.withLock { $0.append(text) } }
         }
         try await others.caches?.client.shutdown()

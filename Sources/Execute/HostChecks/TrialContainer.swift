@@ -12,7 +12,7 @@ struct TrialContainer {
     private static let mapsBytesMax = 16 << 20
 
     private let store: Store
-    private var stateRoot: String { NodeParts.stateRoot(of: store.work.path) }
+    private var stateRoot: String { RuntimeState.root(of: store.work.path) }
 
     /// `directory` exists and is on the file system of the real store. `remove` leaves it as it was.
     init(in directory: String) throws {
@@ -30,7 +30,7 @@ struct TrialContainer {
 
     /// Throws why the program did not run to a successful end.
     func run(with runtime: Runtime, network: RunRequest.Network) async throws {
-        try NodeParts.makeStateFolder()
+        try RuntimeState.makeDirectory()
         let place = try RunPlace(in: store)
         defer { place.remove() }
         let image = store.work.path.appending("image").string

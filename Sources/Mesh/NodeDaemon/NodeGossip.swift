@@ -35,17 +35,17 @@ struct NodeGossip {
         let reading: @Sendable () -> Gossip.ClockReading = {
             Gossip.ClockReading(
                 moment: Moment(nanoseconds: start.duration(to: clock.now).nanoseconds),
-                wallMilliseconds: NodeParts.now())
+                wallMilliseconds: Clock.milliseconds())
         }
         let gossip = GossipLinks(links)
         let swim = Swim(
-            name: name, card: card, incarnation: UInt64(NodeParts.now()), signer: signer, seed: Self.seed,
+            name: name, card: card, incarnation: UInt64(Clock.milliseconds()), signer: signer, seed: Self.seed,
             at: reading())
         for row in swim.rows { view.note(row) }
         member = Member(swim, world: .of(gossip, view, reading, logger))
         self.card = OwnCard(card, member)
         let holdings = Holdings(
-            name: name, key: card.key, epoch: UInt64(NodeParts.now()), signer: signer, seed: Self.seed,
+            name: name, key: card.key, epoch: UInt64(Clock.milliseconds()), signer: signer, seed: Self.seed,
             at: reading().moment)
         availability = AvailabilityKeeper(holdings, world: .of(gossip, view, reading, logger))
     }

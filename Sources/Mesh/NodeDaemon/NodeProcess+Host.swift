@@ -56,7 +56,7 @@ extension NodeProcess {
     static func claims(_ name: NodeName, _ links: PeerLinks, _ view: MeshView) -> ClaimKeeper {
         let world = ClaimKeeper.World(
             view: { view.homes }, desk: { try await links.desk(of: $0, in: view) }, clock: MeshClock(ContinuousClock()))
-        return ClaimKeeper(own: name, firstNumber: UInt64(clamping: NodeParts.now()), world: world)
+        return ClaimKeeper(own: name, firstNumber: UInt64(clamping: Clock.milliseconds()), world: world)
     }
 
     static func runner(
@@ -70,7 +70,7 @@ extension NodeProcess {
             store: store,
             supply: LayerSupply(store: store, registry: registry, published: NoStages(), elsewhere: layers),
             runtimes: runtimes, inputs: NoInputs(),
-            threads: threads, stateRoot: NodeParts.stateRoot(of: store.work.path), witness: verdicts)
+            threads: threads, stateRoot: RuntimeState.root(of: store.work.path), witness: verdicts)
     }
 
     static func surroundings(

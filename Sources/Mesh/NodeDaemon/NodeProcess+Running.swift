@@ -61,7 +61,7 @@ extension NodeProcess {
             group.cancelAll()
         }
         for client in [registry, bases] { try? await client.shutdown() }
-        try? FileManager.default.removeItem(atPath: NodeParts.stateRoot(of: store.work.path))
+        try? FileManager.default.removeItem(atPath: RuntimeState.root(of: store.work.path))
         bounds.memory?.remove()
         try? store.close()
         logger.notice("weft node \(settings.name) has stopped")

@@ -68,11 +68,11 @@ package struct NodeProcess {
         self.trust = trust
         store = try Store(root: FilePath(settings.store)) { logger.info("\($0)") }
         threads = BlockingThreads(count: NodeParts.blockingThreads)
-        try NodeParts.makeStateFolder()
-        try NodeParts.endDead(of: store) { event in
+        try RuntimeState.makeDirectory()
+        try RuntimeState.reapDead(of: store) { event in
             if case .warning(let text) = event { logger.warning("\(text)") }
         }
-        let configuration = try NodeParts.registry(of: settings)
+        let configuration = try RegistryConfiguration.ofNode(settings)
         (registry, bases) = (RegistryClient(configuration), RegistryClient(configuration.withoutCredentials))
 
         let refusals = Refusals(at: "peers", logger: logger)

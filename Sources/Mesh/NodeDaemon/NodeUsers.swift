@@ -7,7 +7,7 @@ package import Settings
 
 package enum NodeUsers {
     /// Where steps see the node's store. Each weft has its own mount there, which goes with it.
-    static let place = NodeParts.stateFolder + "/store"
+    static let place = RuntimeState.directory + "/store"
 
     /// Nil where steps are the host's users. Throws what the host lacks when a class wants more than that.
     static func make(_ settings: NodeSettings, _ store: String, work: String, _ logger: Logger) throws -> StepUsers? {

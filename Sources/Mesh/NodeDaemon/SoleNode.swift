@@ -33,7 +33,7 @@ package struct SoleNode {
         try FileManager.default.createDirectory(atPath: settings.store, withIntermediateDirectories: true)
         store = try Store(root: FilePath(settings.store)) { logger.info("\($0)") }
         cleaning = NodeCleaning(of: store, by: settings, on: threads, logger)
-        client = RegistryClient(try NodeParts.registry(of: settings))
+        client = RegistryClient(try RegistryConfiguration.ofNode(settings))
         distrust = Distrust(logger: logger)
         registry = try NodeRegistry(
             settings.registry, authority: nil, refusal: { _ in "this node is not part of a mesh" }, store: store,

@@ -34,7 +34,7 @@ struct StepBounds {
             ? NetworkPool(ready, warn: { logger.warning("\($0)") }) : nil
         do {
             memory = try StepsGroup(
-                stateRoot: NodeParts.stateRoot(of: store.work.path), memory: Int64(settings.capacity.memory))
+                stateRoot: RuntimeState.root(of: store.work.path), memory: Int64(settings.capacity.memory))
         } catch {
             logger.warning("cannot enforce `capacity.memory` across stages", metadata: ["reason": "\(error)"])
             memory = nil

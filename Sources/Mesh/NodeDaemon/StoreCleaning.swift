@@ -29,8 +29,8 @@ package struct StoreCleaning {
         // Only the node's config says which there are.
         caches = []
         guard !isDryRun else { return }
-        try NodeParts.makeStateFolder()
-        try NodeParts.endDead(of: store) { event in
+        try RuntimeState.makeDirectory()
+        try RuntimeState.reapDead(of: store) { event in
             if case .warning(let text) = event { log(text) }
         }
     }
@@ -38,7 +38,7 @@ package struct StoreCleaning {
     /// Nil while another process cleans the store.
     package func clean(_ request: CleaningRequest, checkpoint: () throws -> Void = {}) throws -> CleaningReport? {
         let pushed = RegistryClaims(
-            StoredContents(store: store, cores: 1), manifests, caches: caches, now: NodeParts.now() / 1_000)
+            StoredContents(store: store, cores: 1), manifests, caches: caches, now: Clock.milliseconds() / 1_000)
         let cleaner = StoreCleaner(
             store, owners: [TagClaims(store), pushed], layersOfStep: { RememberedStep.layers(ofRecord: $0) })
         return try cleaner.clean(request, checkpoint: checkpoint)

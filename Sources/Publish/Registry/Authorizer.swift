@@ -1,5 +1,6 @@
 // Knows how each registry wants to be asked, and keeps the tokens that it was given.
 import Images
+import Tasks
 
 /// Makes the Authorization header of requests to registries.
 actor Authorizer {
@@ -21,12 +22,12 @@ actor Authorizer {
     /// What each origin asked for last.
     private var challenges: [String: Challenge] = [:]
     private var kept: [TokenKey: Token] = [:]
-    private let gate = KeyedGate<TokenKey>()
+    private let gate = KeyedFlights<TokenKey>()
     /// What 401 responses named beyond the scope of their request: ACR wants `metadata_read` for a listing.
     private var extraScopes: [TokenKey: [String]] = [:]
     /// By the registry's name and the repository's path.
     private var passwords: [[String?]: Token] = [:]
-    private let passwordGate = KeyedGate<[String?]>()
+    private let passwordGate = KeyedFlights<[String?]>()
 
     /// Most tokens kept; when there are more, all are forgotten and asked for again.
     private static let tokensMax = 10_000
@@ -48,12 +49,12 @@ actor Authorizer {
         switch challenges[origin] {
         case nil: return nil
         case .basic:
-            return try await passwordGate.alone([endpoint.name, scope.repository]) {
+            return try await passwordGate.run([endpoint.name, scope.repository]) {
                 try await basic(endpoint, scope, rejected: rejected, asked)
             }
         case .bearer(let realm, let service, _):
             let key = TokenKey(origin: origin, scope: scope)
-            return try await gate.alone(key) {
+            return try await gate.run(key) {
                 if let token = kept[key], token.end > timing.now(), "Bearer " + token.text != rejected {
                     return "Bearer " + token.text
                 }

@@ -1,6 +1,7 @@
 // Where a registry is reached: its name in image references, and its address.
 import HTTPTypes
 import Images
+import Tasks
 
 struct Endpoint: Hashable, Sendable {
     /// `docker.io`, `localhost:5000`: the name under which credentials are kept.
@@ -52,7 +53,7 @@ actor EndpointFinder {
     private let allowsPlainHTTP: Bool
     private let plainHTTPHosts: Set<String>
     private var found: [Key: Endpoint] = [:]
-    private let gate = KeyedGate<Key>()
+    private let gate = KeyedFlights<Key>()
 
     init(_ exchange: HTTPExchange, _ configuration: RegistryConfiguration) {
         self.exchange = exchange
@@ -63,7 +64,7 @@ actor EndpointFinder {
     func endpoint(_ name: String, _ security: RegistryMirror.Security, _ asked: Asked) async throws -> Endpoint {
         let key = Key(name: name, security: security)
         if let endpoint = found[key] { return endpoint }
-        return try await gate.alone(key) {
+        return try await gate.run(key) {
             if let endpoint = found[key] { return endpoint }
             let endpoint = try await probe(name, security, asked)
             found[key] = endpoint

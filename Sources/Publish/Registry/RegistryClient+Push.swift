@@ -4,6 +4,7 @@ import HTTPTypes
 package import Images
 import Logging
 import Synchronization
+import Tasks
 
 /// How a blob got into the repository.
 package enum BlobPush: Hashable, Sendable {
@@ -86,7 +87,7 @@ extension RegistryClient {
         // Docker's registry 2 does not know a blob for a moment while it is pushed once more, and refuses manifests with
         // it: its filesystem driver empties the repository's link to the blob before it writes it again. So nobody
         // pushes here what another task is pushing.
-        return try await pushes.alone(PushedBlob(digest: digest, repository: repository)) {
+        return try await pushes.run(PushedBlob(digest: digest, repository: repository)) {
             if asksFirst, try await hasBlob(digest, repository, endpoint, upload.scope, asked) { return .existed }
             return try await send(upload, mounting: origin)
         }

@@ -3,12 +3,13 @@ import HTTPTypes
 package import Images
 import Logging
 import Synchronization
+import Tasks
 
 /// Talks to any number of registries over one pool of connections. Call `shutdown` at the end.
 package final class RegistryClient: Sendable {
     let configuration: RegistryConfiguration
     let exchange: HTTPExchange
-    let pushes = KeyedGate<PushedBlob>()
+    let pushes = KeyedFlights<PushedBlob>()
     let manifestNotes = ManifestNotes()
     let outages: Outages
     let pushTargets = Mutex<Set<RepositoryName>>([])

@@ -82,7 +82,7 @@ extension BuildSession {
         let repository = try parts.repository()
         let markers = MarkerImages(
             client: parts.client, repository: repository, project: opened.project.name, platform: NodeParts.platform,
-            now: NodeParts.now)
+            now: Clock.milliseconds)
         let own = RegistryImages(client: parts.client, repository: repository, store: parts.store)
         return CustomTagger(tags, images: repo?.images ?? own, markers: markers)
     }

@@ -181,7 +181,7 @@ package struct BuildSession {
             targets: reading.images.map(\.target), mode: mode, tasksLimit: limit, keepsGoing: flags.keepGoing,
             runsAhead: backend.nodes.hasOthers, durations: durations,
             retries: mode.isPlan ? 0 : BuildRequest.retriesMax, repo: parts.repoName(opened.project),
-            beganAt: NodeParts.now())
+            beganAt: Clock.milliseconds())
         let clock = ContinuousClock()
         let start = clock.now
         let frontend = SpecAppender(

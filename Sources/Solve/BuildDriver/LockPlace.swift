@@ -78,16 +78,16 @@ struct LockPlace {
         switch address {
         case .local: return try files()
         case .mesh:
-            return HTTPLocks(LockServer(ofMesh: voters), tags: markers, now: NodeParts.now, report: news) {
+            return HTTPLocks(LockServer(ofMesh: voters), tags: markers, now: Clock.milliseconds, report: news) {
                 try await ledger?.requireReady()
             }
         case .server(let address):
             let server = LockServer(address, environment: configs.environment)
-            return HTTPLocks(server, tags: markers, now: NodeParts.now, report: news)
+            return HTTPLocks(server, tags: markers, now: Clock.milliseconds, report: news)
         case .kubernetes(let address):
             do {
                 return try ConfigMapLocks(
-                    address, configs, now: { NodeParts.now() / 1_000 }, uuid: { UUID().uuidString.lowercased() },
+                    address, configs, now: { Clock.milliseconds() / 1_000 }, uuid: { UUID().uuidString.lowercased() },
                     report: news)
             } catch { throw UsageError("\(origin): \(error)") }
         }

@@ -131,7 +131,7 @@ struct MeshBuild {
     }
 
     /// Milliseconds by which this host's clock is off each node's, by node.
-    @Sendable func clockOffsets() -> [String: Int64] { client.links.clockOffsets(now: NodeParts.now()) }
+    @Sendable func clockOffsets() -> [String: Int64] { client.links.clockOffsets(now: Clock.milliseconds()) }
 
     /// Throws where the mesh serves none, before anything is built. Voters that are silent may answer in time.
     func requireLocks() async throws {

@@ -19,8 +19,8 @@ package import Registry
 package import Reports
 import Sandbox
 import Scheduling
-package import Settings
-package import SystemPackage
+import Settings
+import SystemPackage
 
 /// Everything that a build on this node needs beside the project.
 package struct NodeParts {
@@ -39,17 +39,6 @@ package struct NodeParts {
     private let backendNetwork: BackendNetwork?
     /// Shared by everything that reports.
     package let report: @Sendable (BuildEvent) -> Void
-
-    /// Where OCI runtimes keep their state: memory, gone with the host's.
-    package static let stateFolder = "/run/weft"
-
-    /// Only root can list it, and what is in it is private to root. Steps with users of their own begin below it.
-    package static func makeStateFolder() throws {
-        let mode: [FileAttributeKey: Any] = [.posixPermissions: 0o711]
-        try FileManager.default.createDirectory(
-            atPath: stateFolder, withIntermediateDirectories: true, attributes: mode)
-        try FileManager.default.setAttributes(mode, ofItemAtPath: stateFolder)
-    }
 
     /// Threads that may block on disks at the same time.
     package static let blockingThreads = 16
@@ -75,10 +64,14 @@ package struct NodeParts {
         self.logger = logger
         try Store.makeRootIgnoredByGit(FilePath(flags.backendStoragePath))
         store = try Store(root: FilePath(flags.backendStoragePath)) { report(.detail($0)) }
-        try Self.makeStateFolder()
-        try Self.endDead(of: store, report)
+        try RuntimeState.makeDirectory()
+        try RuntimeState.reapDead(of: store, report)
         // What may throw comes first: a client must be closed.
-        var configuration = Self.configuration(flags) { report(.warning($0)) }
+        var configuration = RegistryConfiguration.ofCommand(
+            dockerConfig: flags.dockerConfig, allowsPlainHTTP: flags.insecureRegistry,
+            skipsTLSVerification: flags.skipTlsVerifyRegistry
+        ) { report(.warning($0)) }
+        configuration.dockerHubMirrors = flags.containerRegistryMirror
         others = try OtherRepos(flags, configuration, report: report)
         configuration.warn = { report(.warning($0)) }
         client = RegistryClient(configuration)
@@ -90,67 +83,7 @@ package struct NodeParts {
         threads = BlockingThreads(count: Self.blockingThreads)
     }
 
-    private static func configuration(_ flags: RepoOptions, warn: @escaping @Sendable (String) -> Void)
-        -> RegistryConfiguration
-    {
-        var configuration = registry(dockerConfig: flags.dockerConfig)
-        let environment = ProcessInfo.processInfo.environment
-        configuration.credentials = DockerCredentials(
-            directory: flags.dockerConfig, environment: environment, warn: warn)
-        configuration.mirrors = RegistryMirrors(environment: environment, warn: warn)
-        configuration.allowsPlainHTTP = flags.insecureRegistry
-        configuration.skipsTLSVerification = flags.skipTlsVerifyRegistry
-        configuration.dockerHubMirrors = flags.containerRegistryMirror
-        return configuration
-    }
-
-    /// - Parameter dockerConfig: folder of Docker's config; nil: that of the user's home.
-    package static func registry(dockerConfig: String?) -> RegistryConfiguration {
-        var logger = Logger(label: "registry")
-        logger.logLevel = .error
-        var configuration = RegistryConfiguration(
-            now: Self.now, jitter: { Double.random(in: 0..<1) }, logger: logger,
-            environment: ProcessInfo.processInfo.environment)
-        configuration.userAgent = "weft/" + Program.version
-        let home = ProcessInfo.processInfo.environment["HOME"] ?? "/root"
-        let directory = FilePath(dockerConfig ?? home + "/.docker")
-        configuration.credentials = DockerCredentials(directory: directory)
-        return configuration
-    }
-
-    /// Of a node: it may speak plain HTTP with the upstreams that its config names so.
-    ///
-    /// It serves what it fetches to all its clients, so it gets no credentials of a user who started it with sudo. It gets
-    /// no mirrors of its host either: they may be the node itself.
-    package static func registry(of settings: NodeSettings) throws -> RegistryConfiguration {
-        var configuration = registry(dockerConfig: nil)
-        configuration.plainHTTPHosts = try UpstreamRegistries.plainHTTPHosts(of: settings.registry.upstreams)
-        return configuration
-    }
-
-    package var ownStateRoot: String { stateRoot(of: store.work.path) }
-
-    private func stateRoot(of area: FilePath) -> String { Self.stateRoot(of: area) }
-
-    package static func stateRoot(of area: FilePath) -> String {
-        stateFolder + "/" + (area.lastComponent?.string ?? "unknown")
-    }
-
-    /// What a killed weft left: its containers are ended, its work area goes, and caches that it had not made yet.
-    package static func endDead(of store: Store, _ report: (BuildEvent) -> Void) throws {
-        for area in try store.reapDead() {
-            do {
-                let ended = try Runtime.reap(stateRoot: stateRoot(of: area.path))
-                for container in ended {
-                    report(.detail("stopped container \(container), left by a killed weft process"))
-                }
-                try area.remove()
-            } catch { report(.warning("cannot clean up after a killed weft process: \(error)")) }
-        }
-        do {
-            try CacheMounts.removeDrafts(in: store.root.appending("caches").string)
-        } catch { report(.warning("cannot clean up cache mounts of a killed weft process: \(error)")) }
-    }
+    package var ownStateRoot: String { RuntimeState.root(of: store.work.path) }
 
     var isLocal: Bool { flags.repo == ":local" }
 
@@ -179,9 +112,6 @@ package struct NodeParts {
         case let other: throw UsageError("WERF_STAGED_DOCKERFILE_VERSION=\(other): must be v1 or v2")
         }
     }
-
-    /// Unix milliseconds.
-    @Sendable package static func now() -> Int64 { Int64(Date().timeIntervalSince1970 * 1_000) }
 
     func ownStages(_ project: Project) throws -> any OwnStages & PublishedLayers {
         isLocal
@@ -233,7 +163,7 @@ package struct NodeParts {
         guard !isLocal else {
             return LocalRepo(
                 store: store, project: opened.project.name, locks: try lockPlace.files(), supply: supply,
-                platform: Self.platform, now: Self.now, report: report)
+                platform: Self.platform, now: Clock.milliseconds, report: report)
         }
         let repository = try repository()
         let place = RegistryRepo.Place(
@@ -243,14 +173,16 @@ package struct NodeParts {
         let meta = opened.project.meta
         let keepsCommits = !opened.isDevelopment && !meta.gitHistoryBasedCleanupDisabled && !opened.commit.isEmpty
         let markers = MarkerImages(
-            client: client, repository: place.repository, project: place.project, platform: Self.platform, now: Self.now
+            client: client, repository: place.repository, project: place.project, platform: Self.platform,
+            now: Clock.milliseconds
         )
         return RegistryRepo(
             place, locks: try lockPlace.locks(markers, voters: lockServers, ledger: ledger, report: report),
             ledger: try ledger ?? FileLedger(root: store.root, repo: RepoID(name: place.repository.description)),
             supply: supply, platform: Self.platform,
             cleanup: meta.cleanupDisabled ? nil : CleanupTags(commit: keepsCommits ? opened.commit : nil),
-            now: Self.now, nodesClockOffsets: clockOffsets, nonce: { UUID().uuidString.lowercased() }, report: report)
+            now: Clock.milliseconds, nodesClockOffsets: clockOffsets, nonce: { UUID().uuidString.lowercased() },
+            report: report)
     }
 
     /// Everything that reads the project for a build of `images`.
@@ -297,7 +229,7 @@ package struct NodeParts {
         let runtimes = RuntimeChoice(preferred: preferred) { [report] in report(.warning($0)) }
         return NodeRunner(
             store: store, supply: supply, runtimes: runtimes, inputs: table, threads: threads,
-            stateRoot: stateRoot(of: store.work.path),
+            stateRoot: ownStateRoot,
             policy: StepPolicy(network: .ownOrHost(networks), limits: StepLimits()))
     }
 

@@ -1,6 +1,7 @@
 // `weft doctor`: checks this host for what builds and nodes need.
 import ArgumentParser
 import BuildDriver
+import CommandSupport
 import FoundationEssentials
 import HostChecks
 import MeshAccess
@@ -59,9 +60,9 @@ struct DoctorCommand: AsyncParsableCommand, EnvironmentCommand {
 
     private func repoCheck() -> RepoCheck? {
         guard repo != ":local" else { return nil }
-        var configuration = NodeParts.registry(dockerConfig: dockerConfig)
-        configuration.allowsPlainHTTP = insecureRegistry
-        configuration.skipsTLSVerification = skipTlsVerifyRegistry
+        let configuration = RegistryConfiguration.ofCommand(
+            dockerConfig: dockerConfig, allowsPlainHTTP: insecureRegistry, skipsTLSVerification: skipTlsVerifyRegistry
+        ) { Failure.note("Warning: " + $0) }
         return RepoCheck(repo: repo, configuration: configuration)
     }
 

@@ -1,0 +1,39 @@
+// The OCI runtimes' state on this host: where it is, and the removal of what a killed weft left.
+package import BlobStore
+import FoundationEssentials
+package import Reports
+import Sandbox
+package import SystemPackage
+
+package enum RuntimeState {
+    /// Where OCI runtimes keep their state: memory, gone with the host's.
+    package static let directory = "/run/weft"
+
+    /// Only root can list it, and what is in it is private to root. Steps with users of their own begin below it.
+    package static func makeDirectory() throws {
+        let mode: [FileAttributeKey: Any] = [.posixPermissions: 0o711]
+        try FileManager.default.createDirectory(
+            atPath: directory, withIntermediateDirectories: true, attributes: mode)
+        try FileManager.default.setAttributes(mode, ofItemAtPath: directory)
+    }
+
+    package static func root(of area: FilePath) -> String {
+        directory + "/" + (area.lastComponent?.string ?? "unknown")
+    }
+
+    /// What a killed weft left: its containers are ended, its work area goes, and caches that it had not made yet.
+    package static func reapDead(of store: Store, _ report: (BuildEvent) -> Void) throws {
+        for area in try store.reapDead() {
+            do {
+                let ended = try Runtime.reap(stateRoot: root(of: area.path))
+                for container in ended {
+                    report(.detail("stopped container \(container), left by a killed weft process"))
+                }
+                try area.remove()
+            } catch { report(.warning("cannot clean up after a killed weft process: \(error)")) }
+        }
+        do {
+            try CacheMounts.removeDrafts(in: store.root.appending("caches").string)
+        } catch { report(.warning("cannot clean up cache mounts of a killed weft process: \(error)")) }
+    }
+}
