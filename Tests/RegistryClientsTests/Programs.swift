@@ -50,6 +50,14 @@ struct ProgramResult {
 }
 
 extension Process {
+    /// Starts it before it returns. The stream has no elements, and finishes when the program has ended.
+    func start() throws -> AsyncStream<Void> {
+        let (end, continuation) = AsyncStream<Void>.makeStream(bufferingPolicy: .bufferingNewest(1))
+        terminationHandler = { _ in continuation.finish() }
+        try run()
+        return end
+    }
+
     /// Starts it, and waits without holding a thread.
     func runToItsEnd() async throws {
         let error = await withCheckedContinuation { (continuation: CheckedContinuation<(any Error)?, Never>) in

@@ -115,7 +115,9 @@ import Testing
                 place + "/exec", "--pidfile", place + "/pid", "-H", "unix://\(place)/socket", "--insecure-registry",
                 "127.0.0.0/8", "--storage-driver", "vfs",
             ], environment: [:], log: place + "/log")
-        async let ended: Void = daemon.runToItsEnd()
+        // Before any client starts. Foundation learns of a child's end by a socket that a program started at the same
+        // moment may inherit: the daemon would keep the test waiting for a client that has exited.
+        let end = try daemon.start()
         func docker(_ arguments: [String]) async throws -> ProgramResult {
             let log = place + "/log-client"
             let environment = ["DOCKER_HOST": "unix://\(place)/socket", "DOCKER_CONFIG": place + "/config"]
@@ -130,10 +132,10 @@ import Testing
             try await body(docker)
         } catch {
             daemon.terminate()
-            _ = try? await ended
+            for await _ in end {}
             throw error
         }
         daemon.terminate()
-        try await ended
+        for await _ in end {}
     }
 }
