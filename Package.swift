@@ -12,6 +12,7 @@ let modules: [Target] = [
     .target(name: "CLinux", path: "Sources/Base/CLinux"),
     .target(name: "CKeccak", path: "Sources/Base/CKeccak"),
     .target(name: "CCurl", path: "Sources/Base/CCurl"),
+    .target(name: "CAnsible", path: "Sources/Base/CAnsible", exclude: ["runner"]),
 
     // Values: what a build is. No clock, disk, network, actor or lock.
     module("GoCompat", in: .base),
@@ -23,10 +24,14 @@ let modules: [Target] = [
     module("Wire", in: .base),
     module("Projects", in: .frontend, uses: ["GoCompat", "Images", "Templates", "YAML"]),
     module("Stages", in: .solve, uses: ["Digests", "GoCompat", "Images"]),
+    module("Reports", in: .solve, uses: ["Digests", "GoCompat", "Stages"]),
     module(
-        "DockerfileStages", in: .frontend, uses: ["Digests", "Dockerfiles", "GoCompat", "Images", "Projects", "Stages"]),
-    module("Reports", in: .solve, uses: ["Digests", "Stages"]),
-    module("Settings", in: .mesh, uses: ["GoCompat", "YAML"]),
+        "DockerfileStages", in: .frontend,
+        uses: ["Digests", "Dockerfiles", "GoCompat", "Images", "Projects", "Reports", "Stages"]),
+    module(
+        "StapelStages", in: .frontend,
+        uses: ["Digests", "DockerfileStages", "Dockerfiles", "GoCompat", "Images", "Projects", "Stages"]),
+    module("Settings", in: .mesh, uses: ["GoCompat", "Images", "YAML"]),
     module("HTTPMessages", in: .network, uses: [.httpTypes]),
 
     // Machines: decisions, as `step(event) -> [effect]`.
@@ -43,31 +48,38 @@ let modules: [Target] = [
     module("Claims", in: .mesh, uses: ["Digests", "Gossip", "MeshProtocol", "RPC", "Solver", "Stages"]),
     module(
         "NodeState", in: .mesh,
-        uses: ["Claims", "Gossip", "MeshProtocol", "RPC", "Reports", "Scheduling", "Solver", "Stages", "Tasks"]),
+        uses: [
+            "Claims", "Digests", "Gossip", "Images", "MeshProtocol", "RPC", "Reports", "Scheduling", "Solver", "Stages",
+            "Tasks",
+        ]),
 
     // World: disks, processes and sockets.
     module("Linux", in: .base, uses: ["CLinux", .system]),
+    module("SSH", in: .base, uses: ["CLinux", "Digests", "Linux", .system]),
     module("FileTrees", in: .content, uses: ["CLinux", "Digests", "GoCompat", "Linux", .system]),
-    module("Git", in: .content, uses: ["FileTrees", "GoCompat", "Linux", .system]),
+    module("Git", in: .content, uses: ["Digests", "FileTrees", "GoCompat", "Linux", "SSH", .system]),
     module("Layers", in: .content, uses: ["CArchive", "CISAL", "CLinux", "Digests", "GoCompat", "Linux", .system]),
     module("BlobStore", in: .content, uses: ["CLinux", "Digests", "Layers", "Linux", .system]),
-    module("Sandbox", in: .execute, uses: ["CLinux", "Digests", "GoCompat", "Linux", .system]),
+    module(
+        "Sandbox", in: .execute,
+        uses: ["CLinux", "Digests", "FileTrees", "GoCompat", "Images", "Linux", "Stages", .system]),
     module("TLS", in: .network, uses: ["COpenSSL"]),
     module("HTTPClient", in: .network, uses: ["CCurl", "HTTPMessages", "Linux", "TLS", .httpTypes]),
     module(
         "Registry", in: .publish,
         uses: [
-            "Digests", "HTTPClient", "HTTPMessages", "Images", "Linux", "TLS", "Tasks", .httpTypes, .logging, .system,
+            "Digests", "GoCompat", "HTTPClient", "HTTPMessages", "Images", "Linux", "TLS", "Tasks", .httpTypes,
+            .logging, .system,
         ]),
     module("HTTP2", in: .network, uses: ["CNghttp2", .httpTypes]),
     // Before whoever keeps agreed records: it knows of etcd, and nothing of stages.
     module("Etcd", in: .publish, uses: ["HTTP2", "Linux", "TLS", "Wire", .httpTypes, .nioCore, .nioPosix, .system]),
     // Before Publishing: voters keep the records of repos that they publish nothing to.
     module("Ledgers", in: .publish, uses: ["Digests", "Etcd", "Linux", "Settings", .system]),
-    module("Kubernetes", in: .publish, uses: ["Linux", "TLS", "YAML"]),
+    module("Kubernetes", in: .publish, uses: ["Images", "Linux", "Registry", "TLS", "YAML", .httpTypes]),
     module(
         "Locks", in: .publish,
-        uses: ["Digests", "HTTPClient", "Kubernetes", "Linux", "Registry", "TLS", .httpTypes, .system]),
+        uses: ["Digests", "Kubernetes", "Linux", "Registry", "TLS", .httpTypes, .system]),
     module(
         "Fetching", in: .content,
         uses: [
@@ -75,26 +87,47 @@ let modules: [Target] = [
             "Tasks", .system,
         ]),
     module(
+        "StapelFrontend", in: .frontend,
+        uses: [
+            "Digests", "DockerfileStages", "FileTrees", "GoCompat", "Images", "Projects", "Reports", "Solver", "Stages",
+            "StapelStages", "Tasks",
+        ]),
+    module(
+        "GitMappings", in: .frontend,
+        uses: [
+            "Digests", "DockerfileStages", "Fetching", "FileTrees", "Git", "GoCompat", "Linux", "Projects", "Stages",
+            "StapelStages", "Tasks", .system,
+        ]),
+    module(
         "ImageSpecFrontend", in: .frontend,
-        uses: ["Digests", "DockerfileStages", "Dockerfiles", "Images", "Projects", "Reports", "Solver", "Stages"]),
+        uses: [
+            "Digests", "DockerfileStages", "Dockerfiles", "GoCompat", "Images", "Projects", "Reports", "Solver",
+            "Stages",
+        ]),
+    module("Includes", in: .frontend, uses: ["FileTrees", "Git", "GitMappings", "GoCompat", "Projects"]),
     module(
         "DockerfileFrontend", in: .frontend,
         uses: [
-            "Digests", "DockerfileStages", "Dockerfiles", "Fetching", "FileTrees", "Git", "GoCompat", "Images",
-            "Projects",
-            "Reports", "Solver", "Stages", "Tasks", .system,
+            "Digests", "DockerfileStages", "Dockerfiles", "Fetching", "FileTrees", "Git", "GitMappings", "GoCompat",
+            "Images", "Includes", "Projects", "Reports", "SSH", "Solver", "Stages", "StapelStages", "Tasks", .system,
         ]),
     module(
         "Executor", in: .execute,
         uses: [
-            "BlobStore", "Digests", "Fetching", "GoCompat", "Images", "Layers", "Linux", "Registry", "Reports",
-            "Sandbox", "Solver", "Stages", "Tasks", .system,
+            "BlobStore", "CAnsible", "Digests", "Fetching", "GoCompat", "Images", "Layers", "Linux", "Registry",
+            "Reports", "SSH", "Sandbox", "Solver", "Stages", "Tasks", .system,
         ]),
     module(
         "Publishing", in: .publish,
         uses: [
-            "BlobStore", "Digests", "Fetching", "Images", "Layers", "Ledgers", "Linux", "Locks", "Registry", "Reports",
-            "Solver", "Stages", "Tasks", .system,
+            "BlobStore", "Digests", "Fetching", "FileTrees", "Images", "Layers", "Ledgers", "Linux", "Locks",
+            "Registry", "Reports", "Solver", "Stages", "Tasks", .system,
+        ]),
+    module(
+        "RegistryCleanup", in: .publish,
+        uses: [
+            "Digests", "GoCompat", "Images", "Linux", "Projects", "Publishing", "Registry", "Solver", "Stages", "Tasks",
+            "Templates", .httpTypes, .system,
         ]),
 
     module(
@@ -138,6 +171,13 @@ let modules: [Target] = [
 
     // What commands do.
     module("CommandSupport", in: .base, uses: [.system]),
+    module("CIEnvironment", in: .publish, uses: ["CommandSupport", "Linux", "Registry", .system]),
+    module(
+        "HelmValues", in: .publish,
+        uses: [
+            "CommandSupport", "Digests", "Images", "Linux", "Projects", "Publishing", "Registry", "Reports", "Solver",
+            "Tasks", "TemplateRuntime", "Templates", "YAML", .system,
+        ]),
     module(
         "MeshAccess", in: .mesh,
         uses: [
@@ -148,10 +188,12 @@ let modules: [Target] = [
         "BuildDriver", in: .solve,
         uses: [
             "BlobExchange", "BlobStore", "CommandSupport", "Digests", "DockerfileFrontend", "DockerfileStages",
-            "Executor", "Fetching", "FileTrees", "Git", "GoCompat", "ImageSpecFrontend", "Images", "Kubernetes",
-            "LedgerRPC", "Ledgers", "Linux", "Locks", "MeshAccess", "MeshProtocol", "NodeState", "PeerConnections",
-            "Projects", "Publishing", "Registry", "RemoteExecution", "Reports", "Sandbox", "Scheduling", "Settings",
-            "Solver", "Stages", "TLS", "Tasks", "TemplateRuntime", .logging, .system,
+            "Executor", "Fetching", "FileTrees", "Git", "GitMappings", "GoCompat", "ImageSpecFrontend", "Images",
+            "Includes", "Kubernetes", "LedgerRPC", "Ledgers", "Linux", "Locks", "MeshAccess", "MeshProtocol",
+            "NodeState", "PeerConnections", "Projects", "Publishing", "Registry", "RegistryCleanup", "RemoteExecution",
+            "Reports", "SSH",
+            "Sandbox", "Scheduling", "Settings", "Solver", "Stages", "StapelFrontend", "StapelStages", "TLS", "Tasks",
+            "TemplateRuntime", .logging, .system,
         ]),
     module(
         "MeshAdmin", in: .mesh,
@@ -166,30 +208,47 @@ let modules: [Target] = [
             "PKI", "PeerConnections", "Settings", "Transport", .logging, .system,
         ]),
     module(
+        "Enrollment", in: .mesh,
+        uses: [
+            "CommandSupport", "Digests", "Gossip", "HTTPMessages", "LedgerRPC", "Linux", "MeshAccess", "MeshAdmin",
+            "MeshProtocol", "NodeState", "PKI", "PeerConnections", "Settings", "TLS", "Transport", .httpTypes, .logging,
+            .system,
+        ]),
+    module(
         "NodeDaemon", in: .mesh,
         uses: [
-            "BlobExchange", "BlobStore", "BuildDriver", "Claims", "CommandSupport", "Digests", "Etcd", "Executor",
+            "BlobExchange", "BlobStore", "BuildDriver", "Claims", "CommandSupport", "Digests", "Enrollment",
+            "Etcd", "Executor",
             "Fetching", "Gossip", "HTTPMessages", "Images", "LedgerRPC", "Ledgers", "Linux", "LockServer", "MeshAccess",
             "MeshProtocol", "NodeState", "PKI", "PeerConnections", "Publishing", "RPC", "Registry", "RegistryServer",
             "RemoteExecution", "Reports", "Sandbox", "Settings", "Stages", "TLS", "Tasks", "Transport",
             "VoterSupervisor", .httpTypes, .logging, .system,
         ]),
     module(
+        "MeshSetup", in: .mesh,
+        uses: [
+            "CommandSupport", "Enrollment", "LedgerRPC", "Ledgers", "Linux", "MeshAccess", "MeshAdmin", "MeshProtocol",
+            "NodeDaemon", "NodeState", "PKI", "PeerConnections", "Sandbox", "Settings", "TLS", "Transport",
+            "VoterSupervisor", .logging, .system,
+        ]),
+    module(
         "HostChecks", in: .execute,
         uses: [
             "BlobStore", "BuildDriver", "Etcd", "Executor", "Git", "Gossip", "HTTPClient", "Images", "Linux",
-            "MeshAccess", "Registry", "Reports", "Sandbox", "Settings", "TLS", .system,
+            "MeshAccess", "Registry", "Reports", "Sandbox", "Settings", "Stages", "TLS", .system,
         ]),
 
     // The command line, and the one place that joins the parts.
     .executableTarget(
         name: "weft",
         dependencies: [
-            "BlobStore", "BuildDriver", "CommandSupport", "Commit", "Digests", "Executor", "Fetching", "FileTrees",
-            "Gossip", "HostChecks", "ImageSpecFrontend", "Images", "LedgerRPC", "Ledgers", "Linux", "LockServer",
-            "MeshAccess",
+            "BlobStore", "BuildDriver", "CIEnvironment", "CommandSupport", "Commit", "Digests", "Executor", "Fetching",
+            "FileTrees", "GoCompat", "Gossip", "HelmValues", "HostChecks", "ImageSpecFrontend", "Images", "LedgerRPC",
+            "Kubernetes", "Ledgers", "Linux", "LockServer", "MeshAccess",
             "MeshAdmin", "MeshProtocol", "NodeDaemon", "NodeState", "PKI", "PeerConnections", "Projects", "Publishing",
-            "Registry", "Reports", "Sandbox", "Settings", "Solver", "Stages", "TLS", "Tasks", "Templates", "Transport",
+            "Registry", "RegistryCleanup", "Reports", "SSH", "Sandbox", "Settings", "Solver", "Stages", "StapelStages",
+            "TLS", "Tasks",
+            "Templates", "Transport", "Enrollment", "MeshSetup",
             "VoterSupervisor", .arguments, .logging, .system,
         ],
         swiftSettings: .house, linkerSettings: .program
@@ -207,6 +266,7 @@ let modules: [Target] = [
     tests(of: "Projects", with: ["GoCompat", "Images"], inputs: true),
     tests(of: "Reports", with: ["Digests", "Stages"], inputs: true),
     tests(of: "DockerfileStages", with: ["Digests", "Dockerfiles", "Images", "Projects", "Stages"]),
+    tests(of: "StapelStages", with: ["Digests", "Images", "Projects", "Solver", "Stages"]),
     tests(of: "Stages", with: ["Digests"]),
     tests(of: "Scheduling"),
     .target(
@@ -238,10 +298,14 @@ let modules: [Target] = [
     tests(of: "ImageSpecFrontend", with: ["Digests", "Images", "Projects", "Reports", "Solver", "Stages"]),
     tests(of: "Linux", with: ["CLinux", .system]),
     tests(of: "FileTrees", with: ["Digests", "GoCompat", .system]),
-    tests(of: "Git", with: ["FileTrees", "GoCompat", .system]),
+    tests(
+        of: "Git",
+        with: [
+            "Digests", "FileTrees", "GitMappings", "GoCompat", "Linux", "Projects", "Stages", "StapelStages", .system,
+        ]),
     tests(of: "Layers", with: ["CISAL", "CLinux", "Digests", "Linux", .system], inputs: true),
     tests(of: "BlobStore", with: ["CLinux", "Digests", "Layers", "Linux", .system]),
-    tests(of: "Sandbox", with: ["CLinux", "Digests", "GoCompat", "Layers", "Linux", .system]),
+    tests(of: "Sandbox", with: ["CLinux", "Digests", "GoCompat", "Images", "Layers", "Linux", "Stages", .system]),
     tests(of: "HTTPClient", with: ["LinkTesting", "TLS", .httpTypes], inputs: true),
     tests(
         of: "Registry",
@@ -266,15 +330,18 @@ let modules: [Target] = [
     tests(
         of: "DockerfileFrontend",
         with: ["Digests", "FileTrees", "Git", "GoCompat", "Linux", "Projects", "Sandbox", "Stages", .system]),
-    tests(of: "Executor", with: ["Linux", "Sandbox", "Stages"]),
+    tests(of: "SSH", with: ["Linux", .system]),
+    tests(of: "Executor", with: ["BlobStore", "Fetching", "Linux", "Reports", "Sandbox", "Stages", .system]),
     tests(
         of: "Locks",
         with: ["Digests", "HTTPMessages", "Kubernetes", "LinkTesting", "TLS", "Transport", .httpTypes, .logging]),
     tests(of: "LockServer", with: ["Etcd", "EtcdTesting", "HTTPMessages", "Locks", .httpTypes, .system]),
+    tests(of: "RegistryCleanup", with: ["Digests", "Images", "Projects", "Registry", "Solver", "Stages", .httpTypes]),
     tests(
         of: "Publishing",
         with: [
-            "Digests", "Images", "LedgerTesting", "Ledgers", "Locks", "MeshSimulation", "Reports", "Solver", "Stages",
+            "Digests", "FileTrees", "Images", "LedgerTesting", "Ledgers", "Locks", "MeshSimulation", "Registry",
+            "RegistryCleanup", "Reports", "Solver", "Stages", .system,
         ], except: ["Simulation/StoryTeller.swift"]),
     tests(
         of: "LedgerRPC",
@@ -286,6 +353,7 @@ let modules: [Target] = [
             "Solver", .system,
         ]),
     tests(of: "VoterSupervisor", with: ["MeshProtocol", .system]),
+    tests(of: "CIEnvironment", with: ["Registry"]),
     // Blob exchange and remote execution between nodes in one process.
     .testTarget(
         name: "PeeringTests",
@@ -295,7 +363,7 @@ let modules: [Target] = [
             "RegistryServer", "RemoteExecution", "Reports", "Settings", "Solver", "Stages", "TLS", "Tasks",
             "TestSupport", "Transport", .httpTypes, .logging, .system,
         ], swiftSettings: .house),
-    tests(of: "Settings", inputs: true),
+    tests(of: "Settings", with: ["Images"], inputs: true),
     tests(of: "HTTPMessages"),
     .target(name: "LinkTesting", dependencies: ["TLS"], path: "Tests/LinkTesting", swiftSettings: .house),
     tests(of: "TLS", with: ["LinkTesting"]),
@@ -317,6 +385,12 @@ let modules: [Target] = [
             "Transport", .logging, .system,
         ], swiftSettings: .house),
     tests(of: "TemplateRuntime", with: ["Templates"]),
+    tests(
+        of: "Enrollment",
+        with: [
+            "CommandSupport", "HTTPMessages", "LedgerRPC", "MeshProtocol", "NodeState", "PKI", "Settings", "TLS",
+            "Transport", .httpTypes, .logging,
+        ]),
     tests(of: "PKI", with: ["COpenSSL", "Digests", .system], inputs: true),
 
     // Readers of strangers' bytes, and the tests that compare with them.
@@ -358,8 +432,8 @@ let stories: [Target] =
         .executableTarget(
             name: "StoryTeller",
             dependencies: [
-                "Digests", "Images", "LedgerTesting", "Ledgers", "Locks", "MeshSimulation", "Publishing", "Reports",
-                "Solver", "Stages",
+                "Digests", "Images", "LedgerTesting", "Ledgers", "Locks", "MeshSimulation", "Publishing", "Registry",
+                "RegistryCleanup", "Reports", "Solver", "Stages",
             ],
             path: "Tests/PublishingTests/Simulation", swiftSettings: .house)
     ]
@@ -447,7 +521,7 @@ func withoutStories(_ modules: [Target]) -> [Target] { modules.filter { $0.name 
 /// `targets`, each with everything below it as a dependency: values hold values of lower modules, so their layout
 /// changes with those, and a build that only looks at direct uses would link modules that do not fit together.
 func recompiled(_ targets: [Target]) -> [Target] {
-    let shims: Set = ["CCurl", "CKeccak", "CLinux"]
+    let shims: Set = ["CAnsible", "CCurl", "CKeccak", "CLinux"]
     let swift = Set(targets.filter { $0.type != .system && !shims.contains($0.name) }.map(\.name))
     var below: [String: Set<String>] = [:]
     for target in targets {

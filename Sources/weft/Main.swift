@@ -1,5 +1,6 @@
 // The first line of the program: what must happen while there is one thread, then the command.
 import ArgumentParser
+import BuildDriver
 import CommandSupport
 import Glibc
 import Sandbox
@@ -14,23 +15,32 @@ enum Main {
         signal(SIGPIPE, SIG_IGN)
         OpenSSLLibrary.staysUntilTheEnd()
         let arguments = Array(CommandLine.arguments.dropFirst())
-        if Self.mounts(arguments) {
+        if arguments.count == 2, arguments[0] == StepWatchdog.argument {
+            exit((try? StepWatchdog.run(stateRoot: arguments[1])) == nil ? 1 : 0)
+        }
+        // Commands that run stages take a mount namespace of their own, so that no mount outlives them.
+        // For a user other than root, `RootlessStart` does that once the flags are known.
+        if Self.isCommand(arguments, oneOf: geteuid() == 0 ? ["run", "node"] : ["node"]) {
             do {
                 try HostMounts.enterOwn()
             } catch {
                 Failure.print("\(error)")
                 exit(1)
             }
+        } else if geteuid() == 0, [["mesh", "init"], ["mesh", "join"]].contains(Array(arguments.prefix(2))) {
+            // They probe the host for a node; a client needs no namespace.
+            try? HostMounts.enterOwn()
         } else if arguments.first == DoctorCommand.configuration.commandName {
             // A failure is one of its findings.
             try? HostMounts.enterOwn()
+        } else if Self.isCommand(arguments, oneOf: ["build", "export", "helm"]) {
+            LocalExecution.prepare()
         }
         await Weft.run(arguments)
     }
 
-    /// Commands that run stages take a mount namespace of their own, so that no mount outlives them.
-    private static func mounts(_ arguments: [String]) -> Bool {
-        guard let command = arguments.first, ["build", "run", "export", "node"].contains(command) else { return false }
+    private static func isCommand(_ arguments: [String], oneOf names: [String]) -> Bool {
+        guard let command = arguments.first, names.contains(command) else { return false }
         return !CommandLineReader.asksForHelp(arguments)
     }
 }

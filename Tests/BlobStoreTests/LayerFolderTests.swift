@@ -268,7 +268,7 @@ import Testing
             let lower = try layers.overlayLowerPaths(diffIDs).map(\.string)
             let pointers = unsafe lower.map { unsafe UnsafePointer(strdup($0)) }
             defer { unsafe pointers.forEach { unsafe free(UnsafeMutableRawPointer(mutating: $0)) } }
-            try #require(unsafe linux_mount_layers(pointers, Int32(lower.count), nil, nil, merged.string) == 0)
+            try #require(unsafe linux_mount_layers(pointers, Int32(lower.count), nil, nil, merged.string, 0) == 0)
             defer { unsafe umount2(merged.string, Int32(MNT_DETACH)) }
             let list = { (path: FilePath) in
                 try run(

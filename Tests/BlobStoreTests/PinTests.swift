@@ -64,6 +64,18 @@ extension Store {
         #expect(!store.blobs.contains(blob))
     }
 
+    @Test func `that have ended leave memory and the file, also when no item is leased twice`() throws {
+        let scratch = try Scratch()
+        let (pins, start, hourly) = (scratch.store.pins, UnixTime.seconds, 500)
+        for hour in 0..<12 {
+            let items = (0..<hourly).map { ItemName(.memory, "\(hour)-\($0)") }
+            try pins.lease(items, now: start + Int64(hour) * 3_600)
+            #expect(pins.count == min(hour + 1, 2) * hourly)
+        }
+        let lines = try scratch.text(scratch.store.work.path.appending(Pins.fileName)).split(separator: "\n")
+        #expect((2 * hourly..<5_000).contains(lines.count))
+    }
+
     @Test func `that are leases may be ended early, and what is held stays`() throws {
         let scratch = try Scratch()
         let store = scratch.store

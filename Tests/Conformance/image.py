@@ -200,8 +200,13 @@ def describe(path):
     """{'config': …, 'rootfs': [row]} of the image at `path`."""
     source = Source(path)
     config, layers = parts(source)
+    return flatten(config, map(source.open, layers))
+
+
+def flatten(config, layers):
+    """The same of a config and the streams of its layers."""
     tree = Tree()
     for layer in layers:
-        apply_layer(tree, unpacked(source.open(layer)))
+        apply_layer(tree, unpacked(layer))
     values = config.get('config') or {}
     return {'config': {k: values[k] for k in CONFIG_KEYS if values.get(k)}, 'rootfs': rows(tree)}

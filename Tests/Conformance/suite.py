@@ -8,11 +8,11 @@ HTTP_PORT = 18573
 PORT_SECONDS_MAX = 600  # another run may hold the port
 
 
-def selected(prefixes):
+def selected(prefixes, may_be_none=False):
     """Names of cases that begin with one of the prefixes; all when there is none."""
     names = sorted(os.listdir(f'{HERE}/cases'))
     chosen = [n for n in names if not prefixes or any(n.startswith(p) for p in prefixes)]
-    if not chosen:
+    if not chosen and not may_be_none:
         raise SystemExit('no case of that name')
     return chosen
 

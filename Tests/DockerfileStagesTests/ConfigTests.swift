@@ -1,4 +1,5 @@
 // Changes of the configuration, beyond what the conformance cases show.
+import DockerfileStages
 import Images
 import Stages
 import Testing

@@ -60,12 +60,12 @@ struct ConformanceCase: CustomStringConvertible {
     // MARK: Bases
 
     /// `base` and `base-onbuild` as their own Dockerfiles make them.
-    private static func knownBases() throws -> [String: BaseImage] {
-        var bases: [String: BaseImage] = [:]
+    private static func knownBases() throws -> [BaseName: BaseImage] {
+        var bases: [BaseName: BaseImage] = [:]
         for name in ["base", "base-onbuild"] {
             let dockerfile = Array(try Data(contentsOf: root.appending(path: "\(name)/Dockerfile")))
             let config = try config(of: lower(image, dockerfile, bases))
-            bases[name] = try base(name) { $0.config = config }
+            bases[BaseName(name)] = try base(name) { $0.config = config }
         }
         return bases
     }
@@ -80,11 +80,11 @@ struct ConformanceCase: CustomStringConvertible {
     }
 
     private static func lower(
-        _ image: DockerfileImage, _ dockerfile: [UInt8], _ bases: [String: BaseImage]
+        _ image: DockerfileImage, _ dockerfile: [UInt8], _ bases: [BaseName: BaseImage]
     ) throws -> LoweredImage {
         let recipe = ImageRecipe(
             image: image, dockerfile: try Dockerfile.parse(dockerfile, name: "Dockerfile"),
-            platform: Images.Platform(os: "linux", architecture: "amd64"))
+            platforms: ImagePlatforms(host: Images.Platform(os: "linux", architecture: "amd64")))
         let missing = try DockerfileLowering.missingBases(recipe, known: bases)
         guard missing.isEmpty else { throw StagingError(place: "", reason: "unknown images: \(missing)") }
         return try DockerfileLowering.lower(recipe, bases: bases, names: FixedNames(), imageNumber: 0)

@@ -66,8 +66,9 @@ import Testing
 
     @Test(arguments: [
         "COPY --chmod=999 a /", "COPY --chmod=17777 a /", "COPY --chmod=u a /", "ADD --chmod=rw a /",
-        "COPY http://host/f /", "COPY git@host:repo /", "ADD git://host/repo /", "ADD https://host/repo.git#main /",
-        "ADD git@host:a/b /", "ADD --checksum=sha256:0 https://host/f /", "ADD --checksum=sha256:\(zeros) a /",
+        "COPY http://host/f /", "COPY git@host:repo /", "ADD git://host/repo?x=1 /", "ADD https://host/repo.git#%zz /",
+        "ADD --checksum=sha256:0 git@host:a/b /", "ADD --checksum=sha256:0 https://host/f /",
+        "ADD --checksum=sha256:\(zeros) a /",
         "ADD --checksum=sha256:\(zeros) https://host/f https://host/g /",
     ])
     func `what can't be copied is refused with its place`(_ text: String) {

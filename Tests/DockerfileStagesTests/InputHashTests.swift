@@ -45,14 +45,14 @@ struct HashedBuild: Sendable, ExpressibleByStringLiteral {
             network: network, secrets: secrets)
     }
 
-    func bases(_ recipe: ImageRecipe) throws -> [String: BaseImage] {
+    func bases(_ recipe: ImageRecipe) throws -> [BaseName: BaseImage] {
         var bases = [
-            Self.baseName: try base(Self.baseName) { image in
+            BaseName(Self.baseName): try base(Self.baseName) { image in
                 for (name, value) in baseEnvironment { image.config.environment[name] = value }
                 image.config.onBuild = triggers
             }
         ]
-        for name in try DockerfileLowering.missingBases(recipe, known: bases) { bases[name] = try base(name) }
+        for name in try DockerfileLowering.missingBases(recipe, known: bases) { bases[name] = try base(name.name) }
         return bases
     }
 
@@ -218,7 +218,8 @@ private let equal: [BuildPair] = [
     private func recipe(_ noCache: NoCache, staged: Bool) throws -> ImageRecipe {
         let build: HashedBuild = "FROM B AS unused\nRUN a\nFROM B AS Tools\nRUN b\nFROM B\nCOPY --from=tools /b /b"
         let plain = try build.imageRecipe(staged: staged)
-        return ImageRecipe(image: plain.image, dockerfile: plain.dockerfile, platform: plain.platform, noCache: noCache)
+        return ImageRecipe(
+            image: plain.image, dockerfile: plain.dockerfile, platforms: plain.platforms, noCache: noCache)
     }
 
     @Test(arguments: [

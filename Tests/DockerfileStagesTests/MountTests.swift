@@ -129,7 +129,7 @@ import Testing
     @Test func `a step goes without an ssh agent unless it is required`() throws {
         #expect(try run("RUN --mount=type=ssh --mount=type=cache,target=/c x")?.mounts.count == 1)
         #expect(try run("RUN --mount=type=ssh,id=a,target=/s,required=false x")?.mounts.isEmpty == true)
-        #expect(refusal("FROM base\nRUN --mount=type=ssh,required=true x\n").hasPrefix("Dockerfile:2:1: "))
+        #expect(try run("RUN --mount=type=ssh,required x").map(StageWork.run)?.sshAgents == [RunMount.missingSSHAgent])
     }
 
     @Test func `what a mount is like is part of the step's name`() throws {

@@ -10,7 +10,7 @@ func recipe(
     _ text: String, staged: Bool = false, args: [String: String] = [:], target: String? = nil,
     platform: Images.Platform = Images.Platform(os: "linux", architecture: "amd64"), fromStage: Bool = false,
     dependencyArguments: [String: String] = [:], cacheVersion: String = "", addHost: [String] = [],
-    network: String? = nil, secrets: [String] = []
+    network: String? = nil, secrets: [String] = [], sshAgent: String? = nil
 ) throws -> ImageRecipe {
     var image = DockerfileImage(
         name: "app", dockerfile: "Dockerfile", location: ConfigLocation(file: "werf.yaml", line: 1))
@@ -22,8 +22,9 @@ func recipe(
     image.secrets = secrets.map { Secret(id: $0, source: .value("")) }
     image.args = args.sorted { $0.key < $1.key }.map { BuildArgument(name: $0.key, value: $0.value) }
     return ImageRecipe(
-        image: image, dockerfile: try Dockerfile.parse(text, name: "Dockerfile"), platform: platform,
-        dependencyArguments: dependencyArguments, hasFromStage: fromStage)
+        image: image, dockerfile: try Dockerfile.parse(text, name: "Dockerfile"),
+        platforms: ImagePlatforms(host: platform),
+        dependencyArguments: dependencyArguments, hasFromStage: fromStage, sshAgent: { sshAgent })
 }
 
 /// Answers every question about files with one fixed text, so that digests can be computed by hand.
@@ -47,19 +48,19 @@ func base(_ name: String, _ edit: (inout ImageConfig) -> Void = { _ in }) throws
 }
 
 /// The stages of `recipe`, on bases with nothing in them unless they are given.
-func lower(_ recipe: ImageRecipe, bases given: [String: BaseImage] = [:]) throws -> LoweredImage {
+func lower(_ recipe: ImageRecipe, bases given: [BaseName: BaseImage] = [:]) throws -> LoweredImage {
     var bases = given
     while true {
         let missing = try DockerfileLowering.missingBases(recipe, known: bases)
         if missing.isEmpty { break }
-        for name in missing { bases[name] = try base(name) }
+        for name in missing { bases[name] = try base(name.name) }
     }
     return try DockerfileLowering.lower(recipe, bases: bases, names: FixedNames(), imageNumber: 0)
 }
 
 /// What lowering says of a Dockerfile that it refuses; empty when it doesn't.
 func refusal(
-    _ text: String, staged: Bool = false, secrets: [String] = [], bases: [String: BaseImage] = [:]
+    _ text: String, staged: Bool = false, secrets: [String] = [], bases: [BaseName: BaseImage] = [:]
 ) -> String {
     do {
         _ = try lower(recipe(text, staged: staged, secrets: secrets), bases: bases)

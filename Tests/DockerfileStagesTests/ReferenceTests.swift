@@ -54,7 +54,7 @@ import Testing
         #expect(error?.reason.contains("one, two") == true)
     }
 
-    @Test func `another platform is refused, the same one is not`() throws {
+    @Test func `a platform that the base lacks is refused, its own is not`() throws {
         #expect(refusal("FROM --platform=$BUILDPLATFORM base\nRUN x\n").isEmpty)
         for text in ["amd64", "linux", "local", "x86_64"] {
             #expect(refusal("FROM --platform=\(text) base\nRUN x\n").isEmpty)
@@ -62,15 +62,6 @@ import Testing
         #expect(refusal("FROM --platform=linux/arm64 base\nRUN x\n").hasPrefix("Dockerfile:1:1: "))
         #expect(refusal("FROM --platform=linux/arm64 base\n").hasPrefix("Dockerfile:1:1: "))
         #expect(refusal("FROM --platform=$NOTHING base\nRUN x\n").hasPrefix("Dockerfile:1:1: "))
-    }
-
-    @Test func `files come from an image of another platform, and no step runs there`() throws {
-        let arm = ["arm": try base("arm") { $0.platform = Images.Platform(os: "linux", architecture: "arm64") }]
-        let text = "FROM --platform=linux/arm64 arm AS a\nCOPY x /x\n"
-        #expect(refusal(text, bases: arm).isEmpty)
-        #expect(refusal(text + "FROM base\nCOPY --from=a /x /x\nRUN x\n", bases: arm).isEmpty)
-        #expect(refusal(text + "RUN x\n", bases: arm).hasPrefix("Dockerfile:3:1: RUN can't"))
-        #expect(refusal(text + "FROM a\nRUN x\n", bases: arm).hasPrefix("Dockerfile:4:1: RUN can't"))
     }
 
     @Test func `a platform chooses among images alone, and is one`() {

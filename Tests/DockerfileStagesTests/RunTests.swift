@@ -138,7 +138,7 @@ import Testing
     }
 
     @Test func `what this version doesn't do is refused`() {
-        for flag in ["--security=insecure", "--device=a", "--mount=type=ssh,required"] {
+        for flag in ["--security=insecure", "--device=a"] {
             #expect(refusal("FROM base\nRUN \(flag) x\n").hasPrefix("Dockerfile:2:1: "))
         }
     }

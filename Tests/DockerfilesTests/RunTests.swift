@@ -89,10 +89,9 @@ private func expanded(
     }
 
     @Test(arguments: [("type=ssh", 1), ("id=a,TYPE=SSH,required", 1), ("type=cache,target=/ssh", 0)])
-    func `of ssh agents are warned of`(options: String, count: Int) throws {
-        let warnings = try parse("FROM a\nRUN --mount=\(options) x").warnings
-        #expect(warnings.count == count)
-        #expect(warnings.allSatisfy { $0.description.hasPrefix("D:2:1: this version does not forward an SSH agent") })
+    func `of ssh agents are listed`(options: String, count: Int) throws {
+        let mounts = try parse("FROM a\nRUN --mount=\(options) x").sshMounts
+        #expect(mounts.map(\.description) == Array(repeating: "D:2:1", count: count))
     }
 
     @Test func `quote options with commas`() throws {

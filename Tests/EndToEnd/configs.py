@@ -97,8 +97,8 @@ def test_render_and_graph_take_images(world):
     project.write({'werf.yaml': text})
     project.commit()
     run = config(world, project, 'render')
-    assert (run.code, run.output) == (0, text) and 'Stapel images (1)' in run.errors, run
-    world.fails(project, 'build', says='stapel images')
+    assert (run.code, run.output) == (0, text) and not run.errors, run
+    assert printed(world, project, 'list') == 'base\napp\n'
 
 
 @quick

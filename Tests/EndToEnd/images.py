@@ -108,4 +108,7 @@ def merge(found, archive, member):
     if member.isreg() or member.islnk():
         content = hashlib.sha256(archive.extractfile(member).read()).hexdigest()
     kind = tarfile.REGTYPE if member.islnk() else member.type
+    if kind != tarfile.DIRTYPE and found.get(path, [None])[0] == tarfile.DIRTYPE:
+        for other in [other for other in found if other.startswith(path + '/')]:
+            del found[other]
     found[path] = (kind, member.mode, member.uid, member.gid, content)

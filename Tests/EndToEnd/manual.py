@@ -5,6 +5,7 @@ import shutil
 import subprocess
 from pathlib import Path
 
+from multiarch import FOREIGN, busybox_for
 from services import Deadline
 from tiers import quick
 from world import BUSYBOX, RUN_SECONDS_MAX, busybox, need
@@ -158,5 +159,8 @@ def test_readme_usage_works_as_written(world):
         subprocess.run(['git', '-c', 'user.name=test', '-c', 'user.email=test@localhost', *arguments], cwd=example,
                        env=world.environment(), check=True)
     shutil.copy(BUSYBOX, example / 'base/busybox')
+    foreign = example / 'base/foreign' / FOREIGN.removeprefix('linux/')
+    foreign.mkdir()
+    (foreign / 'busybox').write_bytes(busybox_for(FOREIGN))
     run_sections(world, ROOT / 'README.md', ['Usage'], example)
     assert (example.parent / 'backend/index.json').exists()

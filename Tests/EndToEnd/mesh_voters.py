@@ -310,6 +310,7 @@ def test_locks_of_a_ledger_that_stays_full_are_not_waited_for_longer(world):
     wait_until(lambda: numbers(mesh, 'a')['weft_ledger_open'] == 1, 'an open ledger')
     assert 'space exceeded' in write_history(mesh, 'a', 1)
     wait_until(lambda: 'ledger quota is exceeded' in mesh['a'].log, 'a voter that can make no room', ROOM_SECONDS)
+    assert numbers(mesh, 'a')['weft_ledger_open'] == 0
     world.fails(ours, 'build', 'plain', *mesh.flags(), f'--repo={registry.host}/shop', '--insecure-registry',
                 '--synchronization=mesh', '--publish-timeout=4s', says=['publishing waits', 'has reached its quota', '--publish-timeout'])
     assert not registry.stages('shop'), registry.stages('shop')

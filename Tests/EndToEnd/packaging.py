@@ -63,8 +63,8 @@ def package(world, repository, name):
     return output(f'{repository}/cluster-config/package', '--binary', world.program, '--output', world.path(name)).splitlines()
 
 
-def debian_with(world, deb):
-    """A new root with Debian's essential packages, `deb` and its Depends, and the example's busybox."""
+def bootstrap(target, *options):
+    """A new Debian from the host's apt sources, as a directory or a `.tar`."""
     sources = output(
         'apt-get', 'indextargets', '--format', '$(CODENAME) deb $(REPO_URI) $(RELEASE) $(COMPONENT)',
         'Created-By: Packages', 'Origin: Debian').splitlines()
@@ -72,13 +72,17 @@ def debian_with(world, deb):
         raise Skipped("apt has no package list of Debian's: this is another distribution, or `apt-get update` never ran")
     settings = output('apt-config', 'dump', '--no-empty', 'Acquire').splitlines()
     kept = [line for line in settings if re.match(r'Acquire::(https?::|Check-|Retries)', line)]
-    root = world.path('root')
     output(
-        'unshare', '--mount', '--propagation', 'private', need('mmdebstrap'), '--mode=root', '--variant=essential',
+        'unshare', '--mount', '--propagation', 'private', need('mmdebstrap'), '--mode=root', *options,
         '--dpkgopt=force-unsafe-io', *[f'--aptopt={line}' for line in kept], '--aptopt=Acquire::Languages "none"',
-        '--hook-dir=/usr/share/mmdebstrap/hooks/file-mirror-automount', f'--include={deb}', '--include=busybox-static',
-        sources[0].split()[0], root, *sorted({line.partition(' ')[2] for line in sources}))
-    return root
+        '--hook-dir=/usr/share/mmdebstrap/hooks/file-mirror-automount',
+        sources[0].split()[0], target, *sorted({line.partition(' ')[2] for line in sources}))
+    return target
+
+
+def debian_with(world, deb):
+    """A new root with Debian's essential packages, `deb` and its Depends, and the example's busybox."""
+    return bootstrap(world.path('root'), '--variant=essential', f'--include={deb}', '--include=busybox-static')
 
 
 def assert_works(world, root):

@@ -175,7 +175,9 @@ def test_mirrors_of_the_hosts_configuration(world):
     logins = {'https://index.docker.io/v1/': 'hub:secret', 'origin.test': 'origin:secret', mirror.host: 'mirror:own'}
     write(world.path('user/.docker/config.json'), auths(logins))
     daemon = write(world.path('daemon.json'), {'registry-mirrors': [f'http://{mirror.host}/']})
-    world.build(small(world, 'base:1'), env={'WEFT_DOCKER_DAEMON_CONFIG': daemon})
+    run = world.build(small(world, 'base:1'), '--container-registry-mirror=http://plain.test',
+                      env={'WEFT_DOCKER_DAEMON_CONFIG': daemon})
+    assert '=http://plain.test is not used' in run.errors, run
 
     drop_ins = world.path('user/.config/containers/registries.conf.d')
     write(f'{drop_ins}/1.conf', '\n[[registry]\n')

@@ -186,7 +186,7 @@ class Upgrade:
             self.mesh.start()
             self.succeed('mesh', 'ledger', 'init')
         self.wait_for_voters()
-        registry = self.mesh.registry()
+        self.registry = registry = self.mesh.registry()
         self.repo = f'{registry.host}/shop'
         self.base = push_shell(registry, busybox())
         # The two binaries have different keys for the steps of an unstaged image on a base, and the same on scratch.

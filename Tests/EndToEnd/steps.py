@@ -197,7 +197,7 @@ def test_secrets_may_be_programs(world):
 
 def test_a_step_without_its_ssh_agent_is_warned_of(world):
     made = project(world, 'RUN --mount=type=ssh echo ran $((6 * 7))\n')
-    warning = 'WARNING: Dockerfile:4:1: this version does not forward an SSH agent'
+    warning = 'WARNING: Dockerfile:4:1: there is no SSH agent for --mount=type=ssh'
     expect(world.build(made), 'ran 42', warning)
     expect(world.build(made), warning)
 

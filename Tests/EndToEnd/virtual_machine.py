@@ -43,7 +43,8 @@ class VirtualMachine:
         self.kernel = kernels[0]
         for name in ('proc', 'sys', 'dev', 'run', 'tmp', 'root', 'etc'):
             os.makedirs(f'{self.root}/{name}')
-        for name in MODULES:
+        # A script that needs binfmt_misc loads it.
+        for name in (*MODULES, 'binfmt_misc'):
             self.copy(glob.glob(f'{KERNEL}/lib/modules/*/**/{name}.ko', recursive=True)[0], f'/modules/{name}.ko')
         self.copy(need(BUSYBOX), '/bin/busybox')
         self.install(world.program, 'weft')

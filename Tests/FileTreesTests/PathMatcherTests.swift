@@ -51,3 +51,12 @@ import Testing
         #expect(throws: FileTreeError.self) { try IncludeGlobs(["{a/b,c}"]) }
     }
 }
+
+@Suite struct `The globs of a git mapping or an import` {
+    @Test func `take an unclosed bracket as a character`() throws {
+        let included = try AllOf(includes: ["bin/[", "bin/[ab]"], excludes: [])
+        #expect(["bin/[", "bin/a", "bin/c"].map(included.isMatched) == [true, true, false])
+        let excluded = try AllOf(includes: [], excludes: ["bin/["])
+        #expect(!excluded.isMatched("bin/[") && excluded.isMatched("bin/a"))
+    }
+}

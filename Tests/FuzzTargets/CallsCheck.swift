@@ -89,6 +89,7 @@ private final class QuickServices: NodeServices {
     func availability(_ query: AvailabilityQuery) async -> AvailabilityAnswer { .init(rows: [], holders: []) }
     @concurrent func remembered(_ query: StepQuery) async -> RememberedSteps { RememberedSteps(steps: [:]) }
     @concurrent func lacking(_ query: NeedsQuery) async -> Lacking { Lacking(objects: query.objects, layers: []) }
+    @concurrent func importChecksum(_ query: ImportQuery) async -> ImportAnswer { .unavailable(reason: "") }
     @concurrent func layerBlobs(_ query: LayerQuery) async -> LayerBlobs { LayerBlobs(blobs: []) }
     func drain(_ reason: String, for peer: PeerIdentity) async {}
     func resume(_ reason: String, for peer: PeerIdentity) async {}

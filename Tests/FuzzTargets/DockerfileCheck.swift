@@ -51,7 +51,8 @@ private func checkLowering(_ file: Dockerfile, staged: Bool) throws(BrokenProper
     image.staged = staged
     image.args = [BuildArgument(name: "A", value: "1")]
     image.secrets = [Secret(id: "s", source: .value(""))]
-    let recipe = ImageRecipe(image: image, dockerfile: file, platform: platform, hasFromStage: staged)
+    let recipe = ImageRecipe(
+        image: image, dockerfile: file, platforms: ImagePlatforms(host: platform), hasFromStage: staged)
     let lowered: LoweredImage
     do {
         lowered = try DockerfileLowering.lower(
@@ -65,10 +66,10 @@ private func checkLowering(_ file: Dockerfile, staged: Bool) throws(BrokenProper
     try require(lowered.stages.indices.contains(lowered.last.number), "the last stage is not there")
 }
 
-private func bases(for recipe: ImageRecipe) throws -> [String: BaseImage] {
-    var bases: [String: BaseImage] = [:]
+private func bases(for recipe: ImageRecipe) throws -> [BaseName: BaseImage] {
+    var bases: [BaseName: BaseImage] = [:]
     while case let missing = try DockerfileLowering.missingBases(recipe, known: bases), !missing.isEmpty {
-        for name in missing { bases[name] = try base(name) }
+        for name in missing { bases[name] = try base(name.name) }
     }
     return bases
 }

@@ -10,9 +10,12 @@ package enum MessageReaders {
     package static let all: [any Message.Type] = [
         AvailabilityAnswer.self, AvailabilityQuery.self, CertificateAnswer.self, CertificateQuery.self,
         ClaimAnswers.self, ClaimQuery.self, ClaimRefresh.self, ClaimReleases.self, DrainReason.self,
-        GossipPacket.self, Lacking.self, LayerBlobs.self, LayerQuery.self, LedgerAnswer.self, LedgerQuery.self,
-        MemberRows.self, NeedsQuery.self, NodeCard.self, RememberedSteps.self, ShippedOrder.self, StageEvents.self,
+        GossipPacket.self, ImportAnswer.self, ImportQuery.self, Lacking.self, LayerBlobs.self, LayerQuery.self,
+        LedgerAnswer.self, LedgerQuery.self,
+        MemberRows.self, NeedsQuery.self, NodeCard.self, RememberedSteps.self, ShippedOrder.self, SSHReply.self,
+        SSHRequest.self, StageEvents.self,
         ShardOutcome.self, StageOutcome.self, StageWork.self, StepQuery.self,
+        HandoverRequest.self,
     ]
 }
 

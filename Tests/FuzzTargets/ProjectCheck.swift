@@ -37,6 +37,13 @@ private func checkConfig(_ bytes: [UInt8]) throws(BrokenProperty) {
     let names = project.images.map(\.name)
     try require(Set(names).count == names.count, "two images of one name: \(names)")
     try require(Set(project.sets(of: names).joined()) == Set(names), "the sets are not all images: \(names)")
+    for image in project.images.compactMap(\.stapel) {
+        for files in image.git.map(\.files) + image.imports.map(\.files) {
+            let paths = [files.add, files.to] + files.includePaths + files.excludePaths
+            let isInside = paths.allSatisfy { !$0.utf8.contains(0) && !GoPath.split($0).contains("..") }
+            try require(isInside, "a path leaves its root: \(paths)")
+        }
+    }
 }
 
 private func checkGiterminism(_ text: String) throws(BrokenProperty) {

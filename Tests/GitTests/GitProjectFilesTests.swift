@@ -89,6 +89,22 @@ import Testing
         #expect(try files.glob("*") == ["a.txt", "b", "new.txt"])
     }
 
+    @Test func `a glob searches the disk below the roots of the exceptions`() throws {
+        let fixture = try GitFixture(committing: ["a/x": "1"])
+        for path in ["b/c/new", "b/d/new"] { try fixture.write(path, "2") }
+        let repository = try fixture.repository()
+        func found(below roots: [String]?) throws -> [String] {
+            try GitProjectFiles(
+                try repository.files(of: repository.head), in: repository,
+                giterminism: .strict(allowsUncommitted: { $0.hasSuffix("new") }, isDevelopment: false),
+                uncommittedRoots: roots
+            ).glob("**/*")
+        }
+        #expect(try found(below: nil) == ["a/x", "b/c/new", "b/d/new"])
+        #expect(try found(below: ["b/c"]) == ["a/x", "b/c/new"] && found(below: ["b/d/new"]) == ["a/x", "b/d/new"])
+        #expect(try found(below: []) == ["a/x"])
+    }
+
     @Test func `links are followed inside the commit, and what they lead to must be committed`() throws {
         let fixture = try GitFixture(committing: ["real/file": "text", "real/deep/x.tmpl": "t"])
         try fixture.link("link", to: "real/file")

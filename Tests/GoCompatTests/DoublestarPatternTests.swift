@@ -53,3 +53,10 @@ import Testing
         #expect(throws: GlobError.self) { try DoublestarPattern(String(repeating: "a", count: 5_000)) }
     }
 }
+
+@Suite struct `A bracket that is never closed` {
+    @Test(arguments: [("bin/[", #"bin/\["#), ("[a]/[/]", #"[a]/\[/]"#), (#"\[[b"#, #"\[\[b"#), ("/a[bc]/", "/a[bc]/")])
+    func `is escaped`(pattern: String, escaped: String) {
+        #expect(DoublestarPattern.escapingOpenBrackets(pattern) == escaped)
+    }
+}

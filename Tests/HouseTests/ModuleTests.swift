@@ -21,8 +21,8 @@ import Testing
 
     /// The executable and the modules that carry out its commands: they may use FoundationEssentials anywhere.
     static let commands: Set = [
-        "weft", "BuildDriver", "CommandSupport", "HostChecks", "MeshAccess", "MeshAdmin", "NodeDaemon",
-        "VoterSupervisor",
+        "weft", "BuildDriver", "CommandSupport", "HelmValues", "HostChecks", "MeshAccess", "MeshAdmin", "NodeDaemon",
+        "VoterSupervisor", "Enrollment", "MeshSetup",
     ]
 
     /// Where else Foundation is used, and for what.
@@ -35,11 +35,14 @@ import Testing
         "Kubernetes/CredentialCommand.swift": "JSONDecoder",
         "Kubernetes/KubernetesAccess.swift": "base64",
         "Kubernetes/KubernetesConfigs.swift": "base64",
+        "Kubernetes/WorkloadList.swift": "JSONDecoder",
         "Registry/HostConfig/AuthConfig.swift": "base64",
         "Registry/Refusal.swift": "JSONDecoder",
         "Registry/RegistryClient+Referrers.swift": "JSONDecoder",
         "Registry/RegistryClient+Tags.swift": "JSONDecoder",
+        "Registry/SharedToken.swift": "JSONDecoder, base64",
         "Registry/TokenService.swift": "JSONDecoder",
+        "RegistryCleanup/Vendors/VendorAPI.swift": "JSONDecoder, JSONEncoder",
         "RegistryServer/Answers/AnswerDocuments.swift": "JSONEncoder",
         "RegistryServer/Contents/ManifestLinks.swift": "JSONDecoder",
         "RegistryServer/Rights/Credentials.swift": "base64",
@@ -120,7 +123,7 @@ import Testing
         let doors: [String: Set<String>] = [
             "CKeccak": ["Digests"], "COpenSSL": ["PKI", "Digests", "TLS", "TemplateRuntime"], "CArchive": ["Layers"],
             "CISAL": ["Layers"], "CNghttp2": ["HTTP2"], "CYAML": ["YAML"], "ArgumentParser": ["weft"],
-            "CCurl": ["HTTPClient"],
+            "CCurl": ["HTTPClient"], "CAnsible": ["Executor"],
             "NIOCore": ["Etcd", "Transport"], "NIOHTTP1": ["Transport"], "NIOPosix": ["Etcd", "Transport"],
             "NIOHTTP2": ["Transport"],
         ]

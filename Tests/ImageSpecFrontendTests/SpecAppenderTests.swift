@@ -26,6 +26,8 @@ private struct Below: Frontend {
     func isCurrent(_ stage: Stage, at index: StageIndex, commit: String, dependencies: [PublishedStage]) -> Bool {
         commit == "good"
     }
+
+    func isAncestor(_ question: AncestryQuestion) -> Bool { false }
 }
 
 @Suite struct `The imageSpec stage` {

@@ -20,7 +20,8 @@ package struct BuildRun: Sendable {
         _ drawn: DrawnProject, _ world: SimulatedWorld, builder: String = "weft", mode: BuildRequest.Mode = .build,
         tasksLimit: Int? = nil, keepsGoing: Bool = false,
         capacity: Scheduler.NodeCapacity = Scheduler.NodeCapacity(run: 3, transfer: 2), mesh: SimulatedMesh? = nil,
-        others count: Int = 0, durations: [UInt8] = [], publisher: (any Publisher)? = nil, retries: Int = 0
+        others count: Int = 0, durations: [UInt8] = [], publisher: (any Publisher)? = nil, retries: Int = 0,
+        arriving: (NodeArrival) -> NodeArrival = { $0 }
     ) {
         let project = SimulatedProject(drawn, world, builder: builder)
         self.project = project
@@ -33,7 +34,7 @@ package struct BuildRun: Sendable {
         repo = SimulatedRepo(world, project, limit: capacity.transfer, publisher: publisher) { content, holders in
             try await mesh?.fetch([content], holders: holders, to: BuildMachine.ownNode, "a publication")
         }
-        let nodes = ([node] + others).map { Self.arrival($0, capacity) }
+        let nodes = ([node] + others).map { arriving(Self.arrival($0, capacity)) }
         let earlier = world.faultMessages.count
         coordinator = Coordinator(
             drawn.request(mode, tasksLimit: tasksLimit, keepsGoing: keepsGoing, durations: durations, retries: retries),
@@ -135,7 +136,7 @@ package struct BuildRun: Sendable {
             "published \(title) as \(facts.tag)\(adopted ? ", adopted" : "")"
         case .stageFailed(let title, let message): "failed \(title): \(message)"
         case .stageStopped(let title): "stopped \(title)"
-        case .imageFinished(let record): "image \(record.name) finished"
+        case .imageFinished(let record): "image \(record.label) finished"
         case .missing(let title, _): "missing \(title)"
         case .warning(let text): "warning: \(text)"
         case .verified(let title, _, let differences): "verified \(title), \(differences.count) differences"

@@ -37,6 +37,9 @@ extension DrawnImage {
         return BlobDigest(of: Array((hiddenInput + (isExpanded ? baseInput ?? "" : "")).utf8))
     }
 
+    /// Of a published stage.
+    func hasGit(_ number: Int) -> Bool { isStaged ? stages[number].hasGit : stages.contains(where: \.hasGit) }
+
     package func expansion(_ request: ExpansionRequest) -> Expansion {
         let arguments = arguments(from: request.dependencies)
         let lowered = defers(request) ? nil : lowered(image: request.image, arguments: arguments)
@@ -56,6 +59,9 @@ extension DrawnImage {
             guard stages[number].publicity == .published else { continue }
             stages[number].labels = labels
             stages[number].selection.inputs = inputs
+            guard let head, hasGit(number) else { continue }
+            stages[number].selection.commits = [Branches.mapping: head]
+            stages[number].labels.merge(head.labels(of: Branches.mapping).mapValues(StageLabel.text)) { $1 }
         }
         return Expansion(
             stages: stages, next: .done(last: StageIndex(image: request.image, number: stages.count - 1)),

@@ -7,7 +7,8 @@ extension DrawnImage {
     /// The rule of the whole image; arguments count as they are given.
     package func rule(_ arguments: [String: String]) -> NameRule {
         let texts = stages.map { "\($0.keyword) \($0.text)" } + words(arguments)
-        return NameRule(platform: nil, keyword: "dockerfile", inputs: [.labelled("Dockerfile", texts)])
+        return NameRule(
+            platform: platform.nameInDigests, keyword: "dockerfile", inputs: [.labelled("Dockerfile", texts)])
     }
 
     package func lowered(image: Int, arguments: [String: String]) -> LoweredImage {
@@ -32,14 +33,16 @@ extension DrawnImage {
             image: self.title(of: number), name: "\(drawn.keyword)\(number)", text: drawn.text,
             place: "Dockerfile:\(number + 1)")
         if drawn.work == .base {
-            let rule = NameRule(platform: nil, keyword: "FROM", inputs: [])
+            let rule = NameRule(platform: platform.nameInDigests, keyword: "FROM", inputs: [])
             return Stage(
                 title: title, publicity: .base, parent: nil, work: .base(Self.baseImage(drawn.text)), rule: rule)
         }
         var source: StageIndex?
         if case .copy(let from?, _) = drawn.work { source = index(from) }
         // The hidden input changes the work and with it the keys of steps, and is in none of werf's digests.
-        let work = work(drawn, source, hiddenInput.map { text + " " + $0 } ?? text)
+        var workText = hiddenInput.map { text + " " + $0 } ?? text
+        if drawn.hasGit, let head { workText += " \(Self.commitMark)\(head.historyID)" }
+        let work = work(drawn, source, workText)
         let origins = isStaged ? nil : origins(number, work, source, index)
         return Stage(
             title: title, publicity: isStaged ? .published : .step, parent: parent(number).map(index),
@@ -52,6 +55,15 @@ extension DrawnImage {
     private static let secret = RunMount.secret(
         id: "key", target: "/key", environment: nil, required: true, mode: 0o400, uid: 0, gid: 0)
 
+    private static func caches(_ id: String?) -> [RunMount] {
+        guard let id else { return [] }
+        return [
+            .cache(
+                id: id, from: nil, source: "/", target: "/cache", sharing: .shared, readOnly: false, mode: nil,
+                uid: nil, gid: nil)
+        ]
+    }
+
     private func work(_ drawn: DrawnStage, _ source: StageIndex?, _ text: String) -> StageWork {
         switch drawn.work {
         case .base, .config: .config
@@ -59,7 +71,8 @@ extension DrawnImage {
             .run(
                 RunWork(
                     arguments: [text], environment: [], workingDirectory: "/", user: "",
-                    mounts: drawn.hasSecret ? [Self.secret] : [], network: .none, hosts: [], script: nil,
+                    mounts: (drawn.hasSecret ? [Self.secret] : []) + Self.caches(drawn.cache), network: .none,
+                    hosts: [], script: nil,
                     scriptName: nil))
         case .copy(_, let isLinked):
             .copy(
@@ -90,7 +103,8 @@ extension DrawnImage {
             base = .text("scratch")
         }
         return NameRule(
-            platform: nil, keyword: stages[number].keyword, inputs: inputs, previous: previous, base: base)
+            platform: platform.nameInDigests, keyword: stages[number].keyword, inputs: inputs, previous: previous,
+            base: base)
     }
 
     /// What names a step beside its work.
@@ -98,7 +112,7 @@ extension DrawnImage {
         _ number: Int, _ work: StageWork, _ source: StageIndex?, _ index: (Int) -> StageIndex
     ) -> StepOrigins {
         StepOrigins(
-            platform: nil, below: work.needsNothingBelow ? [] : contentWords(parent(number), index),
+            platform: platform.nameInDigests, below: work.needsNothingBelow ? [] : contentWords(parent(number), index),
             sources: source.map { [$0: contentWords($0.number, index)] } ?? [:])
     }
 

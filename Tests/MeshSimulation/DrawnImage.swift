@@ -1,9 +1,10 @@
 // Images and their stages as tests draw them: as lowering would make them, named by the same rules.
+package import Images
 package import Projects
 import Reports
 import Scheduling
 package import Solver
-import Stages
+package import Stages
 
 /// One instruction. Numbers are places in `DrawnImage.stages`.
 package struct DrawnStage: Hashable, Sendable {
@@ -22,6 +23,10 @@ package struct DrawnStage: Hashable, Sendable {
     package var begins: Bool
     /// Of a RUN.
     package var hasSecret = false
+    /// The id of a RUN's cache mount.
+    package var cache: String?
+    /// It has the files of `DrawnImage.head`, or of an ancestor.
+    package var hasGit = false
 
     private init(_ work: Work, _ text: String, on: Int?, begins: Bool = false) {
         (self.work, self.text, self.on, self.begins) = (work, text, on, begins)
@@ -74,6 +79,11 @@ package struct DrawnImage: Sendable {
     package var writesRecords = true
     /// In the labels of its stages. It had other inputs at every other commit.
     package var commit = "c0ffee"
+    /// The commit that is built, for its stages with git files.
+    package var head: MappingCommit?
+    package var platform = Platform.amd64
+    /// The name of the image before it, if it is a further platform of that one.
+    var platformOf: String?
 
     package static func staged(_ name: String, _ stages: DrawnStage...) -> DrawnImage {
         DrawnImage(name: name, isStaged: true, stages: stages)
@@ -116,7 +126,8 @@ package struct DrawnProject: Sendable {
     ) -> BuildRequest {
         let targets = images.map { image in
             BuildTarget(
-                name: image.name, platform: "linux/amd64", needs: image.needs.map(\.image), isFinal: true,
+                name: image.platformOf ?? image.name, platform: image.platform,
+                needs: image.needs.map(\.image), isFinal: true,
                 configType: image.isStaged ? .staged : .dockerfile)
         }
         return BuildRequest(

@@ -11,8 +11,13 @@ package final class SimulatedNode: StageRunner {
     private struct State {
         var steps: [StageDigest: RememberedStep] = [:]
         var runs: [String: Int] = [:]
+        /// By stage of a staged image, the key in `runs` of its latest run.
+        var latestRuns: [StageIndex: String] = [:]
         var running = 0
         var runCount = 0
+        /// When each step last used its cache.
+        var caches: [CacheUse: Int64] = [:]
+        var coldRunCount = 0
     }
 
     private let world: SimulatedWorld
@@ -36,8 +41,16 @@ package final class SimulatedNode: StageRunner {
     /// Runs that were begun.
     package var runCount: Int { state.withLock { $0.runCount } }
 
+    /// Runs that found a cache mount without their files.
+    package var coldRunCount: Int { state.withLock { $0.coldRunCount } }
+
+    /// Milliseconds that a cold cache adds to a run.
+    private static let coldCacheTime: Int64 = 20_000
+
     /// Steps of an earlier build, of which some are lost.
     package func inherit(from other: SimulatedNode, losing percent: Int) {
+        let caches = other.state.withLock { $0.caches }
+        state.withLock { $0.caches = caches }
         let steps = other.state.withLock { $0.steps }.sorted { $0.key < $1.key }
         for (digest, step) in steps where !world.chance(percent) {
             state.withLock { $0.steps[digest] = step }
@@ -45,13 +58,43 @@ package final class SimulatedNode: StageRunner {
         }
     }
 
+    /// As if other clients had run some of the project's steps here.
+    func warm(_ drawn: DrawnProject, percent: Int) {
+        for (number, image) in drawn.images.enumerated() {
+            for use in image.lowered(image: number, arguments: [:]).stages.flatMap(\.cacheUses)
+            where world.chance(percent) {
+                state.withLock { $0.caches[use] = world.milliseconds }
+            }
+        }
+    }
+
     /// Its disk is gone.
-    package func forget() { state.withLock { $0.steps = [:] } }
+    package func forget() { state.withLock { ($0.steps, $0.caches) = ([:], [:]) } }
 
     package func remembered(_ steps: [StageDigest]) async -> [StageDigest: RememberedStep] {
         try? await project.ask("remember", failing: 0) { try await world.pass(longest: 20) }
         guard mesh?.isDead(id) != true else { return [:] }
         return state.withLock { state in state.steps.filter { steps.contains($0.key) } }
+    }
+
+    package func warmCaches(_ uses: [CacheUse]) async -> [CacheUse: CacheWarmth] {
+        try? await project.ask("warm caches", failing: 0) { try await world.pass(longest: 20) }
+        guard mesh?.isDead(id) != true else { return [:] }
+        return state.withLock { $0.caches }.filter { uses.contains($0.key) }.mapValues {
+            CacheWarmth(idle: world.milliseconds - $0, coldRun: Self.coldCacheTime + 500, warmRun: 500)
+        }
+    }
+
+    private func useCaches(_ order: StageOrder) async throws {
+        for use in order.work.mounts.compactMap(\.cacheID).map({ CacheUse(cacheID: $0, of: order.title) }) {
+            let isCold = state.withLock { $0.caches[use] == nil }
+            world.say("\(name) finds the cache of \(order.title) \(isCold ? "cold" : "warm")")
+            if isCold {
+                state.withLock { $0.coldRunCount += 1 }
+                try await world.clock.sleep(for: .milliseconds(Self.coldCacheTime))
+            }
+            state.withLock { $0.caches[use] = world.milliseconds }
+        }
     }
 
     @concurrent package func run(
@@ -72,6 +115,7 @@ package final class SimulatedNode: StageRunner {
     private func make(_ order: StageOrder) async throws -> StageResult {
         let start = world.clock.now
         try await fetch(order)
+        try await useCaches(order)
         try await world.pass(longest: 1_000)
         try await answerUnlessDead()
         try world.mayFail(world.faults.failingRuns, "run of \(order.title)")
@@ -112,6 +156,12 @@ package final class SimulatedNode: StageRunner {
         // A step has one content in a build; a stage of a staged image runs again when what it was made on did not win.
         let name = "\(project.rounds) " + (order.isRemembered ? digest.hex : world.key(of: order, digest))
         let (count, running) = state.withLock { state in
+            // A stage may come back to files that it ran on: its parent can lose to a publication with other files, and
+            // the stage above that to one with the first files.
+            if !order.isRemembered, let latest = state.latestRuns.updateValue(name, forKey: order.stage), latest != name
+            {
+                state.runs[latest] = nil
+            }
             state.runs[name, default: 0] += 1
             state.runCount += 1
             return (state.runs[name, default: 0], state.running)

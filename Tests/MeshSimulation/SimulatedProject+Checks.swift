@@ -8,14 +8,16 @@ extension SimulatedProject {
     func check(_ outcome: BuildOutcome) {
         let images = drawn.images
         guard outcome.missing.isEmpty else { return }
-        guard outcome.records.map(\.name) == images.map(\.name) else {
-            return world.require(false, "the images \(outcome.records.map(\.name)) are done, and all were asked for")
+        let records = outcome.records.flatMap { $0.platforms.isEmpty ? [$0] : $0.platforms }
+        guard records.map(\.name) == images.map({ $0.platformOf ?? $0.name }) else {
+            return world.require(false, "the images \(records.map(\.name)) are done, and all were asked for")
         }
         for (number, image) in images.enumerated() {
-            let record = outcome.records[number]
+            let record = records[number]
             world.require(record.facts == record.stages.last?.facts, "\(image.name) is not its last stage")
             for stage in record.stages { checkRecord(of: stage.facts.id, in: image) }
-            let arguments = image.arguments(from: image.needs.map { outcome.records[$0.image].facts })
+            checkAncestry(of: record, image)
+            let arguments = image.arguments(from: image.needs.map { records[$0.image].facts })
             if image.isStaged {
                 check(record, image.lowered(image: number, arguments: arguments), number)
             } else {
@@ -23,6 +25,20 @@ extension SimulatedProject {
                 let named = namer.step(.added(StageIndex(image: number, number: 0), image.rule(arguments)))
                 world.require(
                     digests(named) == [record.facts.id.digest], "\(image.name) has another digest than its inputs")
+            }
+        }
+    }
+
+    /// Its git stages record ancestors of its head, and no layer below any stage was made at another commit.
+    private func checkAncestry(of record: ImageRecord, _ image: DrawnImage) {
+        guard let head = image.head else { return }
+        let numbers = image.isStaged ? image.stages.indices.filter { image.stages[$0].work != .base } : [0]
+        for (number, id) in zip(numbers, record.stages.map(\.facts.id)) {
+            world.require(
+                !image.hasGit(number) || Branches.allows(world.labels(of: id), at: head),
+                "\(builder): \(image.name) has \(id), which records no ancestor of \(head.id)")
+            for commit in world.commits(in: id) where !Branches.isAncestor(commit, of: head.historyID) {
+                world.require(false, "\(builder): \(image.name) is built at \(head.id) and has files of \(commit)")
             }
         }
     }

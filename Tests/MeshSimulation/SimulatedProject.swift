@@ -15,6 +15,7 @@ package final class SimulatedProject: Frontend {
         var isOver = false
         var hasFailed = false
         var rounds = 0
+        var answered: Set<AncestryQuestion> = []
         /// Found to have no layers, and not rejected yet.
         var unreadable: [StageID] = []
     }
@@ -87,6 +88,16 @@ package final class SimulatedProject: Frontend {
         try? await world.pass(longest: 50)
         world.say("\(builder) compares \(stage.title) with \(commit)")
         return commit == drawn.images[index.image].commit
+    }
+
+    package func isAncestor(_ question: AncestryQuestion) async throws -> Bool {
+        let what = "whether \(question.commit) is an ancestor of \(question.head)"
+        try await ask(what) { try await world.pass(longest: 50) }
+        world.say("\(builder) asks \(what)")
+        let isNew = state.withLock { $0.answered.insert(question).inserted }
+        let isNeeded = question.commit != question.head || question.virtualMerge != nil
+        world.require(isNew && isNeeded, "\(builder) need not ask \(what)")
+        return Branches.isAncestor(question.commit, of: question.head)
     }
 
     package func expand(_ request: ExpansionRequest) async throws -> Expansion {

@@ -1,5 +1,6 @@
 // The registry as one builder sees it: it chooses under a lock, and never overwrites.
 package import Digests
+import Images
 import Reports
 package import Scheduling
 package import Solver
@@ -85,7 +86,9 @@ package final class SimulatedRepo: StageRepo {
     }
 
     /// Copying reads the layers, so a stage without them is not copied.
-    package func adopt(_ id: StageID, from repo: Int, selection: Selection) async throws -> PublishedStage? {
+    package func adopt(_ id: StageID, from repo: Int, selection: Selection, isAncestor: @escaping AncestryCheck)
+        async throws -> PublishedStage?
+    {
         try await project.ask("adopt \(id)") { try await world.pass(longest: 300) }
         let listing = world.state.withLock { TagListing($0.tags) }
         world.require(!listing.isRejected(id), "\(id) is copied to the repo that rejected it")
@@ -128,7 +131,7 @@ package final class SimulatedRepo: StageRepo {
         try await world.pass(longest: 300)
         try world.mayFail(world.faults.failingPublications, "publication of \(order.title)")
         let (published, isAdopted) =
-            if let publisher { try await publisher.publish(order) } else { await choose(order) }
+            if let publisher { try await publisher.publish(order) } else { try await choose(order) }
         decided(order.content.layers, published.id)
         world.say("\(project.builder) published \(order.title) as \(published.id)\(isAdopted ? ", adopted" : "")")
         // The answer takes its time, too.
@@ -160,18 +163,22 @@ package final class SimulatedRepo: StageRepo {
     private func isThere(_ id: StageID) -> Bool { world.state.withLock { $0.tags.contains(id.description) } }
 
     /// The choice of the order's rule, or a new tag. The last listing and the new tag are one step, as under a lock.
-    private func choose(_ order: PublishOrder) async -> (PublishedStage, isAdopted: Bool) {
+    private func choose(_ order: PublishOrder) async throws -> (PublishedStage, isAdopted: Bool) {
         if world.chance(world.faults.otherBuilders) { addStranger(order) }
         var verdicts: [String: Bool] = [:]
+        var ancestry: [AncestryQuestion: Bool] = [:]
         var states: [StageID: Candidate.State] = [:]
         while true {
             let listing = world.state.withLock { TagListing($0.tags) }
             let candidates = listing.candidates(of: order.digest).map {
                 Candidate(id: $0, state: states[$0] ?? .unread)
             }
-            switch order.selection.choose(among: candidates, isCurrent: { verdicts[$0] }) {
+            switch order.selection.choose(among: candidates, isAncestor: { ancestry[$0] }, isCurrent: { verdicts[$0] })
+            {
             case .read(let ids): for id in ids { states[id] = look(id).map { .read(labels: $0.labels) } ?? .unusable }
             case .verify(_, let commit): verdicts[commit] = await order.isCurrent(commit)
+            case .ancestry(_, let questions):
+                for question in questions { ancestry[question] = try await order.isAncestor(question) }
             case .stage(let id): return (published(id), true)
             case .none: return (add(order, to: listing), false)
             }
@@ -204,6 +211,19 @@ package final class SimulatedRepo: StageRepo {
             state.store(id, .init(content: content, parent: order.parent, isStrange: true, labels: labels))
         }
         world.say("another builder published \(id)")
+    }
+
+    package func index(_ request: IndexRequest) async throws -> IndexOutcome? {
+        let id = request.stages.id
+        for entry in request.stages.entries {
+            world.require(isThere(entry.stage), "\(entry.stage) is in an index and not there")
+        }
+        try await project.ask("index \(id)") { try await world.pass(longest: 50) }
+        let isNew = !isThere(id)
+        if isNew, request.isCheck { return nil }
+        if isNew { world.state.withLock { $0.tags.append(id.description) } }
+        let facts = StageFacts(index: id, repo: DrawnProject.repo, digest: Self.manifestDigest(of: id), isRemote: true)
+        return IndexOutcome(facts: facts, isWritten: isNew)
     }
 
     package func keep(_ images: [KeptImage]) async throws {

@@ -39,6 +39,8 @@ package final class SimulatedWorld: Sendable {
         var layerCount = 0
         /// What each layer was made by, and what it was made on; nil where that doesn't matter.
         var origins: [BlobDigest: (digest: StageDigest, below: String?)] = [:]
+        /// The commit whose files a layer has.
+        var commits: [BlobDigest: String] = [:]
 
         mutating func store(_ id: StageID, _ stage: Stored) {
             fingerprints[SimulatedRepo.manifestDigest(of: id)] = fingerprint(stage.content)
@@ -162,14 +164,8 @@ package final class SimulatedWorld: Sendable {
     func key(of order: StageOrder, _ digest: StageDigest) -> String {
         let contents =
             (order.base == .anything ? [] : [order.parent]) + order.sources.sorted { $0.key < $1.key }.map(\.value)
-        let words: [String] =
-            switch order.work {
-            case .run(let run): run.arguments
-            case .copy(let copy): copy.patterns
-            default: []
-            }
         return state.withLock { state in
-            ([digest.hex] + words + contents.map { state.fingerprint($0) }).joined(separator: " ")
+            ([digest.hex] + order.words + contents.map { state.fingerprint($0) }).joined(separator: " ")
         }
     }
 
@@ -189,6 +185,7 @@ package final class SimulatedWorld: Sendable {
             let layer = BlobDigest(of: Array("layer \(state.layerCount)".utf8))
             let below = isLinked ? nil : state.fingerprint(order.parent)
             if let digest = order.digest { state.origins[layer] = (digest, below) }
+            state.commits[layer] = order.commit
             return LayerName(diffID: layer, byteCount: 1)
         }
     }
@@ -229,10 +226,12 @@ package final class SimulatedWorld: Sendable {
     func labels(of id: StageID) -> [String: String] { state.withLock { $0.stored[id]?.labels ?? [:] } }
 
     /// Publishes a stage as an earlier build would have.
-    package func add(_ id: StageID, content: StageContent = StageContent(root: .scratch)) {
+    package func add(
+        _ id: StageID, content: StageContent = StageContent(root: .scratch), labels: [String: String] = [:]
+    ) {
         state.withLock { state in
             state.tags.append(id.description)
-            state.store(id, Stored(content: content, parent: nil, isStrange: true))
+            state.store(id, Stored(content: content, parent: nil, isStrange: true, labels: labels))
         }
     }
 }
@@ -242,6 +241,14 @@ extension Duration {
 }
 
 extension StageOrder {
+    var words: [String] {
+        switch work {
+        case .run(let run): run.arguments
+        case .copy(let copy): copy.patterns
+        default: []
+        }
+    }
+
     /// What a node remembers of what the step was made on.
     package var base: StepBase {
         if case .copy(let copy) = work, copy.isLinked { return .anything }

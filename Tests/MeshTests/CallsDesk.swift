@@ -69,6 +69,10 @@ final class DeskServices: NodeServices {
     @concurrent func remembered(_ query: StepQuery) async -> RememberedSteps { RememberedSteps(steps: [:]) }
     @concurrent func lacking(_ query: NeedsQuery) async -> Lacking { Lacking(objects: query.objects, layers: []) }
     @concurrent func layerBlobs(_ query: LayerQuery) async -> LayerBlobs { LayerBlobs(blobs: []) }
+    @concurrent func importChecksum(_ query: ImportQuery) async -> ImportAnswer { .invalid(message: query.build) }
+    @concurrent func takeOver(_ request: HandoverRequest, from peer: PeerIdentity) async -> Lacking {
+        Lacking(objects: [], layers: request.layers.map(\.diffID))
+    }
     func drain(_ reason: String, for peer: PeerIdentity) async {}
     func resume(_ reason: String, for peer: PeerIdentity) async {}
     func certificate(_ query: CertificateQuery, from peer: PeerIdentity) async -> CertificateAnswer { .keyless }

@@ -43,11 +43,13 @@ import Testing
             diary.write("\(try await desk.remembered(StepQuery(steps: [], buildClass: "")).steps.count)")
             diary.write("\(try await desk.lacking(NeedsQuery(objects: [], layers: [])).objects.count)")
             diary.write("\(try await desk.layerBlobs(LayerQuery(diffIDs: [])).blobs.count)")
+            diary.write("\(try await desk.importChecksum(GoldenMessages.importQuery))")
             try await desk.refreshClaims(GoldenMessages.claimRefresh)
             try await desk.releaseClaims(GoldenMessages.claimReleases)
             diary.write("\(try await desk.claim(GoldenMessages.claimQuery).answers)")
             diary.write("\(try await desk.certificate(CertificateQuery(request: [], certificate: [], signature: [])))")
             diary.write("\(try await desk.ledger(LedgerQuery(.repos)))")
+            diary.write("\(try await desk.takeOver(GoldenMessages.handoverRequest).layers.count)")
             try await desk.drain(DrainReason("because"))
             try await desk.resume(DrainReason("it is over"))
             let watcher = BuildWatcher.open("ear", on: pair.left) { _ in }
@@ -56,9 +58,9 @@ import Testing
         }
         #expect(
             told.lines == [
-                "n1.example", "0", "[3, 2, 1]", "0", "0", "0", "0",
+                "n1.example", "0", "[3, 2, 1]", "0", "0", "0", "0", #"invalid(message: "b")"#,
                 #"[MeshProtocol.ClaimAnswer.held(by: "left", build: "b")]"#,
-                "keyless", #"repos(["left"])"#, "made",
+                "keyless", #"repos(["left"])"#, "1", "made",
             ])
         #expect(told.pair.rightServices.values.gossipers == ["left"])
         #expect(told.pair.rightServices.values.claims == ["left refreshes 7", "left releases 8"])

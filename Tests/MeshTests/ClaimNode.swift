@@ -94,6 +94,7 @@ final class ClaimNode: NodeServices {
     func gossip(_ packet: GossipPacket, from peer: PeerIdentity) async -> GossipPacket { packet }
     func availability(_ query: AvailabilityQuery) async -> AvailabilityAnswer { .init(rows: [], holders: []) }
     func lacking(_ query: NeedsQuery) async -> Lacking { Lacking(objects: [], layers: []) }
+    func importChecksum(_ query: ImportQuery) async -> ImportAnswer { .unavailable(reason: "") }
     func layerBlobs(_ query: LayerQuery) async -> LayerBlobs { LayerBlobs(blobs: []) }
     func drain(_ reason: String, for peer: PeerIdentity) async {}
     func resume(_ reason: String, for peer: PeerIdentity) async {}

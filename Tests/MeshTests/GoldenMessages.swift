@@ -12,6 +12,7 @@ import Stages
 enum GoldenMessages {
     static let blob = BlobDigest(of: [1])
     static let digest = StageDigest(of: ["a"])
+    static let cacheUse = CacheUse(cache: blob, step: BlobDigest(of: [2]))
     static let layer = LayerName(diffID: blob, byteCount: 300)
     static let shipped = ShippedLayer(diffID: blob, blob: BlobDigest(of: [2]), byteCount: 7, holders: ["n1", "n2"])
 
@@ -187,6 +188,10 @@ enum GoldenMessages {
 
     static let want = ClaimWant(
         key: ClaimKey(buildClass: "ci", digest: digest), build: "b-1", isCopy: true, refusesResults: true)
+    static let importQuery = ImportQuery(
+        build: "b", buildClass: "ci", layers: [blob],
+        selection: ImportSelection(add: "/a", includes: ["i"], excludes: ["e"]))
+
     static let claimQuery = ClaimQuery(number: 300, wants: [want], wait: .milliseconds(1_500))
     static let claimRefresh = ClaimRefresh(claims: [HeldClaim(number: 7, want: want)])
     static let claimReleases = ClaimReleases(releases: [ClaimRelease(number: 8, key: want.key, isMade: true)])
@@ -255,11 +260,22 @@ enum GoldenMessages {
             ("certificate.keyless", CertificateAnswer.keyless),
             ("gossip", GossipPacket(bytes: [1, 2, 3])), ("steps", StepQuery(steps: [digest], buildClass: "ci")),
             ("remembered", remembered), ("remembered.stated", stated),
+            ("steps.caches", StepQuery(steps: [], buildClass: "ci", caches: [cacheUse])),
+            (
+                "remembered.caches",
+                RememberedSteps(steps: [:], caches: [cacheUse: CacheWarmth(idle: 0, coldRun: 9, warmRun: 3)])
+            ),
             ("needs", NeedsQuery(objects: [blob], layers: [shipped])),
             ("needs.takers", NeedsQuery(objects: [blob], layers: [shipped], takers: ["n1"])),
             ("lacking", Lacking(objects: [BlobDigest(of: [6])], layers: [blob])),
             ("query", LayerQuery(diffIDs: [blob])),
             ("blobs", LayerBlobs(blobs: [LayerBlob(diffID: blob, blob: BlobDigest(of: [2]), byteCount: 9)])),
+            ("import.query", importQuery),
+            ("import.checksum", ImportAnswer.checksum(md5: String(repeating: "a", count: 32), exact: blob)),
+            ("import.invalid", ImportAnswer.invalid(message: "a")),
+            ("import.unavailable", ImportAnswer.unavailable(reason: "b")),
+            ("ssh.request", SSHRequest(agent: "s", messages: [[11]])), ("ssh.reply", SSHReply.message([12])),
+            ("ssh.failed", SSHReply.failed("a")),
             ("drain", DrainReason("upgrade")), ("events", events), ("order.shard", shard),
             (
                 "events.made",
@@ -269,5 +285,8 @@ enum GoldenMessages {
             ("outcome.alone", ShardOutcome([outcomes[0].1])),
             ("claim.query", claimQuery), ("claim.answers", claimAnswers), ("claim.refresh", claimRefresh),
             ("claim.releases", claimReleases), ("claim.awaited", awaitedClaim),
+            ("work.stapel", StageWork.stapel(stapel)), ("card.interpreters", interpretersCard),
+            ("card.platforms", platformsCard),
+            ("card.successor", successorCard), ("handover", handoverRequest),
         ] + works.map { ("work." + $0.0, $0.1) } + outcomes.map { ("outcome." + $0.0, $0.1) }
 }

@@ -61,7 +61,10 @@ import Testing
         #expect(try busy(Drawn.card, for: "") == ["\(Drawn.card.running + Drawn.card.waiting)"])
     }
 
-    @Test(arguments: [(1, "node 1...1, own 2...3"), (2, "node 1...2, own 3...3"), (3, "node 1...3, own none")])
+    @Test(arguments: [
+        (1, "node 1...1, own 2...4"), (2, "node 1...2, own 3...4"), (3, "node 1...3, own 4...4"),
+        (4, "node 1...4, own none"),
+    ])
     func `leave to the client only the work that is too new for them`(version: UInt32, expected: String) throws {
         let card = NodeCard(
             name: "right", version: "1", zone: "", peerAddress: "right:7", registryAddress: "", slots: 4, transfers: 1,

@@ -166,7 +166,7 @@ struct MessageDrawing {
             destination: text(), destinationIsDirectory: flag(), owner: optional { $0.text() },
             mode: optional { $0.text() },
             excludes: list { $0.text() }, keepsParents: flag(), isLinked: flag(), unpacksArchives: flag(),
-            unpacksRemoteFiles: flag())
+            unpacksRemoteFiles: flag(), repositories: list { $0.blob() })
     }
 
     mutating func order() -> StageOrder {

@@ -16,6 +16,10 @@ import Testing
 
     @Test(.tags(.slow)) func `reuse no stage that has another record`() { Self.check(.recordedMesh) }
 
+    @Test(.tags(.slow)) func `give no client the files of another's branch`() { Self.check(.branchedMesh) }
+
+    @Test(.tags(.slow)) func `of mixed platforms run steps only where they may`() { Self.check(.mixedMesh) }
+
     @Test(.tags(.slow)) func `lose a node at any moment`() { Self.check(.killedNode) }
 
     @Test(.tags(.slow)) func `build on for a client whose network was away`() { Self.check(.awayClient) }

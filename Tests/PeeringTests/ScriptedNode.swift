@@ -19,6 +19,7 @@ struct ScriptedNode: NodeServices {
     var lacks: @Sendable (NeedsQuery) async -> Lacking = { _ in Lacking(objects: [], layers: []) }
     var makes: @Sendable (ShippedOrder) async -> [StageOutcome] = { _ in [.stopped] }
     var has: @Sendable (LayerQuery) -> [LayerBlob] = { _ in [] }
+    var hashes: @Sendable (ImportQuery) -> ImportAnswer = { _ in .unavailable(reason: "") }
 
     func lacking(_ query: NeedsQuery) async -> Lacking { await lacks(query) }
     func perform(_ order: ShippedOrder, events: EventQueue) async -> ShardOutcome { ShardOutcome(await makes(order)) }
@@ -34,6 +35,7 @@ struct ScriptedNode: NodeServices {
     func availability(_ query: AvailabilityQuery) async -> AvailabilityAnswer { .init(rows: [], holders: []) }
     func remembered(_ query: StepQuery) async -> RememberedSteps { RememberedSteps(steps: [:]) }
     func layerBlobs(_ query: LayerQuery) async -> LayerBlobs { LayerBlobs(blobs: has(query)) }
+    func importChecksum(_ query: ImportQuery) async -> ImportAnswer { hashes(query) }
     func claim(_ query: ClaimQuery, from peer: PeerIdentity) async -> ClaimAnswers { ClaimAnswers(answers: []) }
     func refresh(_ claims: ClaimRefresh, from peer: PeerIdentity) async {}
     func release(_ releases: ClaimReleases, from peer: PeerIdentity) async {}
@@ -50,8 +52,6 @@ final class EmptyPlaces: LayersElsewhere {
     /// What was looked for.
     var asked: [BlobDigest] { state.withLock { $0 } }
 
-    func blob(of layer: BlobDigest) async throws -> Descriptor? { nil }
-
     func bring(_ layer: LayerName, report: @escaping @Sendable (BuildEvent) -> Void) async throws -> Bool {
         state.withLock { $0.append(layer.diffID) }
         return false
@@ -62,7 +62,7 @@ final class EmptyPlaces: LayersElsewhere {
     ) async throws -> Bool { false }
 }
 
-private struct NoStages: PublishedLayers {
+struct NoStages: PublishedLayers {
     struct Absent: Error {}
 
     let isLocal = false
@@ -103,7 +103,7 @@ struct ScriptedMesh {
                     names += 1
                     return "ear-\(names)"
                 }
-            }, buildClass: "ci", verdicts: verdicts)
+            }, buildClass: "ci", verdicts: verdicts, sshExchange: { _ in throw CancellationError() })
         let worker = RemoteWorker(build, at: node.address)
         do {
             try await nodes.running { try await body(worker) }

@@ -15,9 +15,9 @@ import Testing
 
     @Test(.tags(.slow)) func `cover files and globs`() throws {
         let (large, small) = (String(repeating: "x", count: 33 << 20), String(repeating: "x", count: 26 << 20))
-        try check(#"{{ $_ := .Files.Glob "f" }}"# + meta, ["f": large], stops: "longer than 33554432 bytes")
+        try check(#"{{ $_ := values (.Files.Glob "f") }}"# + meta, ["f": large], stops: "longer than 33554432 bytes")
         let files = Dictionary(uniqueKeysWithValues: (1...5).map { ("f\($0)", small) })
-        try check(#"{{ $_ := .Files.Glob "f*" }}"# + meta, files, stops: "total more than 134217728 bytes")
+        try check(#"{{ $_ := values (.Files.Glob "f*") }}"# + meta, files, stops: "total more than 134217728 bytes")
     }
 
     @Test func `cover strings and steps`() throws {
@@ -37,7 +37,8 @@ import Testing
     @Test(.tags(.slow)) func `cover YAML values`() throws {
         try check(#"{{ $_ := .Files.Get "f" | fromYaml }}"# + meta, ["f": Self.aliases(201)], stops: "200000 values")
         let section = "image: a\ndockerfile: D\n" + Self.aliases(190) + "---\n"
-        let stopped = problem(meta + String(repeating: section, count: 11))
+        // Before the meta section, the keys of these sections are not checked yet.
+        let stopped = problem(String(repeating: section, count: 11) + meta)
         #expect(stopped.contains("the file expands to more than 2000000 values") && stopped.contains(Self.hint))
     }
 

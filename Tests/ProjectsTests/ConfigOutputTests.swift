@@ -23,20 +23,17 @@ import Testing
         #expect(throws: ConfigError.self) { try project.rendered(selecting: ["nope"]) }
     }
 
-    @Test func `has Stapel sections only where they are accepted`() throws {
+    @Test func `has the sections of Stapel images`() throws {
         let stapel = "image: s\nfrom: alpine\n"
         let text = meta + stapel + "---\nimage: a\ndockerfile: D\ndependencies: [{from: s}]\n"
-        #expect(problem(text).contains("stapel images (implied by `from`) are not supported"))
-        #expect(try read(text) { $0.acceptsUnsupported = true }.rendered(selecting: ["s"]) == stapel)
-        #expect(problem(text + "targt: x") { $0.acceptsUnsupported = true }.contains("unknown key `targt`"))
-        #expect(problem(meta + "from: a") { $0.acceptsUnsupported = true }.contains("stapel images"))
+        #expect(try read(text).rendered(selecting: ["s"]) == stapel)
+        #expect(problem(text + "targt: x").contains("unknown key `targt`"))
+        #expect(problem(meta + "from: a").contains("needs `image`"))
     }
 
-    @Test(arguments: ["ssh: default", "platform: [linux/arm64]"])
-    func `has keys that a build rejects`(line: String) throws {
-        let text = meta + "image: a\ndockerfile: D\n" + line
-        #expect(problem(text).contains("not supported"))
-        #expect(try read(text) { $0.acceptsUnsupported = true }.rendered == text)
+    @Test func `has the platforms of an image`() throws {
+        let text = meta + "image: a\ndockerfile: D\nplatform: [linux/arm64]"
+        #expect(try read(text).rendered == text)
     }
 
     @Test func `has both shapes of the graph`() throws {

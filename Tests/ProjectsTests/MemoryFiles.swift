@@ -60,7 +60,7 @@ func read(
 func readImage(
     _ section: String, _ files: [String: String] = [:], options change: (inout ProjectOptions) -> Void = { _ in }
 ) throws(ConfigError) -> DockerfileImage? {
-    try read(meta + section, files, options: change).images.first
+    try read(meta + section, files, options: change).images.first?.dockerfile
 }
 
 func problem(

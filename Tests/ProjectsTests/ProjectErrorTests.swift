@@ -132,16 +132,14 @@ struct Mistake: CustomTestStringConvertible, Sendable {
         Mistake("image: a\ndockerfile: D\naddHost: a:1.2.3", "werf.yaml:6:10: `a:1.2.3` in `addHost`"),
         Mistake("image: a\ndockerfile: D\naddHost: ':1.2.3.4'", "werf.yaml:6:10: `:1.2.3.4` in `addHost`"),
         Mistake("image: a\ndockerfile: D\naddHost: 'a b:1.2.3.4'", "werf.yaml:6:10: `a b:1.2.3.4` in `addHost`"),
-        Mistake(
-            "image: a\ndockerfile: D\nssh: default",
-            "werf.yaml:6:1: `ssh` in the image section: forwarding an SSH agent is not supported by this version of weft"
-        ),
+        Mistake("image: a\ndockerfile: D\nssh: /run/agent", "werf.yaml:6:6: `ssh` must be ID or ID=PATH"),
+        Mistake("image: a\ndockerfile: D\nssh: a=key,", "werf.yaml:6:6: `ssh` must be ID or ID=PATH"),
         Mistake(
             "image: a\ndockerfile: D\nimageSpec: []",
             "werf.yaml:6:12: `imageSpec` must be a mapping, not a list"),
         Mistake(
-            "image: a\ndockerfile: D\nplatform: [linux/arm64]",
-            "werf.yaml:6:11: building for linux/arm64 is not supported by this version of weft on a linux/amd64 host"),
+            "image: a\ndockerfile: D\nplatform: [linux/arm64, arm65]",
+            "werf.yaml:6:25: `arm65` is not a platform"),
         Mistake(
             "image: a\ndockerfile: D\nplatform: [linux]\ndependencies: 1",
             "werf.yaml:7:15: `dependencies` in the image section must be a list"),
@@ -201,11 +199,9 @@ struct Mistake: CustomTestStringConvertible, Sendable {
     }
 
     @Test(arguments: [
-        Mistake(
-            "image: a\nfrom: alpine",
-            "werf.yaml:5:1: stapel images (implied by `from`) are not supported by this version of weft"),
-        Mistake("image: a\nshell: {install: ls}", "werf.yaml:5:1: stapel images (implied by `shell`)"),
-        Mistake("artifact: a\nfrom: alpine", "werf.yaml:4:1: stapel images (implied by `artifact`)"),
+        Mistake("from: alpine", "werf.yaml:4:1: an image section needs `image`"),
+        Mistake("image: a\nshell: {install: ls}", "werf.yaml:4:1: a Stapel image needs a base"),
+        Mistake("image: a\nfrm: alpine", "werf.yaml:5:1: unknown key `frm` in the image section. Did you mean `from`?"),
         Mistake("image: a\ncontext: c", "werf.yaml:4:1: an image section needs `dockerfile`"),
         Mistake("image: a\nimageSpec: {}", "werf.yaml:4:1: an image section needs `dockerfile`"),
         Mistake(
@@ -247,10 +243,6 @@ struct Mistake: CustomTestStringConvertible, Sendable {
     @Test func `of the caller names the option`() {
         #expect(problem(meta) { $0.projectName = "A" }.hasPrefix("--project-name: the project's name may contain"))
         #expect(problem(meta) { $0.platforms = ["linux/"] }.hasPrefix("--platform: `linux/` is not a platform"))
-        let image = meta + "image: a\ndockerfile: D"
-        #expect(
-            problem(image) { $0.platforms = ["linux/arm64"] }.hasPrefix(
-                "--platform: building for linux/arm64 is not supported"))
         #expect(problem(meta) { $0.configPath = "/x" }.hasPrefix("--config: the path /x is outside the project"))
         #expect(
             problem(meta) { $0.templatesDirectory = "/x" }.hasPrefix("--config-templates-dir: the path /x is outside"))
@@ -276,8 +268,6 @@ struct Mistake: CustomTestStringConvertible, Sendable {
         files = MemoryFiles([:])
         files.contents["werf.yaml"] = [0xC3, 0x28]
         #expect(problem(files) == "werf.yaml: the file is not UTF-8 text.")
-        files = MemoryFiles(["werf.yaml": meta, "werf-includes.yaml": "# nothing\nincludes:\n- git: x"])
-        #expect(problem(files).hasPrefix("werf-includes.yaml:2:1: includes from other repositories are not supported"))
         files = MemoryFiles(["werf.yaml": meta, "werf-includes.yaml": "# nothing"])
         #expect(problem(files).hasPrefix("no error"))
     }

@@ -49,10 +49,10 @@ import Testing
         #expect(project.meta.forceShallowClone && !project.meta.allowUnshallow)
         #expect(project.rendered == text)
         #expect(project.images.map(\.name) == ["backend", "frontend", "admin"])
-        let backend = try #require(project.image(named: "backend"))
+        let backend = try #require(project.image(named: "backend")?.dockerfile)
         #expect(backend.staged && backend.final && backend.cacheVersion == "v1" && backend.context == "")
         #expect(backend.location == ConfigLocation(file: "werf.yaml", line: 20))
-        let admin = try #require(project.image(named: "admin"))
+        let admin = try #require(project.image(named: "admin")?.dockerfile)
         #expect(!admin.staged && !admin.final && admin.cacheVersion == "v2" && admin.context == "front")
         #expect(admin.dockerfile == "docker/Dockerfile")
         #expect(admin.location.line == 26)
@@ -126,7 +126,7 @@ import Testing
                 dockerfile: D
                 """)
         #expect(
-            project.image(named: "web")?.dependencies == [
+            project.image(named: "web")?.dockerfile?.dependencies == [
                 Dependency(
                     image: "api",
                     imports: [

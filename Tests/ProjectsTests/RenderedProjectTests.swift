@@ -74,20 +74,20 @@ let realisticFiles = [
         #expect(project.name == "shop")
         #expect(project.meta.cacheVersion == "7")
         #expect(project.images.map(\.name) == ["base", "api", "worker", "web", "docs", "job-mail"])
-        let base = try #require(project.image(named: "base"))
+        let base = try #require(project.image(named: "base")?.dockerfile)
         #expect(
             base.args == [
                 BuildArgument(name: "COMMIT", value: "8b15a3b8"), BuildArgument(name: "RELEASE", value: "r1"),
             ])
-        let worker = try #require(project.image(named: "worker"))
+        let worker = try #require(project.image(named: "worker")?.dockerfile)
         #expect(worker.context == "services" && worker.dockerfile == "worker/Dockerfile")
         #expect(
             worker.args == [
                 BuildArgument(name: "GO_VERSION", value: "1.22"), BuildArgument(name: "PORT", value: "8001"),
             ])
         #expect(worker.location.rendered)
-        #expect(project.image(named: "docs")?.args == [BuildArgument(name: "V", value: "2")])
-        #expect(project.image(named: "job-mail")?.dockerfile == "jobs/1.22.Dockerfile")
+        #expect(project.image(named: "docs")?.dockerfile?.args == [BuildArgument(name: "V", value: "2")])
+        #expect(project.image(named: "job-mail")?.dockerfile?.dockerfile == "jobs/1.22.Dockerfile")
     }
 
     @Test func `sees the environment's name`() throws {

@@ -12,7 +12,7 @@ private let image = "image: a\ndockerfile: D\n"
         files.contents["werf.yaml"] = bytes
         return try ProjectReader.read(
             ProjectOptions(hostPlatform: host), files: ProjectFileSet(all: files), environment: [:], commit: commit
-        ).images
+        ).images.compactMap(\.dockerfile)
     }
 
     @Test(arguments: ["", "\u{FEFF}"], ["\n", "\r\n", "\r"])
@@ -40,7 +40,7 @@ private let image = "image: a\ndockerfile: D\n"
         ].mapValues { "\u{FEFF}" + $0 }
         let text = "\u{FEFF}configVersion: 1\nproject: p\n{{ include \"head.tmpl\" . }}{{ include \"args.tmpl\" . }}"
         let project = try read(text, files, environment: ["E": "e"])
-        #expect(project.images.map(\.args) == [[BuildArgument(name: "A", value: "2e")]])
+        #expect(project.images.map(\.dockerfile?.args) == [[BuildArgument(name: "A", value: "2e")]])
     }
 }
 

@@ -53,12 +53,14 @@ import Testing
         var web = DockerfileImage(name: "web", dockerfile: "D", location: place)
         web.platforms = [amd64, arm64]
         web.dependencies = [Dependency(image: "base", imports: [])]
-        let error = #expect(throws: ConfigError.self) { try ImageRelations(images: [base, web]).check() }
+        let error = #expect(throws: ConfigError.self) {
+            try ImageRelations(images: [.dockerfile(base), .dockerfile(web)]).check()
+        }
         #expect(
             error?.description
                 == "werf.yaml:9: the image `web` for linux/arm64 depends on `base`, which is not built for that platform."
         )
         base.platforms = [arm64, amd64]
-        #expect(throws: Never.self) { try ImageRelations(images: [base, web]).check() }
+        #expect(throws: Never.self) { try ImageRelations(images: [.dockerfile(base), .dockerfile(web)]).check() }
     }
 }

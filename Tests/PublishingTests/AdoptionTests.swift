@@ -78,7 +78,7 @@ import Testing
 
 extension SimulatedBuilder {
     /// Of another repo, which offered it when this one had `own`.
-    fileprivate func adopt(_ id: StageID, beside own: Set<String>, for order: PublishOrder = CalmStory.order("a"))
+    func adopt(_ id: StageID, beside own: Set<String>, for order: PublishOrder = CalmStory.order("a"))
         async throws -> StageID?
     {
         let manifest = EncodedDocument(bytes: Array("adopted \(id)".utf8), mediaType: .dockerManifest)
@@ -86,7 +86,8 @@ extension SimulatedBuilder {
             manifestDigest: manifest.digest, configDigest: manifest.digest, createdAt: nil, byteCount: 1,
             labels: order.labels, diffIDs: [], boot: nil)
         registry.push(SimulatedRegistry.Image(summary: summary, manifestBytes: manifest.bytes))
-        let adoption = Adoption(id: id, summary: summary, selection: order.selection, listed: own)
+        let adoption = Adoption(
+            id: id, summary: summary, selection: order.selection, isAncestor: order.isAncestor, listed: own)
         return try await agreement.adopt(adoption, manifest)?.id
     }
 }

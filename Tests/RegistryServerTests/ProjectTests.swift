@@ -52,6 +52,31 @@ import Testing
         #expect(await other.registry()(.get, "/v2/my-app/manifests/\(TestTag.one)").bytes == reply.bytes)
     }
 
+    @Test func `an index lists the manifests that are served, while all of them are there`() async throws {
+        let other = String(repeating: "cd", count: 28) + "-1700000000000"
+        try scratch.build("my-app")
+        try scratch.build("my-app", tag: other, files: ["three"])
+        let stages = IndexedStages(
+            try [("linux/amd64", TestTag.one), ("linux/arm64", other)].map {
+                IndexedStages.Entry(platform: try Platform($0), stage: try #require(StageID(tag: $1)))
+            })
+        _ = try scratch.store.tags.create(stages.id.description, of: "my-app", stages.stored)
+        let reply = await registry(.get, "/v2/my-app/manifests/\(stages.id)")
+        #expect(reply.fields[.contentType] == MediaType.dockerIndex.name)
+        #expect(await registry(.get, "/v2/my-app/manifests/\(BlobDigest(of: reply.bytes))").bytes == reply.bytes)
+        guard case .index(let index) = try ManifestDocument(reply.bytes, contentType: nil) else {
+            throw MissingFailure("no index")
+        }
+        for entry in stages.entries {
+            let listed = try index.manifest(for: entry.platform)
+            let byDigest = await registry(.get, "/v2/my-app/manifests/\(listed.digest)").bytes
+            #expect(await registry(.get, "/v2/my-app/manifests/\(entry.stage)").bytes == byDigest)
+            #expect(Int64(byDigest.count) == listed.size)
+        }
+        try scratch.store.tags.remove(other, of: "my-app")
+        #expect(await registry(.get, "/v2/my-app/manifests/\(stages.id)").status == 404)
+    }
+
     private func unpacked(_ bytes: [UInt8]) throws -> [UInt8] {
         let path = scratch.path.appending("packed.gz").string
         try Data(bytes).write(to: URL(filePath: path))

@@ -38,6 +38,14 @@ import Testing
         }
     }
 
+    @Test func `on mixed platforms no stage runs where it cannot, or is emulated without a reason`() {
+        Seeds.check { seed in
+            var story = Story(seed: seed &+ 40_000_000, faults: .everything, mixesPlatforms: true)
+            story.run()
+            return story.world.violation ?? story.verdict()
+        }
+    }
+
     @Test func `the same seed gives the same effects`() {
         for seed in Seeds.first(20) {
             var (first, second) = (Story(seed: seed, faults: .everything), Story(seed: seed, faults: .everything))

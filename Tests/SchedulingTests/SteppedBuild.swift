@@ -25,8 +25,13 @@ struct SteppedBuild {
     var nodes: [UInt32] { running.map(\.node.raw) }
 
     @discardableResult
-    mutating func add(_ work: StageWork, _ parents: [StageIndex] = [], held: [NodeID: Int64] = [:]) -> StageIndex {
-        batch.append(work, parents: parents, held: held)
+    mutating func add(
+        _ work: StageWork, _ parents: [StageIndex] = [], held: [NodeID: Int64] = [:],
+        benefit: Scheduler.CacheBenefit? = nil
+    ) -> StageIndex {
+        let stage = batch.append(work, parents: parents, held: held)
+        if let benefit { batch.setBenefit(benefit, of: stage) }
+        return stage
     }
 
     mutating func tell() {

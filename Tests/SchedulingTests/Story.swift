@@ -25,18 +25,23 @@ struct Story {
     private var echoes: [Event] = []
     private let nodeCount: Int
     private var moves = 0
+    /// By node, its native and emulated platforms; empty in a mesh of one platform.
+    private var platforms: [(native: UInt32, emulated: UInt32)] = []
 
-    init(seed: UInt64, faults: Faults) {
+    init(seed: UInt64, faults: Faults, mixesPlatforms: Bool = false) {
         random = SeededGenerator(seed: seed)
         self.faults = faults
         nodeCount = 1 + random.below(5)
         let isMemoryLimited = random.chance(30)
+        for _ in 0..<nodeCount where mixesPlatforms {
+            platforms.append((1 << random.below(3), UInt32(random.below(8))))
+        }
         for node in 0..<nodeCount {
             let memory = isMemoryLimited ? Int64(50 + random.below(100)) : nil
             let queued = random.chance(30) ? random.below(3) : 0
             let capacity = Scheduler.NodeCapacity(
                 run: 1 + random.below(4), transfer: 1 + random.below(2), queued: queued, memory: memory)
-            send(.nodeJoined(NodeID(UInt32(node)), capacity))
+            join(NodeID(UInt32(node)), capacity)
         }
         for build in 0..<1 + random.below(3) { addBuild(BuildID(UInt32(build))) }
     }
@@ -46,6 +51,12 @@ struct Story {
         let lies: [Int64] = [.min, .max / 2, world.now - 3_600_000_000_000, world.now + 3_600_000_000_000]
         world.send(event, at: lie ? lies[random.below(lies.count)] : nil)
         log += world.effects
+    }
+
+    private mutating func join(_ node: NodeID, _ capacity: Scheduler.NodeCapacity) {
+        var capacity = capacity
+        if !platforms.isEmpty { (capacity.nativePlatforms, capacity.emulatedPlatforms) = platforms[Int(node.raw)] }
+        send(.nodeJoined(node, capacity))
     }
 
     // MARK: Drawing
@@ -65,7 +76,7 @@ struct Story {
         for number in 0..<batchCount {
             let end = number == batchCount - 1 ? stages : first + random.below(stages - first + 1)
             var batch = StageBatch(first: StageIndex(Int32(first)))
-            for stage in first..<end { batch.append(drawWork(), parents: drawParents(of: stage)) }
+            for stage in first..<end { batch.append(drawPlatform(for: drawWork()), parents: drawParents(of: stage)) }
             batches.append(batch)
             first = end
         }
@@ -90,6 +101,16 @@ struct Story {
             bytes: Int64(random.below(1 << 30)), memory: random.chance(50) ? Int64(random.below(120)) : 0, place: place,
             home: random.chance(50) ? NodeID(UInt32(random.below(nodeCount + 1))) : nil, chainable: random.chance(60),
             movable: random.chance(90))
+    }
+
+    /// One that some node runs, and the node that the stage is pinned to, if any.
+    private mutating func drawPlatform(for work: StageWork) -> StageWork {
+        guard !platforms.isEmpty, work.slot == .run else { return work }
+        var (work, host) = (work, platforms[random.below(nodeCount)])
+        if case .node(let pinned) = work.place { host = platforms[Int(pinned.raw)] }
+        work.platforms = (1 << random.below(3)) & (host.native | host.emulated)
+        work.expectedEmulated = Int64(random.below(4)) * 2_000_000_000
+        return work
     }
 
     // MARK: Living
@@ -194,7 +215,7 @@ struct Story {
     private mutating func rejoin(_ node: NodeID) {
         guard world.nodes[node] == nil || world.draining.contains(node) else { return }
         let capacity = world.nodes[node] ?? Scheduler.NodeCapacity(run: 1 + random.below(3), transfer: 1, memory: 100)
-        send(.nodeJoined(node, capacity))
+        join(node, capacity)
     }
 
     // The faults are over: nodes come back, so that what waits for them can go on.

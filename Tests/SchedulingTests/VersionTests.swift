@@ -37,6 +37,30 @@ import Testing
         #expect(stepped.assigned == [new])
     }
 
+    @Test func `work goes to a node with its capabilities, and a shard ends before it`() {
+        var stepped = SteppedBuild(nodes: 0, slots: 0)
+        stepped.send(.nodeJoined(NodeID(0), .init(run: 1, transfer: 0, capabilities: 1)))
+        let plain = stepped.add(StageWork())
+        let needy = stepped.add(StageWork(chainable: true, capabilities: 2), [plain])
+        stepped.tell()
+        #expect(stepped.assigned == [plain])
+        stepped.report(0)
+        #expect(stepped.running.isEmpty && stepped.scheduler.unsupportedStage(of: stepped.build)?.stage == needy)
+        stepped.send(.nodeJoined(NodeID(1), .init(run: 1, transfer: 0, capabilities: 3)))
+        #expect(stepped.assigned == [needy] && stepped.nodes == [1])
+    }
+
+    @Test func `a fallback takes only the work that needs it`() {
+        var stepped = SteppedBuild(nodes: 0, slots: 0)
+        var fallback = Scheduler.NodeCapacity(run: 3, transfer: 0, versions: 0...0, capabilities: 5)
+        fallback.fallbackCapabilities = 4
+        stepped.send(.nodeJoined(NodeID(0), fallback))
+        let stages = [0, 1, 6, 5].map { stepped.add(StageWork(version: 4, capabilities: $0)) }
+        stepped.tell()
+        #expect(stepped.assigned == [stages[3]])
+        #expect(stepped.scheduler.unsupportedStage(of: stepped.build) == nil)
+    }
+
     @Test func `a shard ends before a newer stage, and a standby takes only that`() {
         var stepped = mesh(1...1, 2...2)
         let old = stepped.add(StageWork())

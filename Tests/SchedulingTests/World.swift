@@ -61,7 +61,7 @@ struct World {
             guard let model = builds[build], model.done.contains(Int(stage.raw)), model.isLive else { return }
             builds[build]?.done = model.done.filter { !model.ancestors(of: $0).contains(Int(stage.raw)) }
         case .finished, .returned, .started, .supply: noteReport(event)
-        case .overdue, .tick: break
+        case .overdue, .tick, .platformsAdded: break
         }
     }
 
@@ -103,6 +103,7 @@ struct World {
         switch effect {
         case .assign(let build, let shard, let node, let attempt):
             checkAssignment(build, shard, node, mayCopy: mayCopy)
+            checkPlatform(build, shard, node)
             let slot = builds[build]?.works[Int(shard[0].raw)].slot ?? .run
             shards.append(HeldShard(build: build, shard: shard, node: node, attempt: attempt, slot: slot))
             for stage in shard { builds[build]?.assignments[Int(stage.raw), default: 0] += 1 }

@@ -109,6 +109,7 @@ import Testing
         #expect(settings["Delegate"] == "yes")
         #expect(settings["LimitNOFILE"] == "1048576")
         #expect(settings["ExecStart"]?.hasSuffix("weft node --config /etc/weft/node.yaml") == true)
+        #expect(settings["ExecStopPost"]?.hasSuffix("weft node --config /etc/weft/node.yaml --reap") == true)
         // It must outlast `drainTimeout` of every example.
         #expect(settings["TimeoutStopSec"] == "330")
         let namespaces = [

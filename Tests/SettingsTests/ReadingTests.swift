@@ -1,4 +1,5 @@
 // What a config means when it is right: defaults, paths, and that every documented key is read.
+import Images
 import Testing
 
 @testable import Settings
@@ -25,16 +26,22 @@ import Testing
             capacity: CapacitySettings(
                 slots: 4, transfers: 16, memory: 8 << 30, disk: nil, reserve: 5 << 30,
                 users: 1_879_048_192),
+            platforms: PlatformSettings(native: nil, emulates: true),
             classes: [
                 BuildClass(
                     name: "default", network: .nat, users: .own, publish: [all], memory: 8 << 30, processes: 4_096,
                     time: .seconds(3_600), reuse: [])
             ],
-            administrators: [], ledger: nil, repoNames: RepoNames(groups: []), locks: nil, metrics: nil,
+            uploads: [], administrators: [], ledger: nil, repoNames: RepoNames(groups: []), locks: nil, metrics: nil,
             log: LogSettings(level: .info, format: .text), drainTimeout: .seconds(60))
         #expect(node == expected)
         // Nulls are as good as absent.
         #expect(try Self.node("name: a\ncapacity:\nlog: {level: ~}\nclasses: []\nmetrics: null") == expected)
+    }
+
+    @Test func `may name the node's platform and forbid emulation`() throws {
+        let node = try Self.node("name: a\nplatforms: {native: linux/aarch64, emulate: false}")
+        #expect(node.platforms == PlatformSettings(native: try Platform("linux/arm64"), emulates: false))
     }
 
     @Test func `of a mesh knows where others call`() throws {
@@ -115,6 +122,17 @@ import Testing
 
     @Test func `of all examples of the tables is right`() throws {
         for (table, read) in Self.readers { try read(Self.text("", table, wrong: nil)) }
+    }
+
+    @Test func `has cache paths that are absolute and cleaned`() throws {
+        func read(_ paths: String) throws -> [String] {
+            let text = "{certificate: c, key: k, authority: a, join: ['h:1'], work: {cachePaths: [\(paths)]}}"
+            return try ClientSettings.read(text, from: Self.everything).cachePaths
+        }
+        #expect(try read("/a//b/, /") == ["/a/b", "/"])
+        for path in ["~/cache", "cache", "/a/../b"] {
+            #expect(Mistake.message { _ = try read(path) }.contains("not a plain absolute path"))
+        }
     }
 
     /// A table that says more than is read would be a promise that nobody keeps.

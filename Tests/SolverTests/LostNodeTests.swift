@@ -20,6 +20,15 @@ import Testing
         #expect(outcome.failure == nil)
         #expect(story.shards.joined().filter { $0.vertex == maker.vertex } == [maker])
     }
+
+    @Test(arguments: [false, true]) func `takes no layer with it that it handed over`(isHandedOver: Bool) throws {
+        var story = try TwoNodes(DrawnProject(.unstaged("app", .base("alpine"), .run("a"), .run("b"))), steps: [])
+        let maker = try #require(story.shards.first?.first)
+        story.make(maker)
+        if isHandedOver { story.send(.handedOver(maker.node, to: Scheduler.NodeID(3 - maker.node.raw))) }
+        story.lose(maker.node)
+        #expect(story.shards.joined().count { $0.vertex == maker.vertex } == (isHandedOver ? 1 : 2))
+    }
 }
 
 @Suite struct `A build that lost what only a new plan can mend` {

@@ -27,6 +27,39 @@ import Testing
 
     @Test(.tags(.slow)) func `nodes die and come back, and the build is done all the same`() { Self.check(.dyingNodes) }
 
+    @Test func `a cache mount is cold in the first of several commits only`() {
+        Seeds.check(Seeds.first(15)) { SeededStory.warmCaches.trouble(seed: $0) }
+    }
+
+    @Test(.tags(.slow)) func `no stage waits for ever for a warm node that dies or drains`() throws {
+        Self.check(.dyingWarmNodes)
+        #expect(
+            try (0..<UInt64(50)).contains {
+                try SeededStory.dyingWarmNodes.tell($0).lines.contains { $0.hasSuffix(" warm") }
+            })
+    }
+
+    @Test(.tags(.slow)) func `mixed platforms go to native nodes first`() { Self.check(.mixedPlatforms) }
+
+    @Test(.tags(.slow)) func `an image with two platforms is done only with its index`() throws {
+        Self.check(.indexes)
+        var open = ["/index as ", "the index of image "]
+        for seed in UInt64(0)..<300 where !open.isEmpty {
+            let lines = try SeededStory.indexes.tell(seed).lines
+            open.removeAll { text in lines.contains { $0.contains(text) } }
+        }
+        #expect(open == [])
+    }
+
+    @Test(.tags(.slow), arguments: ["beside a native node", "runs programs for"])
+    func `the scenarios of mixed platforms reach emulation by durations and builds without a host`(line: String) throws
+    {
+        #expect(
+            try (0..<UInt64(200)).contains { seed in
+                try SeededStory.mixedPlatforms.tell(seed).lines.contains { $0.contains(line) }
+            })
+    }
+
     @Test func `checks build nothing`() { Self.check(.checks) }
 
     @Test(.tags(.slow)) func `no image is stale, and a dry run predicts what is reused`() { Self.check(.calmRecords) }
@@ -43,6 +76,20 @@ import Testing
         ]
         for seed in UInt64(0)..<200 where !open.isEmpty {
             let lines = try SeededStory.calmRecords.tell(seed).lines
+            open.removeAll { text in lines.contains { $0.contains(text) } }
+        }
+        #expect(open == [])
+    }
+
+    @Test(.tags(.slow), arguments: [SeededStory.calmBranches, .harmlessBranches, .wildBranches])
+    func `branches that are built at once end with stages of their own ancestors`(story: SeededStory) {
+        Seeds.check(Seeds.first(15)) { story.trouble(seed: $0) }
+    }
+
+    @Test(.tags(.slow)) func `the stories with branches reach questions, races and copies`() throws {
+        var open = [" asks whether ", ", adopted", "from the secondary repo"]
+        for seed in UInt64(0)..<50 where !open.isEmpty {
+            let lines = try SeededStory.calmBranches.tell(seed).lines
             open.removeAll { text in lines.contains { $0.contains(text) } }
         }
         #expect(open == [])

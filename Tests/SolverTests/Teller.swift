@@ -69,6 +69,8 @@ struct Teller {
     var secondaries: [Registry] = []
     /// Commits at which the stages had other inputs.
     var outdatedCommits: Set<String> = []
+    /// Of every head.
+    var ancestors: Set<String> = []
     /// Stages that lack a layer, by `IMAGE/STAGE`: delivering fails until they are rejected.
     var broken: Set<String> = []
 
@@ -174,6 +176,7 @@ struct Teller {
         case .remember(let image, let digests):
             let known = steps.filter { digests.contains($0.key) }
             return .remembered(image: image, [NodeMemory(node: BuildMachine.ownNode, steps: known)])
+        case .findCaches(let image, _): return .cachesFound(image: image, [:])
         case .describe(let id): return .described(id, registry.described(id))
         case .inspect(let id, let repo): return .described(id, ([registry] + secondaries)[repo].described(id))
         case .adopt(let id, let repo, _):
@@ -182,6 +185,9 @@ struct Teller {
             registry.labels[id] = secondaries[repo - 1].labels[id]
             return .adopted(id, registry.described(id))
         case .verify(let key, _): return .verified(key, isCurrent: !outdatedCommits.contains(key.commit))
+        case .checkAncestry(let question):
+            if let message = failing[line] { return .failed(message: message) }
+            return .ancestryChecked(question, isAncestor: ancestors.contains(question.commit))
         case .deliver: return broken.isEmpty ? .delivered : .failed(message: "a layer is missing")
         case .rejectBroken:
             defer { broken = [] }
@@ -207,6 +213,14 @@ struct Teller {
                 PublishOutcome(
                     published: Registry.published(id), isAdopted: other != nil,
                     layers: isAsMade ? order.content.layers : nil, pulledFrom: nil, duration: .seconds(1)))
+        case .index(let image, let request):
+            if let message = failing[line] { return .indexFailed(image: image, message: message) }
+            let id = request.stages.id
+            let isNew = !registry.tags.contains(id.description)
+            if isNew, request.isCheck { return .indexed(image: image, nil) }
+            if isNew { registry.tags.append(id.description) }
+            let facts = StageFacts(index: id, repo: "r", digest: BlobDigest(of: id.digest.rawBytes), isRemote: true)
+            return .indexed(image: image, IndexOutcome(facts: facts, isWritten: isNew))
         case .keep: return failing[line].map { .failed(message: $0) } ?? .kept
         case .stop, .recall, .report, .end: return nil
         }
@@ -220,10 +234,12 @@ struct Teller {
         case .expand(let request):
             (project.images[request.image].defers(request) ? "name " : "lower ") + project.images[request.image].name
         case .remember(let image, _): "remember \(project.images[image].name)"
+        case .findCaches(let image, _): "find caches of \(project.images[image].name)"
         case .describe(let id): "describe @\(id.timestamp)"
         case .inspect(let id, let repo): "inspect @\(id.timestamp) in \(repo)"
         case .adopt(let id, let repo, _): "adopt @\(id.timestamp) from \(repo)"
         case .verify(let key, _): "verify at \(key.commit)"
+        case .checkAncestry(let question): "is \(question.commit) an ancestor of \(question.head)"
         case .deliver: nil
         case .rejectBroken: "reject broken"
         case .run(_, let orders): "run \(orders[0].title) on \(text(orders[0].parent))"
@@ -231,6 +247,8 @@ struct Teller {
         case .stop: "stop"
         case .recall: "recall"
         case .report(let event): line(event)
+        case .index(_, let request):
+            "index " + request.stages.entries.map { "\($0.platform)@\($0.stage.timestamp)" }.joined(separator: " ")
         case .keep(let images):
             "keep " + images.map { $0.name + ($0.isNew ? "!" : "") }.joined(separator: " ")
         case .end(let outcome): "end: \(outcome.failure ?? "done")"
@@ -245,7 +263,7 @@ struct Teller {
             "\(adopted ? "adopted" : "published") \(title) @\(facts.id.timestamp)"
         case .stageFailed(let title, let message): "failed \(title): \(message)"
         case .stageStopped(let title): "stopped \(title)"
-        case .imageFinished(let record): "done \(record.name)"
+        case .imageFinished(let record): "done \(record.label)"
         case .missing(let title, _): "missing \(title)"
         case .warning(let text): "warning: \(text)"
         default: nil

@@ -11,6 +11,7 @@ struct TwoNodes {
     private var machine: BuildMachine
     private let project: DrawnProject
     private let memories: ([StageDigest]) -> [NodeMemory]
+    private let caches: ([CacheUse]) -> [Scheduler.NodeID: [CacheUse: CacheWarmth]]
     private(set) var shards: [[BuildMachine.Job]] = []
     private(set) var published: [PublishOrder] = []
     /// Publications are answered by `publish` only.
@@ -33,9 +34,10 @@ struct TwoNodes {
     init(
         _ project: DrawnProject, steps: [String], learned: Int64 = 500_000_000, retries: Int = 0,
         versions: ClosedRange<UInt32> = 1...2,
-        memories: @escaping ([StageDigest]) -> [NodeMemory] = { _ in [] }
+        memories: @escaping ([StageDigest]) -> [NodeMemory] = { _ in [] },
+        caches: @escaping ([CacheUse]) -> [Scheduler.NodeID: [CacheUse: CacheWarmth]] = { _ in [:] }
     ) throws {
-        (self.project, self.memories) = (project, memories)
+        (self.project, self.memories, self.caches) = (project, memories, caches)
         var book = DurationBook()
         for step in steps { book.record("run \(step)", duration: learned) }
         machine = BuildMachine(
@@ -84,6 +86,7 @@ struct TwoNodes {
             case .expand(let request):
                 send(.expanded(image: request.image, project.images[request.image].expansion(request)), at: seconds)
             case .remember(let image, let steps): send(.remembered(image: image, memories(steps)), at: seconds)
+            case .findCaches(let image, let uses): send(.cachesFound(image: image, caches(uses)), at: seconds)
             case .run(let jobs, _): shards.append(jobs)
             case .publish(let job, let order):
                 if publishesLate { publishing.append((job, order)) } else { publish(job, order, at: seconds) }
@@ -93,7 +96,7 @@ struct TwoNodes {
             case .recall(let job): recalled.append(job)
             case .deliver: send(.delivered, at: seconds)
             case .rejectBroken: send(.rejected(false), at: seconds)
-            case .describe, .inspect, .adopt, .verify, .report: break
+            case .describe, .inspect, .adopt, .verify, .checkAncestry, .index, .report: break
             }
         }
     }

@@ -37,20 +37,6 @@ import Testing
         }
     }
 
-    private struct EmptyRepo: StageRepo {
-        func tags() async throws -> [String] { [] }
-        func inspect(_ id: StageID, in repo: Int) async throws -> PublishedStage? { nil }
-        func rejectBroken() async throws -> Bool { false }
-        func describe(_ id: StageID) async throws -> PublishedStage? { nil }
-        func keep(_ images: [KeptImage]) async throws {}
-
-        func publish(_ order: PublishOrder) async throws -> PublishOutcome {
-            PublishOutcome(
-                published: Registry.published(StageID(digest: order.digest, timestamp: 1)), isAdopted: false,
-                layers: order.content.layers, pulledFrom: nil, duration: .zero)
-        }
-    }
-
     /// The client that publishes, two great nodes and a small one.
     private static func arrivals(_ makers: [Maker]) -> [NodeArrival] {
         zip(makers, [0, 8, 8, 1]).enumerated().map { number, node in

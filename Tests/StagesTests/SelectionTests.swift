@@ -29,8 +29,9 @@ import Testing
     private func choice(
         _ rule: Selection, _ candidates: Candidate..., current: [String: Bool] = [:]
     ) -> Selection.Choice {
-        let choice = rule.choose(among: candidates) { current[$0] }
-        #expect(rule.choose(among: candidates.reversed()) { current[$0] } == choice)
+        let choice = rule.choose(among: candidates, isAncestor: { _ in nil }, isCurrent: { current[$0] })
+        let reversed = rule.choose(among: candidates.reversed(), isAncestor: { _ in nil }, isCurrent: { current[$0] })
+        #expect(reversed == choice)
         return choice
     }
 

@@ -40,6 +40,29 @@ import Testing
         #expect(tally.now == 0 && tally.most <= 2 && tally.all == 200)
     }
 
+    @Test func `is done by as many at a time as its width`() async throws {
+        let flights = KeyedFlights<Int>(width: 3)
+        let tally = Tally()
+        let releases = Tally()
+        try await withThrowingTaskGroup(of: Void.self) { group in
+            for _ in 0..<50 {
+                group.addTask {
+                    try await flights.run(1) {
+                        tally.begin()
+                        try await waitUntil("released") { releases.all > 0 }
+                        await Task.yield()
+                        tally.end()
+                    }
+                }
+            }
+            try await waitUntil("three work") { tally.now >= 3 }
+            releases.begin()
+            try await group.waitForAll()
+        }
+        #expect(tally.most == 3 && tally.all == 50)
+        #expect(try await flights.run(1) { 4 } == 4)
+    }
+
     @Test func `is not waited for by who is cancelled, and goes on`() async throws {
         let flights = KeyedFlights<Int>()
         let (begun, released) = (Signal(), Signal())

@@ -57,14 +57,14 @@ import Testing
         #expect(failure("converge --repo x").contains("is a command of werf that this version of weft does not have"))
     }
 
-    @Test(arguments: ["--use-custom-tag x", "--use-custom-tag=x", "--follow", "--virtual-merge"])
+    @Test(arguments: ["--use-custom-tag x", "--use-custom-tag=x", "--follow", "--introspect-error"])
     func `a flag that would change the result is refused by name`(flag: String) {
         let name = flag.split { " =".contains($0) }[0]
         #expect(failure("build app \(flag)").hasPrefix("\(name) is a flag of werf that this version"))
     }
 
     @Test(arguments: [
-        ("WERF_USE_CUSTOM_TAG", "x"), ("WERF_FOLLOW", "1"), ("WERF_VIRTUAL_MERGE", "yes"),
+        ("WERF_USE_CUSTOM_TAG", "x"), ("WERF_FOLLOW", "1"), ("WERF_USE_BUILD_REPORT", "yes"),
         ("WERF_INTROSPECT_ERROR", "true"), ("WERF_BACKEND_NETWORK", "n"),
     ])
     func `a variable that would change the result is refused by name`(name: String, value: String) {
@@ -107,11 +107,10 @@ import Testing
         #expect(try read(line, ["WERF_BACKEND_NETWORK": "default"]).arguments.joined(separator: " ") == line)
     }
 
-    @Test func `what is only slower without it is left out with a warning`() throws {
-        let flags = try read("build --ssh-key k app")
-        #expect(flags.arguments == ["build", "app"])
-        #expect(flags.warnings.count == 1)
-        #expect(try read("build", ["WERF_SSH_KEY_1": "k"]).warnings.allSatisfy { $0.hasPrefix("WERF_SSH_KEY_1") })
+    @Test func `SSH keys of the environment join those of the command line`() throws {
+        let flags = try read("build --ssh-key k app", ["WERF_SSH_KEY_2": "b", "WERF_SSH_KEY_1": "a"])
+        #expect(flags.arguments == ["build", "--ssh-key=a", "--ssh-key=b", "--ssh-key", "k", "app"])
+        #expect(flags.warnings.isEmpty)
     }
 
     @Test func `what means nothing here is dropped`() throws {

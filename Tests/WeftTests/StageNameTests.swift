@@ -8,7 +8,9 @@ import Testing
     private let project = Project(
         name: "shop",
         images: ["", "app", "app/web"].map {
-            DockerfileImage(name: $0, dockerfile: "Dockerfile", location: ConfigLocation(file: "werf.yaml", line: 1))
+            .dockerfile(
+                DockerfileImage(
+                    name: $0, dockerfile: "Dockerfile", location: ConfigLocation(file: "werf.yaml", line: 1)))
         })
 
     @Test(arguments: [

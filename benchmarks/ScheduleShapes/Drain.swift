@@ -5,8 +5,11 @@ package struct Drain: Sendable {
     /// Nodes that take stages, and slots on each.
     package var nodes: Int
     package var slots: Int
+    /// Of the stages. Nodes run all but the last natively, one each in turn, and emulate the others.
+    package var platforms: Int
 
-    package init(nodes: Int = 1, slots: Int = 8) {
+    package init(nodes: Int = 1, slots: Int = 8, platforms: Int = 1) {
+        self.platforms = platforms
         self.nodes = nodes
         self.slots = slots
     }
@@ -18,7 +21,10 @@ package struct Drain: Sendable {
         let (now, build) = (Scheduler.Moment(nanoseconds: 0), Scheduler.BuildID(0))
         var effects: [Scheduler.Effect] = []
         for node in 0..<nodes {
-            let capacity = Scheduler.NodeCapacity(run: slots, transfer: slots)
+            var capacity = Scheduler.NodeCapacity(run: slots, transfer: slots)
+            if platforms > 1 {
+                (capacity.nativePlatforms, capacity.emulatedPlatforms) = (1 << (node % (platforms - 1)), .max)
+            }
             scheduler.step(.nodeJoined(Scheduler.NodeID(UInt32(node)), capacity), now: now, into: &effects)
         }
         scheduler.step(.buildAdded(build, Scheduler.BuildLimits()), now: now, into: &effects)

@@ -35,6 +35,18 @@ package struct StageGraph: Sendable {
         return batch
     }
 
+    /// The same with runs of ten stages on each of so many platforms in turn.
+    package func batch(platforms: Int) -> Scheduler.StageBatch {
+        guard platforms > 1 else { return batch() }
+        var (batch, work) = (Scheduler.StageBatch(), Scheduler.StageWork())
+        batch.reserveCapacity(stages: stageCount, parents: edgeCount)
+        for stage in 0..<stageCount {
+            work.platforms = 1 << (stage / 10 % platforms)
+            batch.append(work, parents: parents(of: stage))
+        }
+        return batch
+    }
+
     /// For programs in other languages: 32-bit little-endian numbers, of stages, of edges, then `ends`, then `parents`.
     package var encoded: [UInt8] {
         var bytes: [UInt8] = []

@@ -6,8 +6,8 @@ import Scheduling
 @main
 enum SchedulerDrain {
     private static let usage = """
-        SchedulerDrain [--nodes N] [--slots N] [--rounds N] SHAPE STAGES   one line of JSON for each round
-        SchedulerDrain --write FILE SHAPE STAGES                           the graph, as StageGraph.encoded says
+        SchedulerDrain [--nodes N] [--slots N] [--platforms N] [--rounds N] SHAPE STAGES   a line of JSON per round
+        SchedulerDrain --write FILE SHAPE STAGES                                           StageGraph.encoded
         shapes: \(ScheduleShape.allCases.map(\.rawValue).joined(separator: " "))
 
         """
@@ -26,7 +26,9 @@ enum SchedulerDrain {
         }
         let graph = shape.graph(stages: stages)
         if let path = options["--write"] { return try Data(graph.encoded).write(to: URL(fileURLWithPath: path)) }
-        let drain = Drain(nodes: number(options["--nodes"]) ?? 1, slots: number(options["--slots"]) ?? 8)
+        let drain = Drain(
+            nodes: number(options["--nodes"]) ?? 1, slots: number(options["--slots"]) ?? 8,
+            platforms: min(number(options["--platforms"]) ?? 1, UInt32.bitWidth))
         for _ in 0..<(number(options["--rounds"]) ?? 1) { print(round(graph, drain)) }
     }
 
@@ -36,7 +38,7 @@ enum SchedulerDrain {
     private static func round(_ graph: StageGraph, _ drain: Drain) -> String {
         let clock = ContinuousClock()
         var batch = Scheduler.StageBatch()
-        let describing = clock.measure { batch = graph.batch() }
+        let describing = clock.measure { batch = graph.batch(platforms: drain.platforms) }
         var done = 0
         let draining = clock.measure { done = drain.run(batch) }
         guard done == graph.stageCount else { return "{\"error\": \"\(done) of \(graph.stageCount) stages are done\"}" }

@@ -7,3 +7,4 @@ config:
   dockerfile:
     allowContextAddFiles:
     - base/busybox
+    - base/foreign

@@ -1,10 +1,11 @@
-# Harbour: fees, arrivals and a web site of three small harbours, as fifteen images of one repository.
+# Harbour: fees, arrivals and a web site of three small harbours, as seventeen images of one repository.
 #
 #   base ── compiler ── rules ──┐
 #     ├──── data ───────────────┼── backend, worker ── migrations, checks
 #     ├──── report-<harbour>    │
 #     ├──── frontend, frontend-assets (two targets of one Dockerfile)
 #     ├──── docs
+#     ├──── timetable-builder ── timetable (Stapel images)
 #     └──── release (names the tags of what is deployed)
 {{- $release := env "RELEASE" "0.0.0-dev" }}
 configVersion: 1
@@ -16,6 +17,7 @@ dockerfile: Dockerfile
 context: base
 contextAddFiles:
 - busybox
+- foreign
 ---
 image: compiler
 final: false
@@ -116,6 +118,39 @@ image: docs
 dockerfile: docs/Dockerfile
 dependencies:
 {{ include "image name" (list "base" "BASE_IMAGE") }}
+---
+# `install` runs again only when one of its stageDependencies changes.
+image: timetable-builder
+final: false
+from: base
+git:
+- add: /
+  to: /src
+  includePaths: [timetable/timetable.awk, data/arrivals.csv]
+  stageDependencies:
+    install: ["**/*"]
+shell:
+  install:
+  - mkdir /out
+  - for harbour in {north,south,island}; do awk -v harbour=$harbour -f /src/timetable/timetable.awk /src/data/arrivals.csv > /out/$harbour.txt; done
+---
+# A new notice costs one small layer.
+image: timetable
+from: base
+git:
+- add: /timetable/notice.txt
+  to: /srv/timetable/notice.txt
+import:
+- image: timetable-builder
+  add: /out
+  to: /srv/timetable/harbours
+  owner: harbour
+  group: harbour
+  before: install
+imageSpec:
+  config:
+    user: harbour
+    cmd: [sh, -c, "cat timetable/notice.txt; head -3 timetable/harbours/*"]
 ---
 image: release
 dockerfile: Dockerfile

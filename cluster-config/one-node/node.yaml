@@ -26,6 +26,9 @@ store: /var/lib/weft
 #   # With `authorityKey`: clients whose certificates are also renewed, as client:NAME or
 #   # class:NAME. Default: none, so that a stolen certificate expires soon.
 #   renews: ['client:ci']
+#   # With `authorityKey`: the CA directory of `weft mesh init`. This node accepts its join tokens,
+#   # renews the clients that joined, and adds voters. Default: none.
+#   enrollment: tls/ca
 
 # Connections to other nodes and clients: HTTP/2 with mutual TLS.
 # peers:
@@ -100,6 +103,14 @@ capacity:
   # IDs are mapped from 2147549184. These IDs must not be used for anything else.
   # users: 1879048192
 
+# The platforms that this node announces and accepts steps for.
+# platforms:
+#   # Accept steps for other platforms, where `qemu-user-static` is installed.
+#   emulate: true
+#   # Announce this as the node's own platform, and all others as emulated. The host must run or
+#   # emulate it. Default: the host's.
+#   native: linux/amd64
+
 # Build classes and their permissions. Default: `default`, which may publish anywhere.
 # classes:
 #     # Class name, as in client certificates.
@@ -125,10 +136,26 @@ capacity:
 # node:NAME, class:NAME. Default: none, but any peer may initialize the ledger.
 # administrators: ['client:ci']
 
+# Registries that this node uploads layers to for clients. First match wins. Default: none;
+# layers pass through a client.
+# uploads:
+#     # HOST[:PORT], as in the clients' `--repo`.
+#   - registry: registry.example.com
+#     # Classes that the entry is for. Default: all.
+#     classes: [default]
+#     # Directory of a config.json with the node's credentials; requires `classes`. Default: the
+#     # node asks the client for a token.
+#     dockerConfig: /etc/weft/docker
+#     # Allow plain HTTP if the registry does not speak TLS.
+#     plainHTTP: false
+
 # The record of published stages. Set the same `voters` on all nodes. Default: no ledger.
 # ledger:
 #   # The 1, 3, 5 or 7 initial voters (etcd members); change them later with `weft mesh voter`.
 #   voters: [a, b, c]
+#   # false: this node is or may become a voter, listed in `voters` or not, and never starts a new
+#   # etcd cluster. `weft mesh init` and `weft mesh join` set it.
+#   bootstrap: true
 #   # Voters only: etcd's peer address; same port on all voters. Default: the host of
 #   # `peers.listen`, 5095.
 #   listen: 10.0.0.1:5095

@@ -4,6 +4,7 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <malloc.h>
 #include <sched.h>
 #include <stdio.h>
 #include <sys/mman.h>
@@ -63,6 +64,12 @@ int64_t linux_filesystem_magic_of(int file) {
     struct statfs status;
     return fstatfs(file, &status) ? -errno : (int64_t)(uint32_t)status.f_type;
 }
+
+int linux_heap_limits(int arenas, int mapped, int kept) {
+    return mallopt(M_ARENA_MAX, arenas) && mallopt(M_MMAP_THRESHOLD, mapped) && mallopt(M_TRIM_THRESHOLD, kept) ? 0 : -EINVAL;
+}
+
+int linux_heap_trim(void) { return malloc_trim(0); }
 
 uint32_t linux_major(uint64_t device) { return major(device); }
 uint32_t linux_minor(uint64_t device) { return minor(device); }

@@ -20,7 +20,7 @@ enum { OPTION_BYTES_MAX = 4096, LOWER_MAX = 500, DIRECTORIES_MAX = LOWER_MAX + 3
 
 struct overlay {
     const char *const *lower;
-    int lower_count;
+    int lower_count, rootless;
     const char *upper, *work, *target;
     // The lower directories, the target, and then upper and work.
     int opened[DIRECTORIES_MAX];
@@ -54,11 +54,13 @@ static int mount_by_descriptors(struct overlay *overlay) {
     sprintf(target, "%d", *next++);
     // A layer must stand alone: no redirects into, and no metadata-only copies of, what lies below. Without `volatile` the
     // unmount syncs the whole file system that holds `upper`.
+    // `userxattr` turns redirects off itself, and conflicts with `redirect_dir=off`.
+    const char *redirects = overlay->rootless ? "userxattr" : overlay->upper ? "redirect_dir=off" : "redirect_dir=nofollow";
     if (overlay->upper)
-        length += sprintf(options + length, ",upperdir=%d,workdir=%d,redirect_dir=off,metacopy=off,index=off,volatile",
-                          next[0], next[1]);
+        length += sprintf(options + length, ",upperdir=%d,workdir=%d,%s,metacopy=off,index=off,volatile", next[0], next[1],
+                          redirects);
     else
-        length += sprintf(options + length, ",redirect_dir=nofollow,metacopy=off");
+        length += sprintf(options + length, ",%s,metacopy=off", redirects);
     if (length >= OPTION_BYTES_MAX) return -E2BIG;
     // The kernel only displays the source: with it, a container's mount table still says which store it runs in.
     return chdir("/proc/thread-self/fd") || mount(overlay->target, target, "overlay", 0, options) ? -errno : 0;
@@ -71,9 +73,11 @@ static void *mount_and_close(void *argument) {
     return NULL;
 }
 
-int linux_mount_layers(const char *const *lower, int count, const char *upper, const char *work, const char *target) {
+int linux_mount_layers(const char *const *lower, int count, const char *upper, const char *work, const char *target,
+                       int rootless) {
     if (count < 1 || count > LOWER_MAX) return -EINVAL;
-    struct overlay overlay = {.lower = lower, .lower_count = count, .upper = upper, .work = work, .target = target};
+    struct overlay overlay = {
+        .lower = lower, .lower_count = count, .rootless = rootless, .upper = upper, .work = work, .target = target};
     // The thread inherits the caller's file system user. No signal handler may run on it: it lacks their descriptors.
     sigset_t all, before;
     sigfillset(&all);
@@ -101,8 +105,9 @@ static int lacks_entry_types(int directory) {
     return lacks;
 }
 
-const char *linux_missing_upper_feature(int directory) {
-    if (is_unsupported(fsetxattr(directory, "trusted.overlay.opaque", "y", 1, 0))) return "trusted extended attributes";
+const char *linux_missing_upper_feature(int directory, int rootless) {
+    if (is_unsupported(fsetxattr(directory, rootless ? "user.overlay.opaque" : "trusted.overlay.opaque", "y", 1, 0)))
+        return rootless ? "user extended attributes" : "trusted extended attributes";
     if (mknodat(directory, "file", S_IFREG | 0600, 0)) return NULL;
     if (lacks_entry_types(directory)) return "file types in directory entries (d_type)";
     if (is_unsupported(renameat2(directory, "file", directory, "renamed", RENAME_WHITEOUT))) return "whiteouts (RENAME_WHITEOUT)";

@@ -1,6 +1,7 @@
 // Starting programs: with three descriptors, no blocked or ignored signal, and if need be a parent-death signal.
 #define _GNU_SOURCE
 #include "CLinux.h"
+#include "spawn_child.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <pthread.h>
@@ -10,6 +11,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+// `own_group` 2 is for daemons: a session of its own, and / as its working directory.
 int linux_spawn(const char *const arguments[], const char *const environment[], const int streams[3], int own_group) {
     posix_spawn_file_actions_t actions;
     posix_spawnattr_t attributes;
@@ -20,8 +22,9 @@ int linux_spawn(const char *const arguments[], const char *const environment[], 
         else posix_spawn_file_actions_adddup2(&actions, streams[i], i);
     }
     posix_spawn_file_actions_addclosefrom_np(&actions, 3);
-    posix_spawnattr_setflags(&attributes,
-                             (own_group ? POSIX_SPAWN_SETPGROUP : 0) | POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF);
+    if (own_group == 2) posix_spawn_file_actions_addchdir_np(&actions, "/");
+    int group = own_group == 2 ? POSIX_SPAWN_SETSID : own_group ? POSIX_SPAWN_SETPGROUP : 0;
+    posix_spawnattr_setflags(&attributes, group | POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF);
     posix_spawnattr_setpgroup(&attributes, 0);
     sigset_t none, all;
     sigemptyset(&none);
@@ -37,16 +40,16 @@ int linux_spawn(const char *const arguments[], const char *const environment[], 
 }
 
 // Between fork and exec only calls that are safe after the fork of a program with threads (signal-safety(7)).
-static void become(const char *const arguments[], const char *const environment[], const int streams[3], pid_t parent,
-                   int failure) {
+void linux_become(const char *const arguments[], const char *const environment[], const int streams[3], pid_t parent,
+                  int own_group, int failure) {
     int code = 0;
-    if (prctl(PR_SET_PDEATHSIG, SIGKILL)) code = errno;
+    if (parent && prctl(PR_SET_PDEATHSIG, SIGKILL)) code = errno;
     // Who started us may have ended before the line above.
-    if (!code && getppid() != parent) code = ESRCH;
+    if (!code && parent && getppid() != parent) code = ESRCH;
     struct sigaction none = {.sa_handler = SIG_DFL};
     for (int number = 1; number < NSIG; number++) sigaction(number, &none, NULL);
     // A ctrl-C on the terminal is for the parent alone.
-    setpgid(0, 0);
+    if (own_group) setpgid(0, 0);
     for (int i = 0; i < 3 && !code; i++) {
         int stream = streams[i] >= 0 ? streams[i] : open("/dev/null", (i ? O_WRONLY : O_RDONLY) | O_CLOEXEC);
         if (stream < 0 || dup2(stream, i) < 0) code = errno;
@@ -74,7 +77,7 @@ int linux_spawn_bound(const char *const arguments[], const char *const environme
     pthread_sigmask(SIG_SETMASK, &all, &before);
     pid_t child = fork();
     int code = child < 0 ? errno : 0;
-    if (child == 0) become(arguments, environment, streams, parent, ends[1]);
+    if (child == 0) linux_become(arguments, environment, streams, parent, 1, ends[1]);
     pthread_sigmask(SIG_SETMASK, &before, NULL);
     close(ends[1]);
     ssize_t count = 0;

@@ -52,8 +52,11 @@ int linux_user_namespace(const char *map) {
         if (code < 0) code = -errno;
     }
     close(ends[1]);
-    if (holder > 0)
+    if (holder > 0) {
+        // The holders of two simultaneous calls may keep each other's pipes open.
+        kill(holder, SIGKILL);
         while (waitpid(holder, NULL, __WALL) < 0 && errno == EINTR) {}
+    }
     return code;
 }
 

@@ -36,6 +36,14 @@ package struct DoublestarPattern: Sendable, Hashable {
         try self.init(DoublestarSyntax.escapingStrayBraces(Array(pattern.utf8)), alternativesMax: alternativesMax)
     }
 
+    /// `pattern` with a backslash before each `[` that is never closed: `usr/bin/[` then names the program.
+    package static func escapingOpenBrackets(_ pattern: String) -> String {
+        guard pattern.utf8.contains(UInt8(ascii: "[")) else { return pattern }
+        let elements = pattern.utf8.split(separator: GoPath.slash, omittingEmptySubsequences: false)
+        return GoPath.text(
+            Array(elements.map { DoublestarSyntax.escapingOpenBrackets(Array($0)) }.joined(separator: [GoPath.slash])))
+    }
+
     /// True when the pattern matches all of `path`.
     package func matches(_ path: [UInt8]) -> Bool {
         alternatives.contains { alternative in

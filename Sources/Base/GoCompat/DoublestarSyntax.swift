@@ -45,6 +45,20 @@ enum DoublestarSyntax {
         return escaped
     }
 
+    static func escapingOpenBrackets(_ pattern: [UInt8]) -> [UInt8] {
+        var escaped: [UInt8] = []
+        var index = 0
+        while index < pattern.count {
+            var end = pattern[index] == backslash ? min(index + 2, pattern.count) : index + 1
+            if pattern[index] == UInt8(ascii: "[") {
+                if let close = endOfClass(pattern, from: index) { end = close } else { escaped.append(backslash) }
+            }
+            escaped += pattern[index..<end]
+            index = end
+        }
+        return escaped
+    }
+
     /// The index after the `]` of the class that starts at `start`.
     static func endOfClass(_ pattern: [UInt8], from start: Int) -> Int? {
         var index = start + 1

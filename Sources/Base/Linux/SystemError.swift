@@ -11,6 +11,8 @@ package struct SystemError: Error, CustomStringConvertible, Equatable {
     package let name: FileName
     /// errno(3), positive.
     package let code: Int32
+    /// The limit of rootless builds that caused it.
+    package var limit: String?
 
     package init(call: String, name: FileName, code: Int32) { (self.call, self.name, self.code) = (call, name, code) }
 
@@ -21,7 +23,13 @@ package struct SystemError: Error, CustomStringConvertible, Equatable {
     package var path: String { name.text }
     package var reason: Errno { Errno(rawValue: code) }
 
-    package var description: String { "\(call) \(name.isEmpty ? "(open file)" : path): \(Self.text(code))" }
+    package var description: String { "\(call) \(name.isEmpty ? "(open file)" : path): \(limit ?? Self.text(code))" }
+
+    func limited(by limit: String?) -> SystemError {
+        var error = self
+        error.limit = limit
+        return error
+    }
 
     package static func text(_ code: Int32) -> String {
         guard let text = unsafe strerror(code) else { return "error \(code)" }

@@ -11,15 +11,20 @@ package final class KeyedFlights<Key: Hashable & Sendable>: Sendable {
     private struct State {
         /// Who waits for a key that somebody works on, first come first.
         var busy: [Key: [Waiter]] = [:]
+        /// How many work on each of those keys.
+        var working: [Key: Int] = [:]
         /// Of no two who wait.
         var nextTicket: UInt64 = 0
     }
 
     private let state = Mutex(State())
 
-    package init() {}
+    private let width: Int
 
-    /// Runs `work` while nobody else does for `key`. Who is cancelled waits no longer.
+    /// - Parameter width: how many callers may work on one key at the same time.
+    package init(width: Int = 1) { self.width = width }
+
+    /// Runs `work` while fewer than `width` others do for `key`. Who is cancelled waits no longer.
     package func run<Value: Sendable>(_ key: Key, _ work: () async throws -> Value) async throws -> Value {
         guard await take(key) else { throw CancellationError() }
         defer { release(key) }
@@ -36,12 +41,12 @@ package final class KeyedFlights<Key: Hashable & Sendable>: Sendable {
         return await withTaskCancellationHandler {
             await withCheckedContinuation { continuation in
                 let isTaken = state.withLock { state -> Bool? in
-                    guard state.busy[key] != nil else {
-                        state.busy[key] = []
+                    guard state.working[key] == width else {
+                        state.working[key, default: 0] += 1
                         return true
                     }
                     if Task.isCancelled { return false }
-                    state.busy[key]?.append(Waiter(ticket: ticket, continuation: continuation))
+                    state.busy[key, default: []].append(Waiter(ticket: ticket, continuation: continuation))
                     return nil
                 }
                 if let isTaken { continuation.resume(returning: isTaken) }
@@ -63,6 +68,7 @@ package final class KeyedFlights<Key: Hashable & Sendable>: Sendable {
         let next = state.withLock { state -> CheckedContinuation<Bool, Never>? in
             guard var waiters = state.busy[key], !waiters.isEmpty else {
                 state.busy[key] = nil
+                state.working[key] = state.working[key].flatMap { $0 > 1 ? $0 - 1 : nil }
                 return nil
             }
             let first = waiters.removeFirst()

@@ -70,6 +70,7 @@ struct DocumentBuilder {
 
     /// Lists and mappings as keys are not compared: through aliases that could take exponential time.
     private mutating func checkKeys(of mapping: Int) throws(YAMLError) {
+        let isUnique = hasFewDistinctKeys(mapping)
         var firstMarks: [YAMLValue.Scalar: YAMLMark] = [:]
         var duplicates: [YAMLValue.Scalar: YAMLMark] = [:]
         for (position, index) in nodes[mapping].children.enumerated() where position.isMultiple(of: 2) {
@@ -80,12 +81,26 @@ struct DocumentBuilder {
                 scalar.tag = YAMLValue.Scalar.stringTag
                 nodes[index].kind = .scalar(scalar)
             }
+            guard !isUnique else { continue }
             let key = YAMLValue.Scalar(text: scalar.text, isPlain: isPlain, tag: scalar.tag)
             if let mark = firstMarks[key] { duplicates[key] = mark } else { firstMarks[key] = nodes[index].mark }
         }
         if isLenient, !duplicates.isEmpty { return dropRepeatedKeys(of: mapping) }
         let sorted = duplicates.sorted { ($0.key.text, $0.key.tag) < ($1.key.text, $1.key.tag) }
         if let first = sorted.first { throw .duplicateKeys(sorted.map(\.key.text), first.value) }
+    }
+
+    /// Most mappings are small, and comparing their keys pair by pair is faster than hashing them.
+    private func hasFewDistinctKeys(_ mapping: Int) -> Bool {
+        let children = nodes[mapping].children
+        guard children.count <= 2 * 16 else { return false }
+        for first in stride(from: 0, to: children.count, by: 2) {
+            guard case .scalar(let key) = nodes[children[first]].kind else { continue }
+            for second in stride(from: 0, to: first, by: 2) {
+                if case .scalar(let other) = nodes[children[second]].kind, other.text == key.text { return false }
+            }
+        }
+        return true
     }
 
     /// Merge keys stay, because each of them adds its own pairs.

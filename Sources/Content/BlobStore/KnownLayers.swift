@@ -12,9 +12,12 @@ final class KnownLayers: Sendable {
         let hasImplied: Bool
     }
 
-    private let layers = Mutex<[BlobDigest: Layer]>([:])
+    /// Half of it holds the longest chain that an image may have.
+    static let layersMax = 2_048
+
+    private let layers = Mutex(BoundedCache<BlobDigest, Layer>(capacity: layersMax))
     /// Blobs that were seen to unpack to a layer.
-    private let blobs = Mutex<[BlobDigest: Set<BlobDigest>]>([:])
+    private let blobs = Mutex(BoundedCache<BlobDigest, Set<BlobDigest>>(capacity: layersMax))
 
     subscript(diffID: BlobDigest) -> Layer? {
         get { layers.withLock { $0[diffID] } }
@@ -26,6 +29,6 @@ final class KnownLayers: Sendable {
     }
 
     func note(_ blob: BlobDigest, of diffID: BlobDigest) {
-        blobs.withLock { _ = $0[diffID, default: []].insert(blob) }
+        blobs.withLock { $0[diffID] = ($0[diffID] ?? []).union([blob]) }
     }
 }

@@ -27,7 +27,7 @@ extension LayerFolder {
         try pins.leaseLayers([diffID])
         guard let known = record(of: diffID) else { throw StoreError.absentLayer(diffID) }
         try pins.leaseBlobs(known.blobs.map(\.digest))
-        if let blob = known.blobs.last(where: { blobs.size($0.digest) == $0.byteCount }) { return blob }
+        if let blob = storedBlobs(of: known).last { return blob }
         let writer = try blobs.begin()
         let layer = try LayerWriter(times: known.times, checkpoint: checkpoint)
             .writeCompressed(path(diffID), to: writer.file, cores: cores)

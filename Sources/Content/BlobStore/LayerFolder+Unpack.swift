@@ -69,7 +69,7 @@ extension LayerFolder {
         seen.note(blob, of: diffID)
     }
 
-    private func reading<Value>(_ blob: BlobDigest, _ body: (ByteSource) throws -> Value) throws -> Value {
+    func reading<Value>(_ blob: BlobDigest, _ body: (ByteSource) throws -> Value) throws -> Value {
         let file = try blobs.open(blob)
         defer { try? file.close() }
         do {
@@ -78,7 +78,7 @@ extension LayerFolder {
             // A bad layer, or a good one that rotted on this disk? The second is worth another fetch.
             switch error {
             case .damaged, .wrongDiffID, .refused, .exceeded: try blobs.verify(blob)
-            case .system, .unfit, .wrongLocale: break
+            case .system, .rootless, .unfit, .wrongLocale: break
             }
             throw error
         }

@@ -7,6 +7,7 @@ package import SystemPackage
 
 package struct LayerFolder: Sendable {
     let path: FilePath
+    let form: LayerForm
     let blobs: BlobFolder
     let work: WorkArea
     let pins: Pins
@@ -24,21 +25,30 @@ package struct LayerFolder: Sendable {
     private static let impliedBytesMax = 64 << 20
 
     init(
-        path: FilePath, blobs: BlobFolder, work: WorkArea, pins: Pins, log: @escaping @Sendable (String) -> Void
+        path: FilePath, form: LayerForm, blobs: BlobFolder, work: WorkArea, pins: Pins,
+        log: @escaping @Sendable (String) -> Void
     ) {
+        self.form = form
         (self.path, self.blobs, self.work, self.pins, self.log) = (path, blobs, work, pins, log)
         record = SealedRecord(kind: "layer", version: 2, bytesMax: Self.recordBytesMax, log: log)
     }
 
     /// Nil when the layer is absent, or its record damaged.
     package func record(of diffID: BlobDigest) -> LayerRecord? {
+        guard let found = readRecord(of: diffID) else { return nil }
+        return hasFiles(diffID) || form == .packed && !storedBlobs(of: found).isEmpty ? found : nil
+    }
+
+    func hasFiles(_ diffID: BlobDigest) -> Bool { Disk.isDirectory(folder(of: diffID).appending(Self.filesName)) }
+
+    func readRecord(of diffID: BlobDigest) -> LayerRecord? {
         let path = folder(of: diffID)
         guard let bytes = record.read(path.appending(Self.recordName)) else { return nil }
         guard let found = LayerRecord(text: String(decoding: bytes, as: UTF8.self)) else {
             _ = record.reject(path, "it has unknown lines")
             return nil
         }
-        return Disk.isDirectory(path.appending(Self.filesName)) ? found : nil
+        return found
     }
 
     /// Asked for every layer of every stage: of a layer whose record was read only the directory is looked for.
@@ -55,8 +65,8 @@ package struct LayerFolder: Sendable {
     /// As `contains`, of a layer that was contained during the boot `boot` of the host: within a boot it can only have
     /// been taken away.
     package func contains(_ diffID: BlobDigest, seenIn boot: String?) -> Bool {
-        guard boot == Boot.current else { return contains(diffID) }
-        return Disk.isDirectory(folder(of: diffID).appending(Self.filesName))
+        guard boot == Boot.current, form == .unpacked else { return contains(diffID) }
+        return hasFiles(diffID)
     }
 
     /// Names the boot of the host for `contains`; two are never named alike.
@@ -64,7 +74,7 @@ package struct LayerFolder: Sendable {
 
     /// The directory in the form of an overlay's upper one. Nobody writes into it.
     package func path(_ diffID: BlobDigest) throws(StoreError) -> FilePath {
-        guard contains(diffID) else { throw .absentLayer(diffID) }
+        guard contains(diffID), form == .unpacked || hasFiles(diffID) else { throw .absentLayer(diffID) }
         return folder(of: diffID).appending(Self.filesName)
     }
 
@@ -130,7 +140,7 @@ package struct LayerFolder: Sendable {
         try TreeRemoval.remove(temporary)
     }
 
-    /// A layer with what a mount must know of it; its record is read once per process.
+    /// A layer with what a mount must know of it; its record is cached.
     func known(_ diffID: BlobDigest) throws -> KnownLayers.Layer {
         if let layer = seen[diffID] { return layer }
         let path = try path(diffID)

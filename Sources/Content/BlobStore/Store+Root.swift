@@ -1,9 +1,6 @@
 // The directory of a store: created where it is missing, and named by its real path.
-import Glibc
 import Linux
 package import SystemPackage
-
-// Safety: the result of realpath(3) is copied and freed at once.
 
 extension Store {
     /// Creates the directory and its parents; false when it exists.
@@ -22,10 +19,8 @@ extension Store {
 
     /// Absolute and without links: git and the OCI runtimes have other working directories, and runc refuses a link.
     static func realPath(_ root: FilePath) throws(StoreError) -> FilePath {
-        guard let resolved = unsafe realpath(root.string, nil) else {
-            throw .system(action: "resolve", path: root.string, code: Errno(rawValue: errno))
+        do { return try Kernel.realPath(root) } catch {
+            throw .system(action: "resolve", path: root.string, code: error.reason)
         }
-        defer { unsafe free(resolved) }
-        return unsafe FilePath(platformString: resolved)
     }
 }

@@ -1,4 +1,5 @@
 // The node's disk: blobs, layers, results of steps, the tags of local repos, and work areas, under one folder.
+import Linux
 package import SystemPackage
 
 /// Opening it makes the folders and a work area of this process. Any number of processes and threads use one folder at
@@ -10,23 +11,29 @@ package final class Store: Sendable {
     package let blobs: BlobFolder
     package let layers: LayerFolder
     package let steps: StepFolder
+    package let cacheHistories: CacheHistories
     package let tags: TagFolder
     package let work: WorkArea
     package let pins: Pins
 
     /// `log` hears of damaged records, which count as absent.
-    package init(root: FilePath, log: @escaping @Sendable (String) -> Void = { _ in }) throws {
+    package init(
+        root: FilePath, layers form: LayerForm = .unpacked, log: @escaping @Sendable (String) -> Void = { _ in }
+    ) throws {
         try Self.makeRoot(root)
         let root = try Self.realPath(root)
         self.root = root
+        let idMap = form == .packed ? nil : try StoreIDMap.check(root)
         for path in ["blobs", "blobs/sha256", "partial", "layers", "steps", "repos", "run", "trash"] {
             try Disk.makeDirectory(root.appending(path))
         }
         work = try WorkArea.make(in: root.appending("run"))
+        try idMap?.write(in: root, work: work)
         pins = Pins(root: root, work: work)
         blobs = BlobFolder(path: root.appending("blobs/sha256"), partials: root.appending("partial"), work: work)
-        layers = LayerFolder(path: root.appending("layers"), blobs: blobs, work: work, pins: pins, log: log)
+        layers = LayerFolder(path: root.appending("layers"), form: form, blobs: blobs, work: work, pins: pins, log: log)
         steps = StepFolder(path: root.appending("steps"), work: work, log: log)
+        cacheHistories = CacheHistories(path: root.appending("caches"), work: work, log: log)
         tags = TagFolder(path: root.appending("repos"), work: work, log: log)
         do {
             try blobs.removeOldPartials(now: UnixTime.seconds)
@@ -34,7 +41,11 @@ package final class Store: Sendable {
     }
 
     /// Work areas of processes that died: end what they still run, then call `remove` on each.
-    package func reapDead() throws -> [AbandonedArea] { try AbandonedArea.all(in: root.appending("run")) }
+    /// Those of a rootless store are left to a process that has its IDs.
+    package func reapDead() throws -> [AbandonedArea] {
+        guard Rootless.isActive || !StoreIDMap.isRecorded(in: root) else { return [] }
+        return try AbandonedArea.all(in: root.appending("run"))
+    }
 
     /// Removes this process's work area; the store is not used after it.
     package func close() throws { try work.close() }

@@ -5,6 +5,8 @@ import COpenSSL
 
 /// A hash algorithm that libcrypto provides.
 package enum HashAlgorithm: Sendable {
+    /// Only for werf's import checksum; never for trust.
+    case md5
     /// Only for git's object names; never for trust.
     case sha1
     case sha256
@@ -12,6 +14,7 @@ package enum HashAlgorithm: Sendable {
     /// Size of the result in bytes.
     package var byteCount: Int {
         switch self {
+        case .md5: 16
         case .sha1: 20
         case .sha256: 32
         }
@@ -19,6 +22,7 @@ package enum HashAlgorithm: Sendable {
 
     fileprivate var fetched: FetchedAlgorithm {
         switch self {
+        case .md5: FetchedAlgorithm.md5
         case .sha1: FetchedAlgorithm.sha1
         case .sha256: FetchedAlgorithm.sha256
         }
@@ -30,11 +34,13 @@ package enum HashAlgorithm: Sendable {
 @safe private struct FetchedAlgorithm: @unchecked Sendable {
     let pointer: OpaquePointer
 
+    /// Not for security, so it is taken from outside the FIPS provider where that is the default.
+    static let md5 = FetchedAlgorithm(named: "MD5", properties: "-fips")
     static let sha1 = FetchedAlgorithm(named: "SHA1")
     static let sha256 = FetchedAlgorithm(named: "SHA2-256")
 
-    private init(named name: String) {
-        guard let pointer = unsafe EVP_MD_fetch(nil, name, nil) else {
+    private init(named name: String, properties: String? = nil) {
+        guard let pointer = unsafe EVP_MD_fetch(nil, name, properties) else {
             preconditionFailure("libcrypto has no \(name): its default provider is missing")
         }
         unsafe self.pointer = pointer

@@ -38,15 +38,22 @@ package struct StageDigest: Hashable, Comparable, Sendable, CustomStringConverti
 }
 
 /// `DIGEST-TIMESTAMP`, the tag of a published stage. Ordered by time, then digest: the oldest is chosen.
+/// The tag of an index is a digest alone.
 package struct StageID: Hashable, Comparable, Sendable, CustomStringConvertible {
     package let digest: StageDigest
     /// Unix time in milliseconds; 13 digits in the tag.
     package let timestamp: Int64
+    /// It names the index of an image's platforms, and its timestamp is 0. No such id is parsed from a tag.
+    package let isIndex: Bool
 
     package init(digest: StageDigest, timestamp: Int64) {
         self.digest = digest
         self.timestamp = timestamp
+        isIndex = false
     }
+
+    /// - Parameter stages: the tags of the platforms' last stages, in the order of the platforms' names.
+    package init(indexOf stages: [String]) { (digest, timestamp, isIndex) = (StageDigest(of: stages), 0, true) }
 
     /// Nil unless `tag` is 56 hexadecimal digits, `-`, and 13 decimal digits.
     package init?(tag: some StringProtocol) {
@@ -70,6 +77,7 @@ package struct StageID: Hashable, Comparable, Sendable, CustomStringConvertible 
     }
 
     package var description: String {
+        guard !isIndex else { return digest.hex }
         let digits = String(timestamp)
         let zeros = String(repeating: "0", count: max(0, Self.timestampDigits - digits.utf8.count))
         return "\(digest)-\(zeros)\(digits)"

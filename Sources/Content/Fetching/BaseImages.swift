@@ -1,8 +1,9 @@
 // Resolves the names of base images: a stage of this build's repo, or an image of a registry; each once per build.
-import Digests
+package import Digests
 package import Images
 package import Registry
 package import Stages
+import Synchronization
 import Tasks
 
 /// Stages of the build's own repo that Dockerfiles name as bases, `REPO:TAG` as dependencies give it.
@@ -12,42 +13,60 @@ package protocol OwnStages: Sendable {
 }
 
 package final class BaseImages: Sendable {
-    private let registry: RegistryClient
-    private let own: any OwnStages
-    private let platform: Platform
-    private let flights = KeyedFlights<String>()
-    private let known = KnownImages()
-
-    package init(registry: RegistryClient, own: any OwnStages, platform: Platform) {
-        self.registry = registry
-        self.own = own
-        self.platform = platform
+    /// What a name stood for when it was first looked up.
+    private enum Resolved {
+        case single(BaseImage)
+        case index(BlobDigest, [Platform: BaseImage])
     }
 
-    /// The image that `name` stands for now. A tag is looked up once per build, so that all images of the build agree.
-    package func image(named name: String) async throws -> BaseImage {
+    private let registry: RegistryClient
+    private let own: any OwnStages
+    private let flights = KeyedFlights<String>()
+    private let known = Mutex<[String: Resolved]>([:])
+
+    package init(registry: RegistryClient, own: any OwnStages) {
+        self.registry = registry
+        self.own = own
+    }
+
+    /// The image that `name` stands for now. A tag is looked up once per build, so that all images and platforms of the
+    /// build agree. Without an index the image may be for another platform.
+    package func image(named name: String, for platform: Platform) async throws -> BaseImage {
+        try await resolved(name, platform).image
+    }
+
+    /// What werf's `fromLatest` hashes: the digest of the index that `name` stands for, or else of the image's config.
+    package func id(named name: String, for platform: Platform) async throws -> BlobDigest {
+        let (image, index) = try await resolved(name, platform)
+        return index ?? image.manifest.config.digest
+    }
+
+    private func resolved(_ name: String, _ platform: Platform) async throws -> (image: BaseImage, index: BlobDigest?) {
         try await flights.run(name) {
-            if let image = await known.image(name) { return image }
-            let image = try await resolve(name)
-            await known.set(image, name)
-            return image
+            var (index, images): (BlobDigest?, [Platform: BaseImage]) = (nil, [:])
+            switch known.withLock({ $0[name] }) {
+            case .single(let image): return (image, nil)
+            case .index(let digest, let found): (index, images) = (digest, found)
+            case nil: break
+            }
+            if let image = images[platform] { return (image, index) }
+            let found = try await resolve(name, platform, in: index)
+            images[platform] = found.image
+            known.withLock { [images] in $0[name] = found.index.map { .index($0, images) } ?? .single(found.image) }
+            return found
         }
     }
 
-    private func resolve(_ name: String) async throws -> BaseImage {
-        if let image = try await own.image(named: name) { return image }
+    private func resolve(
+        _ name: String, _ platform: Platform, in index: BlobDigest?
+    ) async throws -> (image: BaseImage, index: BlobDigest?) {
+        if index == nil, let image = try await own.image(named: name) { return (image, nil) }
         let reference = try ImageReference(name)
-        let resolved = try await registry.pullManifest(reference, platform: platform)
-        return BaseImage(
+        let pinned = index.flatMap { ImageReference(reference.repository, tag: reference.tag, digest: $0) }
+        let resolved = try await registry.pullManifest(pinned ?? reference, platform: platform)
+        let image = BaseImage(
             reference: reference, manifestDigest: resolved.manifestDigest, manifest: resolved.manifest,
             config: resolved.config)
+        return (image, resolved.rootDigest == resolved.manifestDigest ? nil : resolved.rootDigest)
     }
-}
-
-private actor KnownImages {
-    private var images: [String: BaseImage] = [:]
-
-    func image(_ name: String) -> BaseImage? { images[name] }
-
-    func set(_ image: BaseImage, _ name: String) { images[name] = image }
 }

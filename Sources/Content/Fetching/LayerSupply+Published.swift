@@ -1,7 +1,7 @@
 // Layers that the repo has: they come to this host only when their files are needed here.
 import BlobStore
 package import Digests
-package import Images
+import Images
 import Reports
 package import Stages
 import Synchronization
@@ -18,12 +18,6 @@ final class PublishedPlaces: Sendable {
 }
 
 extension LayerSupply {
-    /// The blob in which a node of this build has a layer that is not here; nil where it is here, and where none has it.
-    package func blobElsewhere(of layer: BlobDigest) async throws -> Descriptor? {
-        guard let elsewhere, !store.layers.contains(layer) else { return nil }
-        return try await elsewhere.blob(of: layer)
-    }
-
     /// The repo has the layers from now on, in `stage`: they are to be had when no node gives them any more.
     package func note(_ layers: [LayerName], publishedIn stage: StageID) { publishedPlaces.note(layers, in: stage) }
 

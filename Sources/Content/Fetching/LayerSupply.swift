@@ -21,9 +21,6 @@ package protocol PublishedLayers: Sendable {
 
 /// Layers that other nodes have.
 package protocol LayersElsewhere: Sendable {
-    /// The blob in which one of those has the layer that work for this build, others may have it in other ones; nil when none
-    /// of them answers that it has it. Nobody has seen that the blob holds the layer.
-    func blob(of layer: BlobDigest) async throws -> Descriptor?
     /// Brings the layer to this node's store; false when nobody has it who answers.
     func bring(_ layer: LayerName, report: @escaping @Sendable (BuildEvent) -> Void) async throws -> Bool
     /// Brings one blob of a base image; false when nobody has it.
@@ -42,7 +39,7 @@ package struct LostLayer: MissedLayer, CustomStringConvertible {
 }
 
 package struct SuppliedLayers: Sendable {
-    /// Lowest first, all of them unpacked in the store.
+    /// Lowest first, all of them in the store.
     package let diffIDs: [BlobDigest]
     /// From where some were fetched for this call; nil when all were here.
     package let pulledFrom: BaseSource?
@@ -54,6 +51,8 @@ package struct LayerSupply: Sendable {
     let published: any PublishedLayers
     let elsewhere: (any LayersElsewhere)?
     package let caches: CacheRepos?
+    /// Nil on a host without a mesh.
+    package let uploads: (any LayerUploads)?
     let publishedPlaces = PublishedPlaces()
     private let gate = KeyedFlights<BlobDigest>()
     package let broken = BrokenStages()
@@ -64,13 +63,14 @@ package struct LayerSupply: Sendable {
     /// - Parameter elsewhere: nil on a host without a mesh.
     package init(
         store: Store, registry: RegistryClient, published: any PublishedLayers,
-        elsewhere: (any LayersElsewhere)? = nil, caches: CacheRepos? = nil
+        elsewhere: (any LayersElsewhere)? = nil, caches: CacheRepos? = nil, uploads: (any LayerUploads)? = nil
     ) {
         self.store = store
         self.registry = registry
         self.published = published
         self.elsewhere = elsewhere
         self.caches = caches
+        self.uploads = uploads
     }
 
     /// The layers of `content`; what is not here is fetched.
@@ -80,19 +80,35 @@ package struct LayerSupply: Sendable {
         var diffIDs: [BlobDigest] = []
         var isPulled = false
         if let image = try await image(of: content) {
-            do {
-                isPulled = try await unpack(image, report: report)
-            } catch {
-                note(error, in: content)
-                throw error
-            }
-            if isPulled, let stage = stage(at: content.root) { caches?.note(stage) }
+            isPulled = try await bring(nil, of: image, at: content.root, report)
             diffIDs = image.config.diffIDs
         }
         try await bring(content.layers, report: report)
         diffIDs += content.layers.map(\.diffID)
         return SuppliedLayers(
             diffIDs: diffIDs, pulledFrom: isPulled ? (stage(at: content.root) == nil ? .registry : .repo) : nil)
+    }
+
+    /// Makes sure that these layers of an image are here; its others are not fetched.
+    package func bring(
+        _ diffIDs: Set<BlobDigest>, of image: BaseImage, report: @escaping @Sendable (BuildEvent) -> Void
+    ) async throws {
+        _ = try await bring(diffIDs, of: image, at: .base(image), report)
+    }
+
+    /// Whether something was fetched. `wanted`: nil for all layers.
+    private func bring(
+        _ wanted: Set<BlobDigest>?, of image: BaseImage, at root: ContentRoot,
+        _ report: @escaping @Sendable (BuildEvent) -> Void
+    ) async throws -> Bool {
+        do {
+            let isPulled = try await unpack(image, only: wanted, report: report)
+            if isPulled, let stage = stage(at: root) { caches?.note(stage) }
+            return isPulled
+        } catch {
+            note(error, in: StageContent(root: root))
+            throw error
+        }
     }
 
     /// Makes sure that layers of this build are here, whoever made them.
@@ -174,10 +190,13 @@ package struct LayerSupply: Sendable {
     private static let layersAtOnce = 4
 
     /// Whether something was fetched for it.
-    private func unpack(_ image: BaseImage, report: @escaping @Sendable (BuildEvent) -> Void) async throws -> Bool {
-        try store.pins.leaseLayers(image.config.diffIDs)
+    private func unpack(
+        _ image: BaseImage, only wanted: Set<BlobDigest>?, report: @escaping @Sendable (BuildEvent) -> Void
+    ) async throws -> Bool {
+        let diffIDs = wanted.map { Array($0) } ?? image.config.diffIDs
+        try store.pins.leaseLayers(diffIDs)
         let missing = zip(image.manifest.layers, image.config.diffIDs).filter {
-            !store.layers.contains($0.1, as: $0.0.digest)
+            wanted?.contains($0.1) != false && !store.layers.contains($0.1, as: $0.0.digest)
         }
         guard !missing.isEmpty else { return false }
         do {
@@ -185,7 +204,7 @@ package struct LayerSupply: Sendable {
                 try await unpack(layer, diffID, of: image, report: report)
             }
             // All of them: an earlier try may have brought some and ended.
-            try store.layers.sync(image.config.diffIDs)
+            try store.layers.sync(diffIDs)
             return fetched.contains(true)
         } catch  where Self.isDiskFull(error) {
             // The layer that met the disk's end need not be the one that filled it: the others were only stopped.
@@ -208,7 +227,7 @@ package struct LayerSupply: Sendable {
                 _ = try await elsewhere.bring(blob: layer, of: diffID, report: report)
             }
             return try await fetch(layer, of: image, report: report) {
-                try store.layers.unpack(layer.digest, expecting: diffID) { try Task.checkCancellation() }
+                try store.layers.add(layer.digest, expecting: diffID) { try Task.checkCancellation() }
             }
         }
     }

@@ -61,9 +61,15 @@ package final class RemoteFiles: Sendable {
         }
     }
 
+    /// An empty one in the process's work area.
+    package func makeDirectory() throws -> FilePath {
+        let directory = store.work.temporaryPath("remote")
+        try HostFolder.make(directory)
+        return directory
+    }
+
     private func fetch(_ key: Key) async throws -> FetchedFile {
-        let folder = store.work.temporaryPath("remote")
-        try HostFolder.make(folder)
+        let folder = try makeDirectory()
         do {
             let draft = folder.appending("file")
             let fetched = try await source.fetch(key.url, into: draft, checksum: key.checksum)

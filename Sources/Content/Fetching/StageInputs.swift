@@ -9,6 +9,8 @@ package protocol StageInputs: Sendable {
     func file(_ remote: RemoteFile, of stage: StageIndex, into directory: FilePath) async throws -> FetchedFile
     /// The bytes of a secret; nil when the image has none with that id.
     func secret(_ id: String, of stage: StageIndex) throws -> [UInt8]?
+    /// The SSH agent with this id; throws when there is none.
+    func sshExchange(_ id: String) throws -> SSHExchange
     /// Names what `patterns` take of the context of the stage's image, for step keys.
     func contextName(of stage: StageIndex, _ patterns: [String]) throws -> String
 }

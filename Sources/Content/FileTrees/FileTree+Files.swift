@@ -39,6 +39,22 @@ extension FileTree {
         }
     }
 
+    /// Whether `files` would give any; it stops at the first.
+    package func hasFile(scope: PathBytes, matcher: any PathMatcher) throws(FileTreeError) -> Bool {
+        guard let (tree, node) = try locate(scope) else { return false }
+        return try tree.hasFile(in: node, at: scope, matcher)
+    }
+
+    private func hasFile(in node: Node, at path: PathBytes, _ matcher: any PathMatcher) throws(FileTreeError) -> Bool {
+        if node.kind.hasContent { return matcher.isMatched(path) }
+        guard matcher.isOfInterest(path), let (tree, directory) = try enter(node, at: path) else { return false }
+        for entry in tree.directories[directory].entries {
+            let next = self.path(path, tree.name(of: entry))
+            if try tree.hasFile(in: tree.node(at: entry, in: directory), at: next, matcher) { return true }
+        }
+        return false
+    }
+
     /// Names and kinds of a directory's entries, in git's order; nil when `path` is no directory.
     package func entries(at path: PathBytes) throws(FileTreeError) -> [(name: PathBytes, kind: FileKind)]? {
         guard let (outer, node) = try locate(path), let (tree, directory) = try outer.enter(node, at: path) else {

@@ -33,11 +33,7 @@ package struct FileTreeBuilder {
         var defined: [FileTree.Entry] = []
         var rest = bytes
         while !rest.isEmpty {
-            let (mode, name, entryID) = try Self.nextEntry(of: &rest, in: id)
-            guard let kind = Self.kind(mode: mode) else {
-                throw FileTreeError.malformedTree(id.hex, "the mode of \"\(GoPath.text(name))\" is unknown")
-            }
-            try Self.check(name: name, in: id)
+            let (name, kind, entryID) = try Self.nextCheckedEntry(of: &rest, in: id)
             var child: Int?
             if kind == .directory {
                 let place = reserve(entryID)
@@ -120,6 +116,27 @@ extension FileTreeBuilder {
             if entry.name == name { return kind(mode: entry.mode).map { ($0, entry.id) } }
         }
         return nil
+    }
+
+    /// All entries of the tree object `id`.
+    package static func entries(
+        in object: [UInt8], of id: ObjectID
+    ) throws(FileTreeError) -> [(name: ArraySlice<UInt8>, kind: FileKind, id: ObjectID)] {
+        var entries: [(name: ArraySlice<UInt8>, kind: FileKind, id: ObjectID)] = []
+        var rest = object[...]
+        while !rest.isEmpty { entries.append(try nextCheckedEntry(of: &rest, in: id)) }
+        return entries
+    }
+
+    private static func nextCheckedEntry(
+        of rest: inout ArraySlice<UInt8>, in tree: ObjectID
+    ) throws(FileTreeError) -> (name: ArraySlice<UInt8>, kind: FileKind, id: ObjectID) {
+        let (mode, name, id) = try nextEntry(of: &rest, in: tree)
+        guard let kind = kind(mode: mode) else {
+            throw .malformedTree(tree.hex, "the mode of \"\(GoPath.text(name))\" is unknown")
+        }
+        try check(name: name, in: tree)
+        return (name, kind, id)
     }
 
     private static func nextEntry(

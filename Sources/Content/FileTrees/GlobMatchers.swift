@@ -133,3 +133,14 @@ package struct ExcludeGlobs: PathMatcher {
         return progress.isSomeOpen && !progress.isSomeUniversal && !progress.isSomeComplete
     }
 }
+
+extension AllOf {
+    /// Of a git mapping or an import. A `[` that is never closed is a character: real projects import `usr/bin/[`, and
+    /// that path can be an automatic exclude of a git mapping.
+    package init(includes: [String], excludes: [String]) throws(FileTreeError) {
+        self.init([
+            try IncludeGlobs(includes.map(DoublestarPattern.escapingOpenBrackets)),
+            try ExcludeGlobs(excludes.map(DoublestarPattern.escapingOpenBrackets)),
+        ])
+    }
+}

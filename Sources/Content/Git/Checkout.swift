@@ -35,7 +35,10 @@ struct FilterDrivers: Sendable {
             steps.append("filter \(attributes.filter)\(namesCommands ? commands : "")\(isSkipping ? " skipped" : "")")
         }
         if attributes.ident == "set" { steps.append("ident") }
-        if attributes.lineEnd == "crlf" { steps.append("crlf") }
+        // `eol` has no effect on a file that is declared binary, and under `auto` none on one that looks binary.
+        if attributes.lineEnd == "crlf", attributes.text != "unset" {
+            steps.append(attributes.text == "auto" ? "crlf auto" : "crlf")
+        }
         if !["unspecified", "unset", "set"].contains(attributes.encoding) { steps.append(attributes.encoding) }
         return steps.isEmpty ? nil : steps.joined(separator: ", ")
     }
@@ -45,10 +48,10 @@ struct FilterDrivers: Sendable {
 struct Checkout {
     /// gitattributes(5); `unspecified`, `unset`, `set`, or a value.
     struct Attributes {
-        var filter = "", ident = "", lineEnd = "", encoding = ""
+        var filter = "", ident = "", lineEnd = "", encoding = "", text = ""
     }
 
-    private static let names = ["filter", "ident", "eol", "working-tree-encoding"]
+    private static let names = ["filter", "ident", "eol", "working-tree-encoding", "text", "crlf"]
 
     let git: GitProgram
     let repository: FilePath
@@ -90,8 +93,10 @@ struct Checkout {
         let values = stride(from: 2, to: fields.count, by: 3).map { String(decoding: fields[$0], as: UTF8.self) }
         return stride(from: 0, to: values.count, by: Self.names.count).map { start in
             Attributes(
-                filter: values[start], ident: values[start + 1], lineEnd: values[start + 2], encoding: values[start + 3]
-            )
+                filter: values[start], ident: values[start + 1], lineEnd: values[start + 2],
+                encoding: values[start + 3],
+                // `crlf` is the older name of `text`.
+                text: values[start + 4] == "unspecified" ? values[start + 5] : values[start + 4])
         }
     }
 

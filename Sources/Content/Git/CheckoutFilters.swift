@@ -126,7 +126,12 @@ final class CheckoutFilters: Sendable {
     }
 
     private func isConverting(_ node: FileTree.Node) throws -> Bool {
-        let text = String(decoding: try sources[node.source].objects.blob(node.id), as: UTF8.self)
+        Self.isConverting(try sources[node.source].objects.blob(node.id))
+    }
+
+    /// False where no line of a `.gitattributes` can change the bytes of a file.
+    static func isConverting(_ attributes: [UInt8]) -> Bool {
+        let text = String(decoding: attributes, as: UTF8.self)
         return ["filter", "ident", "encoding", "crlf"].contains(where: text.contains)
     }
 

@@ -5,7 +5,7 @@ package import FileTrees
 package struct CommitFiles: FileContents, Sendable {
     package let commit: Commit
     package let tree: FileTree
-    private let sources: Submodules
+    let sources: Submodules
     private let filters: CheckoutFilters
 
     init(

@@ -46,14 +46,15 @@ extension Repository {
     }
 
     /// - Parameter seconds: the commit's Unix time; nil is now.
-    func commitTree(_ tree: ObjectID, parents: [ObjectID], seconds: Int64? = nil) throws -> ObjectID {
+    func commitTree(
+        _ tree: ObjectID, parents: [ObjectID], seconds: Int64? = nil, message: String = "Work tree in development mode"
+    ) throws -> ObjectID {
         let identity = ["AUTHOR", "COMMITTER"].flatMap { role in
             ["GIT_\(role)_NAME=werf", "GIT_\(role)_EMAIL=werf@werf.io"]
                 + (seconds.map { ["GIT_\(role)_DATE=@\(max(0, $0)) +0000"] } ?? [])
         }
         let arguments = ["commit-tree", tree.hex] + parents.flatMap { ["-p", $0.hex] }
-        let message = Array("Work tree in development mode\n".utf8)
-        let output = try git.run(arguments, in: workTree, input: message, variables: identity)
+        let output = try git.run(arguments, in: workTree, input: Array("\(message)\n".utf8), variables: identity)
         return try Self.id(output, of: "commit-tree")
     }
 

@@ -22,6 +22,10 @@ package enum GitError: Error, Equatable, CustomStringConvertible {
     case fetchFailed(url: String, message: String)
     case fetchTimedOut(url: String, timeout: Duration)
     case commitNotInRemote(String, url: String)
+    case revisionNotInRemote(RemoteRevision, url: String)
+    case ambiguousCommit(String, url: String)
+    case badRevision(RemoteRevision)
+    case badCredentials(url: String)
     case badRemoteURL(String)
     case noSubmoduleURL
     case tooManySubmodules(limit: Int)
@@ -72,12 +76,28 @@ package enum GitError: Error, Equatable, CustomStringConvertible {
         case .fetchFailed(let url, let message) where message.contains("transport 'file' not allowed"):
             "git allows submodules no local path such as \(url). If you trust the repository, run "
                 + "`git config protocol.file.allow always`."
+        case .fetchFailed(let url, let message)
+        where ["terminal prompts disabled", "Authentication failed"].contains(where: message.contains):
+            "git fetch from \(url) failed: \(message). Check its user name and password, which come from `basicAuth` "
+                + "or a git credential helper."
         case .fetchFailed(let url, let message):
             "git fetch from \(url) failed: \(message)\(message.hasSuffix(".") ? "" : ".")"
         case .fetchTimedOut(let url, let timeout):
             "git fetch from \(url) timed out after \(timeout.components.seconds) s without progress."
         case .commitNotInRemote(let id, let url):
             "\(url) does not have the commit \(id). Push it."
+        case .revisionNotInRemote(.defaultBranch, let url):
+            "\(url) has no default branch. Name a branch, tag or commit."
+        case .revisionNotInRemote(let revision, let url):
+            "\(url) has no \(revision). Check the name with `git ls-remote \(url)`."
+        case .ambiguousCommit(let digits, let url):
+            "several commits of \(url) begin with \(digits). Write the whole id."
+        case .badRevision(.commit(let id)):
+            "\(id.debugDescription) is not a commit id. Write 4 to 64 hexadecimal digits."
+        case .badRevision(let revision):
+            "the \(revision) does not have a valid name; see git-check-ref-format(1)."
+        case .badCredentials(let url):
+            "the user name or password for \(url) contains a line break or a NUL byte. Remove it."
         case .badRemoteURL(let url):
             "\(url) is not a valid URL of a git repository."
         case .noSubmoduleURL:

@@ -12,15 +12,17 @@ extension GitProgram {
         + ["fetch", "--progress", "--no-tags", "--no-write-fetch-head", "--no-recurse-submodules"]
 
     /// The same git with the caller's variables for remotes, and with `config`, which those override. It is passed in the
-    /// environment: other users can read a command line.
-    func forRemotes(config: [GitConfig.Entry] = [], variables: [String] = []) -> GitProgram {
+    /// environment: other users can read a command line. `overrides` come after the caller's.
+    func forRemotes(config: [GitConfig.Entry] = [], overrides: [GitConfig.Entry] = [], variables: [String] = [])
+        -> GitProgram
+    {
         func value(_ name: String) -> String? {
             remoteVariables.first { $0.hasPrefix(name + "=") }.map { String($0.dropFirst(name.count + 1)) }
         }
         let given = (0..<max(0, value("GIT_CONFIG_COUNT").flatMap { Int($0) } ?? 0)).lazy
             .map { (key: value("GIT_CONFIG_KEY_\($0)"), value: value("GIT_CONFIG_VALUE_\($0)")) }
             .prefix { $0.key != nil }.map { (key: $0.key ?? "", value: $0.value ?? "") }
-        let entries = config + Array(given)
+        let entries = config + Array(given) + overrides
         let numbered = entries.enumerated().flatMap {
             ["GIT_CONFIG_KEY_\($0)=\($1.key)", "GIT_CONFIG_VALUE_\($0)=\($1.value)"]
         }
@@ -33,14 +35,29 @@ extension GitProgram {
     /// - Parameter url: for messages.
     func fetch(_ arguments: [String], from url: RemoteURL, in directory: FilePath, input: [UInt8] = []) throws(GitError)
     {
-        var said: [UInt8] = []
+        try withSSHAgent(for: url) { git throws(GitError) in
+            _ = try git.runRemote(Self.fetchCommand + arguments, from: url, in: directory, input: input)
+        }
+    }
+
+    /// The output of `git ls-remote`, under the same timeout.
+    func listRemote(_ arguments: [String], from url: RemoteURL, in directory: FilePath) throws(GitError) -> [UInt8] {
+        try withSSHAgent(for: url) { git throws(GitError) in
+            try git.runRemote(["ls-remote"] + arguments, from: url, in: directory, input: [])
+        }
+    }
+
+    private func runRemote(_ arguments: [String], from url: RemoteURL, in directory: FilePath, input: [UInt8])
+        throws(GitError) -> [UInt8]
+    {
+        var (output, said): ([UInt8], [UInt8]) = ([], [])
         let end: (status: ExitStatus, stopped: ChildProcess.StopReason?)
         do {
             let child = try ChildProcess(
-                command(Self.fetchCommand + arguments, in: directory), input: Kernel.memoryFile(holding: input),
-                output: .null, errors: .pipe)
-            end = try child.watch(timeout: fetchTimeout, restartsTimeoutOnOutput: true) { _, bytes in
-                said = (said + bytes).suffix(Self.messageMax)
+                command(arguments, in: directory), input: Kernel.memoryFile(holding: input),
+                output: .pipe, errors: .pipe)
+            end = try child.watch(timeout: fetchTimeout, restartsTimeoutOnOutput: true) { source, bytes in
+                if source == .output { output += bytes } else { said = (said + bytes).suffix(Self.messageMax) }
             } stopping: { child, _ in
                 child.killWithDescendants()
             }
@@ -48,7 +65,7 @@ extension GitProgram {
             throw .fetchFailed(url: url.description, message: "\(error)")
         }
         if end.stopped != nil { throw .fetchTimedOut(url: url.description, timeout: fetchTimeout) }
-        guard end.status != .exited(0) else { return }
+        guard end.status != .exited(0) else { return output }
         let lines = String(decoding: said, as: UTF8.self).split(whereSeparator: \.isNewline)
             .filter { line in !["% (", ", done.", "remote: Total "].contains(where: line.contains) }
         let message = url.redacting(lines.joined(separator: " "))

@@ -1,5 +1,7 @@
 // The host's git: how it is called, with which environment, and what it answered.
+import GoCompat
 import Linux
+package import SSH
 import SystemPackage
 
 /// Runs git without hooks, prompts, optional locks or replace refs, whatever the user's or the repository's
@@ -14,12 +16,16 @@ package struct GitProgram: Sendable {
     private(set) var owner: RepositoryOwner?
     /// The caller's variables that a fetch gets beside `environment`.
     private(set) var remoteVariables: [String]
+    let sshAgents: SSHAgents?
+    /// False: fetches have what `remoteVariables` gives, and none of `sshAgents`.
+    private(set) var mayUseSSHAgents = true
     private(set) var mayFetch = true
     /// How long a fetch may make no progress.
     package var fetchTimeout = Duration.seconds(60)
 
     /// `environment` (`NAME=value`) replaces the process's own.
-    package init(environment: [String]? = nil) {
+    package init(environment: [String]? = nil, sshAgents: SSHAgents? = nil) {
+        self.sshAgents = sshAgents
         let variables = environment ?? Command.inheritedEnvironment()
         let path = Command.searchPath(of: variables) ?? ""
         executable = Command.find("git", in: path)
@@ -40,6 +46,8 @@ package struct GitProgram: Sendable {
         git.owner = owner
         git.environment = owner.environment(environment) + Self.settings
         git.remoteVariables = owner.remoteVariables(remoteVariables, callersEnvironment: environment)
+        // Root's own agent and default keys are not the owner's to use.
+        git.mayUseSSHAgents = sshAgents?.hasKeys == true || owner.calledSudo(environment)
         return git
     }
 
@@ -57,6 +65,13 @@ package struct GitProgram: Sendable {
         var git = self
         git.environment = environment.filter { !replaced.contains($0.prefix { $0 != "=" }) } + variables
         return git
+    }
+
+    /// The variable that lets git read the objects of another repository. Quoted, since a colon would divide the list.
+    static func alternateObjects(of gitDirectory: FilePath) -> String {
+        let path = DiffSection.quoted(Array(gitDirectory.appending("objects").string.utf8))
+        let text = path.first == UInt8(ascii: "\"") ? GoPath.text(path) : "\"\(GoPath.text(path))\""
+        return "GIT_ALTERNATE_OBJECT_DIRECTORIES=" + text
     }
 
     /// Variables that point git at another repository or index (a build may be started by a hook), or that are set here.

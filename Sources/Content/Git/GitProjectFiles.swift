@@ -19,16 +19,22 @@ package final class GitProjectFiles: Sendable {
     private let repository: Repository
     private let files: CommitFiles
     private let giterminism: Giterminism
+    private let uncommittedRoots: [String]?
     private let project: PathBytes
     private let seenChanges: SeenChanges
     private let expected = ExpectedFiles()
     /// Opened once: each path is looked up from it.
     private let disk = Mutex<DiskView?>(nil)
 
-    /// `changes` nil asks git anew.
+    /// - Parameters:
+    ///   - changes: nil asks git anew.
+    ///   - uncommittedRoots: paths from the project's root, outside which `allowsUncommitted` accepts nothing, so that
+    ///     globs need not search the disk there; nil when they are not known.
     package init(
-        _ files: CommitFiles, in repository: Repository, giterminism: Giterminism, changes: SeenChanges? = nil
+        _ files: CommitFiles, in repository: Repository, giterminism: Giterminism, changes: SeenChanges? = nil,
+        uncommittedRoots: [String]? = nil
     ) {
+        self.uncommittedRoots = uncommittedRoots
         seenChanges = changes ?? SeenChanges(repository)
         self.files = files
         self.repository = repository
@@ -149,21 +155,22 @@ package final class GitProjectFiles: Sendable {
 
     /// `matcher` sees paths from `base`; the result's are from the project's root.
     private func files(matching matcher: some PathMatcher, below base: PathBytes) throws -> [String] {
-        func found(in view: any ProjectView) throws -> [String] {
+        func found(in view: any ProjectView, _ matcher: some PathMatcher) throws -> [String] {
             let paths = try ProjectWalk(view: view, matcher: matcher).files(of: base)
             if base == project { return paths }
             return paths.map { shown((base.isEmpty ? [] : base + [slash]) + PathBytes($0.utf8)) }
         }
         switch giterminism {
         case .loose:
-            return try found(in: diskView())
+            return try found(in: diskView(), matcher)
         case .strict(let allows, let isDevelopment):
-            let committed = try found(in: commitView)
+            let committed = try found(in: commitView, matcher)
             // What is listed is read next, one file at a time; a failure is reported then.
             try? files.prefetch(blobs(committed))
             if !isDevelopment { try checkChanges(matching: BasePath(base, matcher), but: allows) }
-            guard let allows else { return committed }
-            let onDisk = try found(in: diskView())
+            guard let allows, uncommittedRoots != [] else { return committed }
+            let roots = try IncludeGlobs(base == project ? uncommittedRoots ?? [] : [])
+            let onDisk = try found(in: diskView(), AllOf([matcher, roots]))
             return Set(committed.filter { !allows($0) }).union(onDisk.filter(allows)).sorted()
         }
     }

@@ -23,8 +23,17 @@ package enum Materialiser {
             }
         }
         let prefixCount = prefix.isEmpty ? 0 : prefix.count + 1
-        let entries = zip(files, times).map { file, time in
-            MaterialiserSink.Entry(path: PathBytes(file.path.dropFirst(prefixCount)), kind: file.kind, seconds: time)
+        let paths = files.map { PathBytes($0.path.dropFirst(prefixCount)) }
+        try write(files, at: paths, from: contents, into: directory, times: times, folders: folders)
+    }
+
+    /// The same, with a path below `directory` for each file.
+    package static func write(
+        _ files: [TreeFile], at paths: [PathBytes], from contents: some FileContents, into directory: FilePath,
+        times: [Int64], folders: [PathBytes: Int64] = [:]
+    ) throws {
+        let entries = zip(zip(files, paths), times).map {
+            MaterialiserSink.Entry(path: $0.1, kind: $0.0.kind, seconds: $1)
         }
         var sink = try MaterialiserSink(entries, folders, directory)
         try contents.read(files, into: &sink)

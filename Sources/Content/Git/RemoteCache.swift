@@ -1,81 +1,151 @@
 // Bare clones of remote repositories, one for each URL, that any number of builds read and fetch into at once.
 import FileTrees
-import Linux
+import Synchronization
 import SystemPackage
 
 /// The clones are in the repository's git directory and only git writes them, so under sudo they are its owner's. Objects
 /// are never pruned: readers take no lock. Deleting the directory between builds costs time, nothing else.
-struct RemoteCache: Sendable {
-    private let repository: Repository
+///
+/// A value lasts for one build: it fetches each URL once, and gives one commit for each revision. Calls block.
+package final class RemoteCache: Sendable {
+    /// A remote, and how it is reached.
+    struct Access: Sendable, Hashable {
+        let url: RemoteURL
+        /// False for a URL from `.gitmodules`: git allows it only the protocols that it allows submodules.
+        let isFromUser: Bool
+        /// With the URL that they were given for.
+        let credentials: Credentials?
+    }
 
-    init(of repository: Repository) { self.repository = repository }
+    struct Credentials: Sendable, Hashable {
+        let url: RemoteURL
+        let auth: BasicAuth
+    }
 
-    /// A clone of `url` with `commit` and all its history. The remote is asked only when the clone lacks them.
-    func objects(of url: RemoteURL, holding commit: ObjectID) throws -> ObjectReader {
+    private struct Request: Hashable {
+        let access: Access
+        let revision: RemoteRevision
+        let isRefreshing: Bool
+    }
+
+    /// What this build knows of one URL. Its lock is held during a fetch.
+    private final class Remote: Sendable {
+        struct State {
+            var clones: [Access: RemoteClone] = [:]
+            var isFetched = false
+            /// Kept, so that a silent remote is waited for once.
+            var failures: [Access: GitError] = [:]
+            var commits: [Request: Result<ObjectID, any Error>] = [:]
+        }
+
+        let state = Mutex(State())
+    }
+
+    private let host: RemoteClone.Host
+    /// Where a relative path begins.
+    private let projectDirectory: FilePath
+    private let remotes = Mutex<[String: Remote]>([:])
+
+    init(_ git: GitProgram, workTree: FilePath, commonDirectory: FilePath, projectDirectory: FilePath) {
+        host = RemoteClone.Host(git: git, workTree: workTree, commonDirectory: commonDirectory)
+        self.projectDirectory = projectDirectory
+    }
+
+    func withoutFetching() -> RemoteCache {
+        RemoteCache(
+            host.git.withoutFetching(), workTree: host.workTree, commonDirectory: host.commonDirectory,
+            projectDirectory: projectDirectory)
+    }
+
+    /// The clone of `url`, with the commit of `revision` as its `head` and all the history of that. It has no files on
+    /// disk: its `workTree` is only where git runs.
+    ///
+    /// The remote is not asked for a commit or a tag that the clone has.
+    /// - Parameter url: as a user wrote it; it may be a local path, from the project's directory.
+    /// - Parameter refreshingTags: asks the remote for a tag all the same.
+    package func open(
+        _ url: RemoteURL, at revision: RemoteRevision, auth: BasicAuth? = nil, refreshingTags: Bool = false
+    ) throws -> Repository {
+        guard url.isWellFormed, url.hasStandardTransport else {
+            throw GitError.badRemoteURL(url.description.debugDescription)
+        }
+        guard revision.isWellFormed else { throw GitError.badRevision(revision) }
+        guard auth?.isWellFormed != false else { throw GitError.badCredentials(url: url.description) }
+        let url = url.isLocalPath ? RemoteURL(projectDirectory.pushing(FilePath(url.text)).string) : url
+        let access = Access(url: url, isFromUser: true, credentials: auth.map { Credentials(url: url, auth: $0) })
+        let (clone, commit) = try resolve(Request(access: access, revision: revision, isRefreshing: refreshingTags))
+        return Repository(
+            workTree: host.workTree, gitDirectory: clone.directory, commonDirectory: clone.directory, head: commit,
+            projectPath: "", isShallow: clone.isShallow, objects: clone.objects, git: clone.git, remotes: self,
+            origin: access)
+    }
+
+    /// A clone of a submodule with `commit` and all its history.
+    func objects(of url: RemoteURL, holding commit: ObjectID, credentials: Credentials?) throws -> ObjectReader {
         guard url.isWellFormed else { throw GitError.badRemoteURL(url.description.debugDescription) }
-        // A CI job's token is part of its URL, and another one each time.
-        let name = ContentDigest(of: Array("\(commit.byteCount) \(url)".utf8)).hex.prefix(32)
-        let directory = repository.commonDirectory.appending("weft/remotes/\(name).git")
-        let git = try git(for: url, at: directory)
-        // Git runs in the work tree, where a URL that is a relative path begins.
-        let objects = ObjectReader(git, repository: repository.workTree, gitDirectory: directory)
-        if try has(commit, git) { return objects }
-        guard git.mayFetch else { throw GitError.commitNotInRemote(commit.hex, url: url.description) }
-        try locked(repository.commonDirectory) {
-            let format = "--object-format=" + (commit.byteCount == 20 ? "sha1" : "sha256")
-            guard try git.ask(["rev-parse", "--git-dir"], in: repository.workTree).status != .exited(0) else { return }
-            let arguments = ["init", "--quiet", "--bare", "--template=", format, directory.string]
-            _ = try repository.git.run(arguments, in: repository.workTree)
-        }
-        try locked(directory) { try fetch(commit, from: url, git) }
-        return objects
+        let access = Access(url: url, isFromUser: false, credentials: credentials)
+        return try resolve(Request(access: access, revision: .commit(commit.hex), isRefreshing: false)).0.objects
     }
 
-    /// As `git submodule update`: branches and tags, and then the commit by its id, which not every server allows.
-    private func fetch(_ commit: ObjectID, from url: RemoteURL, _ git: GitProgram) throws {
-        if try has(commit, git) { return }
-        let all = ["--prune", "origin", "+refs/heads/*:refs/heads/*", "+refs/tags/*:refs/tags/*"]
-        try git.fetch(all, from: url, in: repository.workTree)
-        if try has(commit, git) { return }
+    private func resolve(_ request: Request) throws -> (RemoteClone, ObjectID) {
+        let remote = remotes.withLock { remotes in
+            let remote = remotes[request.access.url.description] ?? Remote()
+            remotes[request.access.url.description] = remote
+            return remote
+        }
+        return try remote.state.withLock { state in
+            let result = state.commits[request] ?? Result { try commit(for: request, &state) }
+            // Without fetching, a later look may find what another reader has fetched.
+            if host.git.mayFetch { state.commits[request] = result }
+            return try (clone(for: request, &state), result.get())
+        }
+    }
+
+    private func clone(for request: Request, _ state: inout Remote.State) throws -> RemoteClone {
+        if let known = state.clones[request.access] { return known }
+        var format: RemoteClone.Format?
+        if case .commit(let id) = request.revision, id.utf8.count > 40 { format = .sha256 }
+        let clone = try RemoteClone(request.access, format: format, in: host)
+        state.clones[request.access] = clone
+        return clone
+    }
+
+    /// As `git submodule update`: branches and tags, and then a commit by its id, which not every server allows.
+    private func commit(for request: Request, _ state: inout Remote.State) throws -> ObjectID {
+        let (revision, url) = (request.revision, request.access.url.description)
+        let isFixed =
+            switch revision {
+            case .commit: true
+            case .tag: !request.isRefreshing
+            case .defaultBranch, .branch, .reference: false
+            }
+        if isFixed || !host.git.mayFetch, let known = try clone(for: request, &state).commit(of: revision) {
+            return known
+        }
+        if host.git.mayFetch {
+            try fetchOnce(for: request, &state)
+            let clone = try clone(for: request, &state)
+            if let found = try clone.commit(of: revision) ?? clone.fetchUnlisted(revision) { return found }
+        }
+        if case .commit(let id) = revision { throw GitError.commitNotInRemote(id, url: url) }
+        throw GitError.revisionNotInRemote(revision, url: url)
+    }
+
+    private func fetchOnce(for request: Request, _ state: inout Remote.State) throws {
+        if state.isFetched { return }
+        if let failure = state.failures[request.access] { throw failure }
         do {
-            try git.fetch(["origin", "+\(commit):refs/commits/\(commit)"], from: url, in: repository.workTree)
-        } catch {
-            guard ["not our ref", "unadvertised"].contains(where: error.description.contains) else { throw error }
-            throw GitError.commitNotInRemote(commit.hex, url: url.description)
+            do {
+                try clone(for: request, &state).fetchAll()
+            } catch GitError.fetchFailed(_, let message) where message.contains("client sha1; server sha256") {
+                let clone = try RemoteClone(request.access, format: .sha256, in: host)
+                state.clones = [request.access: clone]
+                try clone.fetchAll()
+            }
+            state.isFetched = true
+        } catch let error as GitError {
+            state.failures[request.access] = error
+            throw error
         }
-    }
-
-    /// An interrupted fetch may have left a commit without its trees.
-    private func has(_ commit: ObjectID, _ git: GitProgram) throws -> Bool {
-        let arguments = ["rev-list", "--objects", "--quiet", commit.hex, "--not", "--all", "--"]
-        return try git.ask(arguments, in: repository.workTree).status == .exited(0)
-    }
-
-    /// Git in the clone, whose `origin` is `url`: git-lfs downloads from there. No URL is stored, so no token is.
-    private func git(for url: RemoteURL, at directory: FilePath) throws -> GitProgram {
-        let local = try GitConfig(repository.git, in: repository.workTree, ["--local", "--includes"])
-        // The URL comes from a file of the commit: git allows it only the protocols that it allows submodules.
-        return repository.git.forRemotes(
-            config: local.entries.filter { Self.isInherited($0.key) } + [("remote.origin.url", url.text)],
-            variables: ["GIT_DIR=\(directory)", "GIT_PROTOCOL_FROM_USER=0"])
-    }
-
-    /// What the repository's own configuration says about reaching remotes. Headers and credentials that name no URL are
-    /// meant for its own remote, and must not go to a host that `.gitmodules` chooses.
-    private static func isInherited(_ key: String) -> Bool {
-        let parts = key.split(separator: ".")
-        switch parts.first {
-        case "url", "protocol": return true
-        case "http", "credential": return parts.count > 2
-        default: return key == "core.sshcommand"
-        }
-    }
-
-    /// The holder's fetch ends by its timeout at the latest. Where the file system can't lock a directory, git's own
-    /// locks keep the clone sound, and one of two builds may fail.
-    private func locked(_ directory: FilePath, _ body: () throws -> Void) rethrows {
-        let lock = try? Flock(directory: directory)
-        try? lock?.wait()
-        try withExtendedLifetime(lock, body)
     }
 }

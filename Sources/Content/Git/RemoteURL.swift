@@ -1,7 +1,7 @@
 // The address of a git repository: a URL, scp's `host:path`, or a local path.
 
 /// Its description leaves out user and password, which often hold a token.
-package struct RemoteURL: Sendable, Equatable, CustomStringConvertible {
+package struct RemoteURL: Sendable, Hashable, CustomStringConvertible {
     package let text: String
 
     package init(_ text: String) { self.text = text }
@@ -11,6 +11,23 @@ package struct RemoteURL: Sendable, Equatable, CustomStringConvertible {
 
     /// False for what could pass for an option, or for a further line of a credential helper's input.
     var isWellFormed: Bool { !text.isEmpty && !text.hasPrefix("-") && !text.utf8.contains { $0 < 0x20 } }
+
+    /// Neither a URL nor scp's `host:path`.
+    package var isLocalPath: Bool { authority == nil && pathStart == text.startIndex }
+
+    /// False for what makes git start a remote helper, such as `ext::COMMAND`.
+    var hasStandardTransport: Bool {
+        if text.drop(while: { $0.isLetter || $0.isNumber || "+-.".contains($0) }).hasPrefix("::") { return false }
+        return scheme.map(["http", "https", "ssh", "git", "file", "git+ssh", "ssh+git"].contains) ?? true
+    }
+
+    private var scheme: String? { text.firstRange(of: "://").map { String(text[..<$0.lowerBound]) } }
+
+    /// Scheme, host and port; nil unless the scheme is HTTP or HTTPS.
+    var httpOrigin: String? {
+        guard let scheme, let authority, ["http", "https"].contains(scheme) else { return nil }
+        return "\(scheme)://\(authority[(userInfo?.endIndex ?? authority.startIndex)...])"
+    }
 
     /// `base` counts as a directory. Each leading `../` takes one element off its path, and never its host.
     package func resolved(against base: RemoteURL) throws(GitError) -> RemoteURL {
@@ -42,6 +59,13 @@ package struct RemoteURL: Sendable, Equatable, CustomStringConvertible {
 
     package var description: String {
         userInfo.map { String(text[..<$0.startIndex] + text[$0.endIndex...]) } ?? text
+    }
+
+    /// Without credentials, but with the user that ssh logs in as.
+    var publicText: String {
+        guard httpOrigin == nil, let userInfo else { return description }
+        let user = userInfo.dropLast().prefix { $0 != ":" }
+        return String(text[..<userInfo.startIndex]) + user + "@" + text[userInfo.endIndex...]
     }
 
     /// `message` without the password; a user name alone may be a token, too.

@@ -1,10 +1,7 @@
 // The git repository that a project lives in: found from a folder, with the commit that is built.
 package import FileTrees
-import Glibc
 import Linux
 package import SystemPackage
-
-// Safety: realpath(3) gives a string that is copied and freed at once.
 
 package struct Repository: Sendable {
     /// The top of the work tree, without links.
@@ -21,6 +18,10 @@ package struct Repository: Sendable {
     package let isShallow: Bool
     package let objects: ObjectReader
     let git: GitProgram
+    /// The clones of other repositories that this build reads.
+    package let remotes: RemoteCache
+    /// What this is a clone of, if it is one of `remotes`.
+    var origin: RemoteCache.Access?
 
     package var projectDirectory: FilePath {
         projectPath.isEmpty ? workTree : workTree.appending(projectPath)
@@ -52,7 +53,8 @@ package struct Repository: Sendable {
         let common = FilePath(lines[3])
         return Repository(
             workTree: top, gitDirectory: FilePath(lines[1]), commonDirectory: common, head: head, projectPath: path,
-            isShallow: lines[2] == "true", objects: ObjectReader(git, repository: top, gitDirectory: common), git: git)
+            isShallow: lines[2] == "true", objects: ObjectReader(git, repository: top, gitDirectory: common), git: git,
+            remotes: RemoteCache(git, workTree: top, commonDirectory: common, projectDirectory: project))
     }
 
     /// Asked by whom the folder belongs to, where root builds. One who may not reach it leaves it to git's own judgement
@@ -73,12 +75,9 @@ package struct Repository: Sendable {
     }
 
     static func real(_ path: FilePath) throws(GitError) -> FilePath {
-        guard let resolved = unsafe realpath(path.string, nil) else {
-            throw .system(
-                operation: "looking up the directory", path: path.string, code: Errno(rawValue: errno))
+        do { return try Kernel.realPath(path) } catch {
+            throw .system(operation: "looking up the directory", path: path.string, code: error.reason)
         }
-        defer { unsafe free(resolved) }
-        return unsafe FilePath(String(cString: resolved))
     }
 
     private static func path(of project: FilePath, in top: FilePath) -> String? {
@@ -109,7 +108,8 @@ package struct Repository: Sendable {
         return Repository(
             workTree: workTree, gitDirectory: gitDirectory, commonDirectory: commonDirectory, head: head,
             projectPath: projectPath, isShallow: isShallow,
-            objects: ObjectReader(git, repository: workTree), git: git)
+            objects: ObjectReader(git, repository: workTree), git: git,
+            remotes: remotes.withoutFetching(), origin: origin)
     }
 
     package func commit(_ id: ObjectID) throws -> Commit { try objects.commit(id) }

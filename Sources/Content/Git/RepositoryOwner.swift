@@ -15,7 +15,9 @@ struct RepositoryOwner: Sendable {
     /// Nil where git runs as who calls.
     init?(of folder: FilePath) {
         var status = stat()
-        guard geteuid() == 0, unsafe stat(folder.string, &status) == 0, status.st_uid != 0 else { return nil }
+        guard UserAccount.effectiveID == 0, unsafe stat(folder.string, &status) == 0, status.st_uid != 0 else {
+            return nil
+        }
         (user, group) = (status.st_uid, status.st_gid)
         let account = UserAccount(id: user)
         (name, home) = (account?.name, account?.home)
@@ -36,9 +38,11 @@ struct RepositoryOwner: Sendable {
             + ["HOME=\(home ?? "/nonexistent")"]
     }
 
+    func calledSudo(_ environment: [String]) -> Bool { environment.contains("SUDO_UID=\(user)") }
+
     /// Under the owner's own sudo all of them; otherwise only an SSH agent that is the owner's.
     func remoteVariables(_ variables: [String], callersEnvironment: [String]) -> [String] {
-        if callersEnvironment.contains("SUDO_UID=\(user)") { return variables }
+        if calledSudo(callersEnvironment) { return variables }
         return variables.filter { variable in
             var status = stat()
             let socket = String(variable.drop { $0 != "=" }.dropFirst())

@@ -18,16 +18,25 @@ struct RunningGit: Sendable {
 
     /// Waits for git's end; called once.
     func answer() throws -> GitProgram.Answer {
-        var (output, message) = ([UInt8](), [UInt8]())
-        // No drain limit: output that is cut short must never pass for git's answer.
-        let end = try child.watch(drainLimit: nil) { source, bytes in
-            guard source == .output else { return message += bytes.prefix(Self.messageMax - message.count) }
+        var output: [UInt8] = []
+        let end = try answer { bytes in
             guard output.count + bytes.count <= Self.outputMax else {
                 throw GitError.outputTooLarge(command: arguments.joined(separator: " "), limitBytes: Self.outputMax)
             }
             output += bytes
         }
+        return GitProgram.Answer(status: end.status, output: output, message: end.message)
+    }
+
+    /// The same, but `take` gets the output while it arrives.
+    func answer(_ take: (ArraySlice<UInt8>) throws -> Void) throws -> GitProgram.Answer {
+        var message: [UInt8] = []
+        // No drain limit: output that is cut short must never pass for git's answer.
+        let end = try child.watch(drainLimit: nil) { source, bytes in
+            guard source == .output else { return message += bytes.prefix(Self.messageMax - message.count) }
+            try take(bytes)
+        }
         let lines = String(decoding: message, as: UTF8.self).split(whereSeparator: \.isNewline)
-        return GitProgram.Answer(status: end.status, output: output, message: lines.joined(separator: " "))
+        return GitProgram.Answer(status: end.status, output: [], message: lines.joined(separator: " "))
     }
 }

@@ -86,7 +86,7 @@ final class Submodules: SubmoduleTrees {
 
     private func fetched(_ path: PathBytes, _ id: ObjectID, in parent: TreeSource) throws -> (ObjectReader, Commit) {
         let url = try parent.url(ofSubmodule: PathBytes(path.dropFirst(parent.prefix.count)))
-        let objects = try RemoteCache(of: repository).objects(of: url, holding: id)
+        let objects = try repository.remotes.objects(of: url, holding: id, credentials: repository.origin?.credentials)
         return (objects, try objects.commit(id))
     }
 }
@@ -94,7 +94,8 @@ final class Submodules: SubmoduleTrees {
 extension Repository {
     /// Nil where the submodule has no `.git`: git would answer for the repository around it.
     func checkout(ofSubmodule path: PathBytes) -> FilePath? {
-        guard let status = try? DiskFolder(workTree).status(path + "/.git".utf8), status.kind != .link else {
+        guard origin == nil, let status = try? DiskFolder(workTree).status(path + "/.git".utf8), status.kind != .link
+        else {
             return nil
         }
         return workTree.appending(GoPath.text(path))

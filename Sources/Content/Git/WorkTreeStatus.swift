@@ -9,6 +9,11 @@ package struct WorkTreeChange: Sendable, Equatable {
     package let isUntracked: Bool
     /// A submodule with another commit checked out, changes or untracked files: it stands for all of its files.
     package let isSubmodule: Bool
+
+    /// Whether it may concern a file that `matcher` matches.
+    package func isMatched(by matcher: some PathMatcher) -> Bool {
+        isSubmodule ? matcher.isOfInterest(path) : matcher.isMatched(path)
+    }
 }
 
 extension Repository {
@@ -60,7 +65,7 @@ extension Repository {
 
     /// The changed paths that `matcher`, which sees paths from the top of the work tree, matches.
     package func uncommitted(matching matcher: some PathMatcher) throws(GitError) -> [PathBytes] {
-        try changes().filter { $0.isSubmodule ? matcher.isOfInterest($0.path) : matcher.isMatched($0.path) }.map(\.path)
+        try changes().filter { $0.isMatched(by: matcher) }.map(\.path)
     }
 }
 

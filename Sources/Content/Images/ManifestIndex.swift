@@ -15,6 +15,29 @@ package struct ManifestIndex: Hashable, Sendable {
         self.annotations = annotations
     }
 
+    /// Of one manifest for each platform, in the given order. Docker's form, unless a manifest has OCI's.
+    package init(_ images: [(platform: Platform, manifest: Descriptor)]) {
+        let entries = images.map {
+            Descriptor(mediaType: $1.mediaType, digest: $1.digest, size: $1.size, platform: $0)
+        }
+        self.init(
+            mediaType: entries.contains { $0.mediaType == .ociManifest } ? .ociIndex : .dockerIndex, manifests: entries)
+    }
+
+    package var inOCIForm: ManifestIndex {
+        ManifestIndex(mediaType: .ociIndex, manifests: manifests, annotations: annotations)
+    }
+
+    /// Whether both give the same manifest for each platform, whatever their form, order, annotations and attestations.
+    package func listsSameImages(as other: ManifestIndex) -> Bool { bareEntries == other.bareEntries }
+
+    private var bareEntries: Set<Descriptor> {
+        Set(
+            manifests.filter { !$0.isAttestation }.map {
+                Descriptor(mediaType: $0.mediaType, digest: $0.digest, size: $0.size, platform: $0.platform)
+            })
+    }
+
     /// Platforms with an image, in the order of the index.
     package var platforms: [Platform] { manifests.filter { !$0.isAttestation }.compactMap(\.platform) }
 

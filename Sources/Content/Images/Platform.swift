@@ -30,6 +30,9 @@ package struct Platform: Hashable, Sendable, CustomStringConvertible {
         variant.map { "\(os)/\(architecture)/\($0)" } ?? "\(os)/\(architecture)"
     }
 
+    /// Nil for linux/amd64, which werf leaves out of digests.
+    package var nameInDigests: String? { description == "linux/amd64" ? nil : description }
+
     /// How well `offered` runs here: 0 is the same platform, greater is an older variant; nil does not run.
     ///
     /// An older variant of arm or amd64 runs on a newer one; other architectures are never taken instead.

@@ -95,7 +95,7 @@ package struct Directory {
     }
 
     func failure(_ action: String, _ name: [UInt8], _ error: SystemError) -> LayerError {
-        .system(action: action, path: text(name), code: error.reason)
+        LayerError(error, action: action, path: text(name))
     }
 
     func text(_ name: [UInt8]) -> String { Self.text(place, name) }

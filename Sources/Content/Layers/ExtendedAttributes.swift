@@ -19,16 +19,13 @@ package struct ExtendedAttribute: Hashable, Sendable {
     /// A layer carries file capabilities and the user's own attributes, as containerd's do; never `trusted.`, with
     /// which an archive could steer the overlay itself.
     static func isCarried(_ name: [UInt8]) -> Bool { name == capability || name.starts(with: userPrefix) }
-
-    static let opaque = ExtendedAttribute(name: Array("trusted.overlay.opaque".utf8), value: [UInt8(ascii: "y")])
-    /// A file with one of these holds only part of its contents; weft's own mounts never make them.
-    static let redirect = Array("trusted.overlay.redirect".utf8)
-    static let metadataOnly = Array("trusted.overlay.metacopy".utf8)
 }
 
 extension OpenFile {
     /// Bytes of all names of one file: the kernel's XATTR_LIST_MAX.
     private static let listBytesMax = 64 << 10
+    /// OVERLAYFS_SUPER_MAGIC of linux/magic.h.
+    private static let overlayMagic: Int64 = 0x794c_7630
 
     /// Names in byte order.
     package func attributeNames() throws(LayerError) -> [[UInt8]] {
@@ -53,7 +50,18 @@ extension OpenFile {
         return value
     }
 
+    /// Sets an attribute that a layer carries.
     package func set(_ attribute: ExtendedAttribute) throws(LayerError) {
+        try write(ExtendedAttribute(name: storedName(attribute.name), value: attribute.value))
+    }
+
+    /// A mounted overlay escapes names itself.
+    private func storedName(_ name: [UInt8]) -> [UInt8] {
+        let stored = OverlayAttributes.current.stored(name)
+        return stored == name || linux_filesystem_magic_of(descriptor) == Self.overlayMagic ? name : stored
+    }
+
+    private func write(_ attribute: ExtendedAttribute) throws(LayerError) {
         let code = unsafe withName(attribute.name) { name in
             unsafe attribute.value.withUnsafeBytes {
                 unsafe linux_fsetxattr(descriptor, name, $0.baseAddress, $0.count)
@@ -65,7 +73,7 @@ extension OpenFile {
     }
 
     package func removeAttribute(_ name: [UInt8]) throws(LayerError) {
-        let code = unsafe withName(name) { unsafe linux_fremovexattr(descriptor, $0) }
+        let code = unsafe withName(storedName(name)) { unsafe linux_fremovexattr(descriptor, $0) }
         guard code >= 0 else { throw attributeFailure("remove an attribute of", Int(code)) }
     }
 
@@ -73,13 +81,15 @@ extension OpenFile {
     package func carriedAttributes() throws(LayerError) -> [ExtendedAttribute] {
         var carried: [ExtendedAttribute] = []
         for name in try attributeNames() {
-            if name == ExtendedAttribute.redirect || name == ExtendedAttribute.metadataOnly {
+            if OverlayAttributes.current.partial.contains(name) {
                 throw .unfit(
                     path: place,
                     reason: "overlayfs keeps part of it in a lower layer; mount without redirect_dir and metacopy")
             }
-            guard ExtendedAttribute.isCarried(name), let value = try attribute(name) else { continue }
-            carried.append(ExtendedAttribute(name: name, value: value))
+            guard let inLayer = OverlayAttributes.current.carried(name), let value = try attribute(name) else {
+                continue
+            }
+            carried.append(ExtendedAttribute(name: inLayer, value: value))
         }
         return carried
     }
@@ -91,10 +101,13 @@ extension OpenFile {
     }
 
     package var isOpaque: Bool {
-        get throws(LayerError) { try attribute(ExtendedAttribute.opaque.name) == ExtendedAttribute.opaque.value }
+        get throws(LayerError) {
+            let opaque = OverlayAttributes.current.opaque
+            return try attribute(opaque.name) == opaque.value
+        }
     }
 
-    package func markOpaque() throws(LayerError) { try set(.opaque) }
+    package func markOpaque() throws(LayerError) { try write(OverlayAttributes.current.opaque) }
 
     private func attributeFailure(_ action: String, _ code: Int) -> LayerError {
         .system(action: action, path: place, code: Errno(rawValue: CInt(-code)))

@@ -19,6 +19,8 @@ package struct FileDifference: Hashable, Sendable {
         case size(Int64, Int64)
         /// The first byte that is another.
         case contents(at: Int64)
+        /// Other contents, of files that were compared by their digests.
+        case digest
         /// What lies below is hidden by one of them.
         case hidesLower
     }

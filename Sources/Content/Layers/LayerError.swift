@@ -1,10 +1,13 @@
 // What can go wrong with a layer, in sentences for the person who builds.
 package import Digests
+import Linux
 package import SystemPackage
 
 package enum LayerError: Error, Equatable, CustomStringConvertible {
     /// A system call failed; `path` is text for people, not a path to open.
     case system(action: String, path: String, code: Errno)
+    /// The kernel does not let a rootless process do it.
+    case rootless(action: String, path: String, limit: String)
     /// The directory cannot be written as a layer.
     case unfit(path: String, reason: String)
     /// An archive's entry is not taken: it tries to reach outside, or names what no honest archive names.
@@ -23,6 +26,7 @@ package enum LayerError: Error, Equatable, CustomStringConvertible {
         case .system(let action, let path, .noSpace):
             "cannot \(action) \(path): no space is left on the disk; free disk space and build again"
         case .system(let action, let path, let code): "cannot \(action) \(path): \(code.description)"
+        case .rootless(let action, let path, let limit): "cannot \(action) \(path): \(limit)"
         case .unfit(let path, let reason): "\(path) cannot become part of a layer: \(reason)"
         case .refused(let entry, let reason): "archive entry \(entry) is rejected: \(reason)"
         case .exceeded(let limit, let allowed, let entry):
@@ -33,6 +37,12 @@ package enum LayerError: Error, Equatable, CustomStringConvertible {
         case .wrongLocale(let found):
             "layers can be written and read only in the C.UTF-8 character set, the process is in \(found)"
         }
+    }
+
+    init(_ error: SystemError, action: String, path: String) {
+        self =
+            error.limit.map { .rootless(action: action, path: path, limit: $0) }
+            ?? .system(action: action, path: path, code: error.reason)
     }
 
     /// True when the cause is a full disk or an exhausted quota.

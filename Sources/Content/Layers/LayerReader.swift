@@ -45,15 +45,20 @@ package struct LayerReader {
     }
 
     /// SHA-256 of the uncompressed bytes, without unpacking them.
-    package func diffID(of source: ByteSource) throws -> BlobDigest {
+    package func diffID(of source: ByteSource) throws -> BlobDigest { try measure(source).diffID }
+
+    /// The same with their count.
+    package func measure(_ source: ByteSource) throws -> (diffID: BlobDigest, byteCount: Int64) {
         let plain = try Compression.undone(source, allowed: Compression.ofLayers, limits: limits)
         let buffer = UnsafeMutableRawBufferPointer.allocate(byteCount: Self.chunkBytes, alignment: 16)
         defer { unsafe buffer.deallocate() }
         var hasher = Hasher(.sha256)
+        var byteCount: Int64 = 0
         while true {
             try checkpoint()
             let count = try unsafe plain.read(buffer)
-            if count == 0 { return BlobDigest(finishing: hasher) }
+            if count == 0 { return (BlobDigest(finishing: hasher), byteCount) }
+            byteCount += Int64(count)
             unsafe hasher.update(UnsafeRawBufferPointer(rebasing: buffer[..<count]))
         }
     }

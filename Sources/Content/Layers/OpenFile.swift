@@ -52,7 +52,7 @@ package struct OpenFile {
         owner: UInt32, group: UInt32, permissions: UInt32, attributes: [ExtendedAttribute]
     ) throws(LayerError) {
         do { try Kernel.chown(of: handle, FileOwner(uid: owner, gid: group)) } catch {
-            throw failure("change the owner of", error.code)
+            throw LayerError(error, action: "change the owner of", path: place)
         }
         do throws(SystemError) { try Kernel.changeMode(of: handle, permissions) } catch {
             throw failure("change the mode of", error.code)

@@ -56,8 +56,8 @@ extension Unpacker {
         let made = try directory.child(name)
         let owner = forcedOwner ?? FileOwner(uid: 0, gid: 0)
         try made.file().setMetadata(
-            owner: owner.uid, group: owner.gid, permissions: Self.impliedPermissions,
-            attributes: isOpaque ? [.opaque] : [])
+            owner: owner.uid, group: owner.gid, permissions: Self.impliedPermissions, attributes: [])
+        if isOpaque { try made.file().markOpaque() }
         // A fixed time, so that two nodes that unpack one layer have the same tree.
         try setTimeLater(path, isLayer ? FileTime(seconds: 0) : entry.modified)
         if isLayer, !isOpaque { implied.insert(path) }

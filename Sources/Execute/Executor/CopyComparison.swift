@@ -27,12 +27,8 @@ package struct CopyComparison: Sendable {
             return ["files were changed \(first.layer == nil ? there : here) only"]
         }
         try await supply.bring([one, other], report: report)
-        let hold = try store.layers.hold([one.diffID, other.diffID])
-        defer { withExtendedLifetime(hold) {} }
         let found = try await withTaskExecutorPreference(threads) { [store] in
-            try LayerComparison.differences(
-                of: store.layers.path(one.diffID), store.layers.path(other.diffID)
-            ) { try Task.checkCancellation() }
+            try store.layers.differences(of: one.diffID, other.diffID) { try Task.checkCancellation() }
         }
         let rest = found.count - found.first.count
         return found.first.map { $0.text(here, there) } + (rest > 0 ? ["and \(rest) more"] : [])
@@ -59,6 +55,7 @@ extension FileDifference {
             case .device: "different device number"
             case .size(let one, let other): both("\(one) bytes", "\(other) bytes")
             case .contents(let offset): "contents differ from byte \(offset)"
+            case .digest: "contents differ"
             case .hidesLower: "the directory is opaque in only one of them"
             }
         return "\(path): \(words)"

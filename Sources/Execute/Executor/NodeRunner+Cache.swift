@@ -8,6 +8,7 @@ import Linux
 package import Solver
 package import Stages
 import SystemPackage
+import Tasks
 
 /// The step caches of other nodes.
 package protocol PeerStepCaches: Sendable {
@@ -23,6 +24,11 @@ package struct StepKeys: Sendable {
     let order: StageOrder
     /// Its own key, then its content key; none for a request without a digest, as `--verify` sends them.
     let keys: [StageDigest]
+}
+
+struct StepFlight: Hashable {
+    let buildClass: String
+    let key: StageDigest
 }
 
 extension NodeRunner {
@@ -55,6 +61,14 @@ extension NodeRunner {
     private func withImage(_ content: StageContent) async -> StageContent {
         guard case .published = content.root, let image = try? await supply.image(of: content) else { return content }
         return StageContent(root: .base(image), layers: content.layers, changes: content.changes)
+    }
+
+    /// Runs `work`, which looks the step up and then runs it, while no equal step does on this host. Stages with different
+    /// digests can be equal steps: a stage under `FROM --platform=$BUILDPLATFORM` is published once for each target.
+    package func singleFlight<Value: Sendable>(_ keys: StepKeys, _ work: () async throws -> Value) async throws -> Value
+    {
+        guard !keys.order.ignoresCache, let key = keys.keys.last else { return try await work() }
+        return try await flights.run(StepFlight(buildClass: scope.buildClass, key: key), work)
     }
 
     /// The result of an earlier run of the same work on the same layers, with its layer in this store.
@@ -130,7 +144,7 @@ extension NodeRunner {
     }
 
     // Safety: the call only fills in `now`.
-    private static var unixMilliseconds: Int64 {
+    static var unixMilliseconds: Int64 {
         var now = timespec()
         _ = unsafe clock_gettime(CLOCK_REALTIME, &now)
         return Int64(now.tv_sec) * 1000 + Int64(now.tv_nsec) / 1_000_000

@@ -1,4 +1,4 @@
-// COPY and ADD: files from a context, a stage, the Dockerfile itself or the web.
+// COPY and ADD: files from a context, a stage, the Dockerfile itself, the web or a git repository.
 import BlobStore
 import Fetching
 import GoCompat
@@ -27,6 +27,11 @@ extension NodeRunner {
                 CopyRequest.InlineFile(name: $0.name, content: $0.bytes)
             }
             if work.unpacksArchives { request.unpacking = Self.unpacking }
+            try FileCopier.copy(request, into: target) { try Task.checkCancellation() }
+        }
+        for context in work.repositoryContexts {
+            let root = try await root(of: .context, patterns: context, order, place, report: report)
+            let request = try self.request(work, [CopySource(root: root, origin: .context, patterns: ["."])])
             try FileCopier.copy(request, into: target) { try Task.checkCancellation() }
         }
         for remote in work.remoteFiles {

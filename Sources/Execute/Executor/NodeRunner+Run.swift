@@ -2,6 +2,7 @@
 import BlobStore
 import Digests
 import Fetching
+import Linux
 import Reports
 import Sandbox
 import Solver
@@ -10,7 +11,7 @@ import SystemPackage
 
 extension NodeRunner {
     func run(
-        _ work: RunWork, _ order: StageOrder, _ merged: String, _ place: StagePlace,
+        _ work: RunWork, _ order: StageOrder, _ merged: String, _ place: StagePlace, adding extra: [StepMount] = [],
         report: @escaping @Sendable (BuildEvent) -> Void
     ) async throws {
         let runtime = try runtimes.runtime()
@@ -25,20 +26,40 @@ extension NodeRunner {
         request.user = work.user
         request.limits = policy.limits
         request.users = place.users
+        request.platform = order.programPlatform
         request.extraHosts = try work.hosts.map(Self.host)
         let mounts = try await StepMountMaker(runner: self, order: order, place: place, report: report).make(work)
-        request.mounts = mounts.mounts
+        request.mounts = extra + mounts.mounts
         request.secretEnvironment = mounts.secretEnvironment
+        let agents = try StepAgents(work.mounts, inputs: inputs, place: place)
+        agents.add(to: &request)
         let lines = OutputLines(title: order.title, secrets: mounts.secrets, report: report)
         // The last words of a step that was stopped say where it hung.
         defer { lines.finish() }
         // Last: mounts may wait for other steps.
         request.network = try await network(for: work)
-        let outcome = try await watched(place) { [request] in
-            try await runtime.run(request) { kind, bytes in lines.append(bytes, isError: kind.isError) }
+        func hint(_ output: String) -> String {
+            let hasHostNetwork = if case .host = request.network { true } else { false }
+            let limit = Rootless.current.flatMap {
+                RootlessHint.text(for: output, idLimit: $0.idLimit, hasHostNetwork: hasHostNetwork)
+            }
+            return (ForeignProgramHint.text(for: output, in: order.programPlatform) ?? limit).map { " (\($0))" } ?? ""
         }
+        let outcome: RunOutcome
+        let start = ContinuousClock.now
+        do {
+            outcome = try await watched(place) { [request] in
+                try await agents.serve {
+                    try await runtime.run(request) { kind, bytes in lines.append(bytes, isError: kind.isError) }
+                }
+            }
+        } catch SandboxError.image(let text) {
+            throw SandboxError.image(text + hint(text))
+        }
+        record(mounts.writtenCaches, duration: outcome.exitCode == 0 ? start.duration(to: .now) : nil)
         withExtendedLifetime(mounts) {}
-        try check(outcome, work, order)
+        try check(outcome, order, hint: hint(lines.lastErrors))
+        for lease in mounts.temporaries { lease.commit() }
     }
 
     private func network(for work: RunWork) async throws -> RunRequest.Network {
@@ -69,7 +90,7 @@ extension NodeRunner {
         return outcome
     }
 
-    private func check(_ outcome: RunOutcome, _ work: RunWork, _ order: StageOrder) throws {
+    private func check(_ outcome: RunOutcome, _ order: StageOrder, hint: @autoclosure () -> String) throws {
         guard outcome.exitCode != 0 else { return }
         guard !outcome.outOfSharedMemory else { throw FullMemory() }
         let reason =
@@ -78,7 +99,7 @@ extension NodeRunner {
             : outcome.outOfProcesses
                 ? "ran out of processes"
                 : outcome.signal.map { "was killed by signal \($0)" } ?? "ended with exit code \(outcome.exitCode)"
-        throw BuildingError("the command \(reason): \(order.title.text)")
+        throw BuildingError("the command \(reason): \(order.title.text)\(hint())")
     }
 
     /// Unique on this host: the work area and the stage's folder in it are.

@@ -19,10 +19,12 @@ package struct NodeRunner: StageRunner {
     let policy: StepPolicy
     let scope: StepScope
     package let memory: StepMemory
+    package let temporaries: TemporaryDirectories
     let threads: BlockingThreads
     let stateRoot: String
-    private let mountPoints: MountPoints
-    private let hostCheck: OnceValue<Void>
+    let mountPoints: MountPoints
+    let hostCheck: OnceValue<Void>
+    let flights: KeyedFlights<StepFlight>
 
     package init(
         store: Store, supply: LayerSupply, runtimes: RuntimeChoice, inputs: any StageInputs,
@@ -37,13 +39,16 @@ package struct NodeRunner: StageRunner {
         self.threads = threads
         self.stateRoot = stateRoot
         mountPoints = MountPoints()
+        temporaries = TemporaryDirectories(store: store)
         hostCheck = OnceValue()
+        flights = KeyedFlights()
     }
 
     private init(_ other: NodeRunner, inputs: any StageInputs, policy: StepPolicy, scope: StepScope) {
         (store, supply, runtimes) = (other.store, other.supply, other.runtimes)
-        (memory, hostCheck) = (other.memory, other.hostCheck)
+        (memory, hostCheck, temporaries) = (other.memory, other.hostCheck, other.temporaries)
         (threads, stateRoot, mountPoints) = (other.threads, other.stateRoot, other.mountPoints)
+        flights = other.flights
         self.inputs = inputs
         self.policy = policy
         self.scope = scope
@@ -62,9 +67,11 @@ package struct NodeRunner: StageRunner {
         _ order: StageOrder, report: @escaping @Sendable (BuildEvent) -> Void, began: @Sendable () -> Void
     ) async throws -> StageResult {
         let keys = await keys(of: order)
-        if let result = await cached(keys, peers: nil) { return result }
-        began()
-        return try await execute(order, keys, peers: nil, report: report)
+        return try await singleFlight(keys) {
+            if let result = await cached(keys, peers: nil) { return result }
+            began()
+            return try await execute(order, keys, peers: nil, report: report)
+        }
     }
 
     /// Runs a step that `cached` did not find, and keeps its result.
@@ -96,8 +103,9 @@ package struct NodeRunner: StageRunner {
         _ order: StageOrder, _ keys: StepKeys, _ peers: (any PeerStepCaches)?,
         report: @escaping @Sendable (BuildEvent) -> Void
     ) async throws -> Made {
+        if let problem = order.programPlatform.flatMap(HostPlatforms.problem(running:)) { throw problem }
         // Made while the layers are fetched and mounted.
-        if case .run(let work) = order.work { ownNetworks(for: work)?.prepare() }
+        if let process = order.work.process { ownNetworks(for: process)?.prepare() }
         let supplied = order.work.needsNothingBelow ? nil : try await supply.layers(of: order.parent, report: report)
         guard supplied?.diffIDs.count ?? 0 < Manifest.layersMax else {
             throw BuildingError(
@@ -106,32 +114,33 @@ package struct NodeRunner: StageRunner {
         }
         let hold = try store.layers.hold(supplied?.diffIDs ?? [])
         defer { withExtendedLifetime(hold) {} }
-        let users = if case .run = order.work { policy.users } else { nil as StepUsers? }
-        let place = try StagePlace(in: store, mountPoints: mountPoints, users: users)
+        let place = try StagePlace(
+            in: store, mountPoints: mountPoints, users: order.work.process == nil ? nil : policy.users)
         defer { place.remove(on: threads) }
         let lower = try store.layers.overlayLowerPaths(supplied?.diffIDs ?? []) {
             try Task.checkCancellation()
         }.map(\.string)
-        let overlay = Overlay(
-            // An overlay has something below it; scratch is an empty folder.
-            lower: lower.isEmpty ? [try place.makeFolder("scratch").string] : lower,
-            writable: Overlay.Writable(upper: place.upper.string, work: place.work.string), users: users)
-        try await withOverlay(overlay, at: try place.seen(place.merged)) { merged in
-            try await fill(merged, order, place, report: report)
-        }
+        // An overlay has something below it; scratch is an empty folder.
+        try await fill(
+            on: lower.isEmpty ? [try place.makeFolder("scratch").string] : lower, order, place, report: report)
         let base: StepBase = supplied.map { .chain(.chain($0.diffIDs)) } ?? .anything
         let (step, isCached) = try await result(in: place, on: base, keys, peers)
         return (step, isCached, supplied?.pulledFrom)
     }
 
     private func fill(
-        _ merged: String, _ order: StageOrder, _ place: StagePlace, report: @escaping @Sendable (BuildEvent) -> Void
+        on lower: [String], _ order: StageOrder, _ place: StagePlace, report: @escaping @Sendable (BuildEvent) -> Void
     ) async throws {
         switch order.work {
-        case .run(let work): try await run(work, order, merged, place, report: report)
-        case .copy(let work): try await copy(work, order, merged, place, report: report)
+        case .run(let work):
+            try await place.withRoot(on: lower, for: place.users) {
+                try await run(work, order, $0, place, report: report)
+            }
+        case .copy(let work):
+            try await place.withRoot(on: lower) { try await copy(work, order, $0, place, report: report) }
         case .makeDirectory(let path, let owner):
-            try RootDirectory(path: merged).makeDirectory(path, user: owner)
+            try await place.withRoot(on: lower) { try RootDirectory(path: $0).makeDirectory(path, user: owner) }
+        case .stapel(let work): try await stapel(work, order, on: lower, place, report: report)
         case .config, .base, .collect:
             throw BuildingError("stage \(order.title) has nothing to run")
         }

@@ -12,7 +12,9 @@ final class OutputLines: Sendable {
     private let secrets: [[UInt8]]
     private let report: @Sendable (BuildEvent) -> Void
     private let pending = Mutex<[Pending]>([Pending(), Pending()])
+    private let errorTail = Mutex<[UInt8]>([])
 
+    private static let errorTailBytesMax = 4096
     /// Bytes of one line; a longer one is reported in pieces.
     private static let lineBytesMax = 64 << 10
     /// A shorter secret would hide ordinary text.
@@ -31,7 +33,11 @@ final class OutputLines: Sendable {
         secret.split { $0 == UInt8(ascii: "\n") || $0 == UInt8(ascii: "\r") }.map { Array($0) }
     }
 
+    /// The end of the step's standard error, with secrets still in it.
+    var lastErrors: String { errorTail.withLock { String(decoding: $0, as: UTF8.self) } }
+
     func append(_ bytes: [UInt8], isError: Bool) {
+        if isError { errorTail.withLock { $0 = Array(($0 + bytes).suffix(Self.errorTailBytesMax)) } }
         let lines = pending.withLock { pending -> [[UInt8]] in
             let index = isError ? 1 : 0
             var lines: [[UInt8]] = []

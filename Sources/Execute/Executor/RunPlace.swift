@@ -8,11 +8,12 @@ package struct RunPlace {
 
     package init(in store: Store) throws {
         place = try StagePlace(in: store, mountPoints: MountPoints())
+        work = try place.makeFolder("work")
         bundle = try place.makeFolder("bundle")
     }
 
     package var upper: FilePath { place.upper }
-    package var work: FilePath { place.work }
+    package let work: FilePath
     package var merged: FilePath { place.merged }
 
     package func remove() { place.remove() }

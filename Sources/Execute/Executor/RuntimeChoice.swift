@@ -1,10 +1,11 @@
 // The OCI runtime of this node: looked for when the first step needs it, so that builds without one cost nothing.
+import Linux
 package import Sandbox
 import Tasks
 
 package final class RuntimeChoice: Sendable {
-    /// Where compiled system call filters are kept for all builds of this host; only root can write to it.
-    static let filterFolder = "/run/weft"
+    /// Where compiled system call filters are kept for all builds of this host; no other user can write to it.
+    static var filterFolder: String { Rootless.current?.stateDirectory ?? "/run/weft" }
 
     private let preferred: String?
     private let warn: @Sendable (String) -> Void

@@ -1,6 +1,7 @@
 // The folders of one stage while it is made; everything in them is gone when the stage ends.
 import BlobStore
 import Fetching
+import Glibc
 import Linux
 import Sandbox
 import Synchronization
@@ -11,7 +12,6 @@ final class StagePlace: Sendable {
     /// Becomes the layer's own folder in the store: holds `upper` and nothing else.
     let path: FilePath
     let upper: FilePath
-    let work: FilePath
     let merged: FilePath
     /// Those of the step that runs here, when they are not the host's.
     let users: StepUsers?
@@ -28,9 +28,8 @@ final class StagePlace: Sendable {
         self.mountPoints = mountPoints
         path = store.work.temporaryPath("stage")
         upper = path.appending(LayerFolder.filesName)
-        work = store.work.temporaryPath("work")
         merged = try mountPoints.take(in: store)
-        for folder in [path, upper, work] { try HostFolder.make(folder) }
+        for folder in [path, upper] { try HostFolder.make(folder) }
         // The root of an image is open to everybody, whoever made the folder.
         try HostFolder.setMode(upper, 0o755)
     }
@@ -48,8 +47,30 @@ final class StagePlace: Sendable {
         return folder
     }
 
+    /// A new directory with one executable file in it.
+    func makeScript(_ script: [UInt8], name: String) throws -> RootDirectory {
+        let folder = try makeFolder("pipes")
+        let file = try FileDescriptor.open(
+            folder.appending(name), .writeOnly, options: [.create, .exclusiveCreate, .closeOnExec],
+            permissions: FilePermissions(rawValue: 0o755))
+        try file.closeAfter {
+            _ = try file.writeAll(script)
+            guard fchmod(file.rawValue, 0o755) == 0 else { throw Errno(rawValue: errno) }
+        }
+        try HostFolder.setMode(folder, 0o755)
+        return try RootDirectory(path: folder.string)
+    }
+
     /// Where the step's users see `path`.
     func seen(_ path: FilePath) throws -> String { try users?.path(of: path.string) ?? path.string }
+
+    /// Mounts the stage's root, with the owners that `users` see, while `body` runs. Changes add up in `upper`.
+    func withRoot(on lower: [String], for users: StepUsers? = nil, _ body: (String) async throws -> Void) async throws {
+        let overlay = Overlay(
+            lower: lower, writable: Overlay.Writable(upper: upper.string, work: try makeFolder("work").string),
+            users: users)
+        try await withOverlay(overlay, at: try users?.path(of: merged.string) ?? merged.string, body)
+    }
 
     func hold(_ pins: PinHold) { holds.withLock { $0.append(pins) } }
 
@@ -61,7 +82,7 @@ final class StagePlace: Sendable {
         for target in mounts.withLock({ $0 }).reversed() { try? Overlay.unmount(target.string) }
         holds.withLock { $0.removeAll() }
         mountPoints.giveBack(merged)
-        let paths = others.withLock { $0 } + [work, path]
+        let paths = others.withLock { $0 } + [path]
         guard let threads else { return paths.forEach(HostFolder.removeTree) }
         Task(executorPreference: threads) { paths.forEach(HostFolder.removeTree) }
     }

@@ -2,7 +2,6 @@
 import BlobStore
 import Digests
 import Fetching
-import Glibc
 import Linux
 import Reports
 import Sandbox
@@ -20,6 +19,8 @@ struct StepMountSet {
     var leases: [String: CacheMounts.Lease] = [:]
     /// What is mounted of them.
     var parts: [CacheMounts.Lease] = []
+    var writtenCaches: [WrittenCache] = []
+    var temporaries: [TemporaryDirectories.Lease] = []
     var roots: [RootDirectory] = []
     /// Open while the step runs.
     var files: [Handle] = []
@@ -51,6 +52,10 @@ struct StepMountMaker {
             guard let request else { return }
             try addCache(request, target, readOnly: readOnly, to: &set)
         case .secret: try addSecret(mount, to: &set)
+        case .temporary(let id, let target): try addTemporary(id, at: target, to: &set)
+        case .hostPath(let path, let target, _): try addHostPath(path, at: target, to: &set)
+        // See `StepAgents`.
+        case .ssh: break
         }
     }
 
@@ -109,6 +114,15 @@ struct StepMountMaker {
     ) async throws -> [CacheMounts.Request?] {
         var requests: [CacheMounts.Request?] = []
         for mount in mounts { requests.append(try await cacheRequest(mount)) }
+        for (mount, request) in zip(mounts, requests) {
+            guard case .cache(_, _, _, _, _, false, _, _, _) = mount, let id = mount.cacheID, let request,
+                !set.writtenCaches.contains(where: { $0.directory == request.directory })
+            else { continue }
+            set.writtenCaches.append(
+                WrittenCache(
+                    use: CacheUse(cacheID: id, of: order.title), directory: request.directory,
+                    isNew: !runner.store.cacheHistories.hasCache(request.directory)))
+        }
         for request in requests.compactMap({ $0 }).sorted(by: { $0.id < $1.id }) where set.leases[request.id] == nil {
             set.leases[request.id] = try await caches().take(request)
         }
@@ -132,9 +146,9 @@ struct StepMountMaker {
 
     /// Nil for a mount that is no cache.
     private func cacheRequest(_ mount: RunMount) async throws -> CacheMounts.Request? {
-        guard case .cache(let id, let from, let source, _, let sharing, _, let mode, let uid, let gid) = mount else {
-            return nil
-        }
+        guard case .cache(_, let from, let source, _, let sharing, _, let mode, let uid, let gid) = mount,
+            let id = mount.cacheID
+        else { return nil }
         let kind: CacheMounts.Sharing =
             switch sharing {
             case .shared: .shared
@@ -144,11 +158,6 @@ struct StepMountMaker {
         var request = CacheMounts.Request(
             id: id, sharing: kind, owner: FileOwner(uid: uid ?? 0, gid: gid ?? 0), mode: mode ?? 0o755,
             source: source == "/" ? "" : String(source.dropFirst()))
-        // A cache whose owner or mode is written is another one: for BuildKit it begins with another directory.
-        if source == "/", uid != nil || gid != nil || mode != nil {
-            let mode = String(request.mode, radix: 8)
-            request.id += "\n\(request.owner.uid):\(request.owner.gid):\(mode)"
-        }
         if let from { try await seed(&request, from, source) }
         // A build of one class leaves nothing for those of another. No class has a line break in its name.
         let buildClass = runner.scope.buildClass
@@ -187,16 +196,7 @@ struct StepMountMaker {
         guard RunWork.isScriptName(name) else {
             throw BuildingError("the name of its heredoc script is not a valid file name")
         }
-        let folder = try place.makeFolder("pipes")
-        let file = try FileDescriptor.open(
-            folder.appending(name), .writeOnly, options: [.create, .exclusiveCreate, .closeOnExec],
-            permissions: FilePermissions(rawValue: 0o755))
-        try file.closeAfter {
-            _ = try file.writeAll(script)
-            guard fchmod(file.rawValue, 0o755) == 0 else { throw Errno(rawValue: errno) }
-        }
-        try HostFolder.setMode(folder, 0o755)
-        let root = try RootDirectory(path: folder.string)
+        let root = try place.makeScript(script, name: name)
         set.roots.append(root)
         let opened = try root.openFile("/").handle
         set.files.append(opened)

@@ -1,5 +1,6 @@
 // Runs all checks of a host, in an order in which one failure does not hide an unrelated one.
 import Linux
+import MeshAccess
 import Sandbox
 package import Settings
 
@@ -20,18 +21,34 @@ package struct Doctor: Sendable {
         var build: [CheckResult] = []
         var trial: TrialContainer?
         defer { trial?.remove() }
-        if node.runsSteps {
+        let thin = thinClient()
+        let runsSteps = node.runsSteps && thin == nil
+        if let thin { build = [thin] }
+        if runsSteps {
             build = [StepChecks.privileges(), StepChecks.kernel()]
-            let isUsable = build.allSatisfy { $0.status == .ok }
-            let (result, opened) = isUsable ? openStore() : (.skipped("store", needs: "root and openat2"), nil)
+            let isUsable = build.allSatisfy { $0.status != .failed }
+            let (result, opened) = isUsable ? openStore() : (.skipped("store", needs: "privileges and openat2"), nil)
             trial = opened
             build += [result] + (await steps(in: trial))
         }
+        if runsSteps { build += [StepChecks.platforms(), StepChecks.bash()] }
         // Clients send the files of a project to a node.
         if settings == nil { build.append(ProgramChecks.git(searchPath: environment["PATH"] ?? "")) }
+        if runsSteps { build.append(ProgramChecks.ansible()) }
         build.append(ProgramChecks.https(environment: environment))
         build += await repo?.run() ?? []
-        return HostReport(build: build, node: await node.run(trial: trial))
+        return HostReport(build: build, node: await node.run(trial: Rootless.isActive ? nil : trial))
+    }
+
+    /// A host without privileges is in order as the client of a mesh.
+    private func thinClient() -> CheckResult? {
+        let privileges = StepChecks.privileges()
+        guard settings == nil, privileges.status == .failed,
+            (try? SettingsFile.client(option: nil, environment: environment)) != nil
+        else { return nil }
+        return .warning(
+            privileges.name, "\(privileges.detail): all steps run on the mesh",
+            fix: "to run steps here as well, \(privileges.fix ?? "")")
     }
 
     private func openStore() -> (CheckResult, TrialContainer?) {
@@ -47,7 +64,7 @@ package struct Doctor: Sendable {
 
     private func steps(in trial: TrialContainer?) async -> [CheckResult] {
         guard let trial else {
-            return ["disk space", "runtime", "network"].map { .skipped($0, needs: "root and a usable store") }
+            return ["disk space", "runtime", "network"].map { .skipped($0, needs: "privileges and a usable store") }
         }
         let reserve = Int64(settings?.capacity.reserve ?? CapacitySettings.defaultReserve)
         let disk = StepChecks.diskSpace(trial.freeBytes, reserve: reserve, isRequired: settings != nil)

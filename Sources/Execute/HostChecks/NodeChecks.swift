@@ -10,8 +10,8 @@ struct NodeChecks {
     var runsSteps: Bool { settings.map { $0.peers != nil } ?? true }
 
     var isVoter: Bool {
-        guard let settings, case .voters(let names, _) = settings.ledger else { return false }
-        return names.contains(settings.name)
+        guard let settings, case .voters(_, let own) = settings.ledger else { return false }
+        return own != nil
     }
 
     /// `trial` is nil where steps cannot run at all.

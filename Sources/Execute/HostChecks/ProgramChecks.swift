@@ -1,5 +1,6 @@
 // The programs and libraries that weft uses beside the OCI runtime.
 import Etcd
+import Executor
 import FoundationEssentials
 import Git
 import HTTPClient
@@ -23,6 +24,16 @@ enum ProgramChecks {
         } catch {
             return .failed("git", "\(error)", fix: fix)
         }
+    }
+
+    static func ansible() -> CheckResult {
+        let missing: [String]
+        do { missing = try AnsibleInstallation.find().missingPackages } catch {
+            return .ok("ansible", "without ansible-core (only Stapel images with `ansible` need it)")
+        }
+        guard !missing.isEmpty else { return .ok("ansible", "ansible-core, with ansible and python3-apt") }
+        let names = missing.joined(separator: " and ")
+        return .ok("ansible", "ansible-core, without \(names) (needed only by some modules)")
     }
 
     static func https(environment: [String: String]) -> CheckResult {

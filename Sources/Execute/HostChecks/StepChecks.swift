@@ -1,11 +1,21 @@
 // What a RUN step needs of the host. Each is tried, not guessed from a version.
+import Executor
 import Glibc
+import Images
 import Linux
 import Reports
 import Sandbox
+import Stages
 
 enum StepChecks {
+    private static let nobody: UInt32 = 65_534
+
     static func privileges() -> CheckResult {
+        if let problem = Rootless.problem {
+            return .failed(
+                "privileges", "weft is not running as root, and \(problem.cause)",
+                fix: "\(problem.cure); or run weft with sudo")
+        }
         guard geteuid() == 0 else {
             return .failed("privileges", "weft is not running as root", fix: "run it with sudo")
         }
@@ -14,7 +24,13 @@ enum StepChecks {
                 "privileges", "this host does not let weft create a mount namespace",
                 fix: "start the container with --privileged")
         }
-        return .ok("privileges", "root, with a mount namespace")
+        guard let rootless = Rootless.current else { return .ok("privileges", "root, with a mount namespace") }
+        let (users, groups) = (rootless.users.count - 1, rootless.groups.count - 1)
+        let detail = "rootless, with \(users) subordinate UIDs and \(groups) GIDs"
+        guard min(users, groups) < nobody else { return .ok("privileges", detail) }
+        return .warning(
+            "privileges", detail + ": many images have files of the user and group \(nobody)",
+            fix: "give \(rootless.user.name) 65,536 IDs in /etc/subuid and /etc/subgid")
     }
 
     static func kernel() -> CheckResult {
@@ -51,8 +67,29 @@ enum StepChecks {
         return (.ok("runtime", "\(name) runs a container"), runtime)
     }
 
+    static func bash() -> CheckResult {
+        if let path = StaticBash.find() { return .ok("bash", "\(path) runs shell stages") }
+        return .warning(
+            "bash", "shell stages of Stapel images cannot run on this host",
+            fix: "install bash-static (apt-get install bash-static)")
+    }
+
+    /// A host without emulators is in order: most build only for their own platform.
+    static func platforms() -> CheckResult {
+        let support = HostPlatforms.detect()
+        func list(_ platforms: [Platform]) -> String { platforms.map(\.description).joined(separator: ", ") }
+        let emulated =
+            support.emulated.isEmpty ? "none (the package qemu-user-static adds them)" : list(support.emulated)
+        return .ok("platforms", "native: \(list([support.host] + support.alsoNative)); emulated: \(emulated)")
+    }
+
     static func devices(_ runtime: Runtime) -> CheckResult {
         guard !runtime.filtersDevices else { return .ok("device files", "RUN can create them") }
+        guard !Rootless.isActive else {
+            return .warning(
+                "device files", "the kernel does not let a rootless build create them",
+                fix: "build as root if a RUN needs mknod, or a base image has device files")
+        }
         return .warning(
             "device files", "RUN cannot create them: crun needs CAP_SYS_RESOURCE for a device cgroup",
             fix: "if a RUN needs mknod, install runc and set WEFT_OCI_RUNTIME=runc")
@@ -70,7 +107,9 @@ enum StepChecks {
             let otherwise = isRequired ? "set `network: host` under `classes`" : "pass --backend-network=host"
             return .problem(
                 "network", "steps get no private network: \(error)",
-                fix: "install slirp4netns and nftables and provide /dev/net/tun, or \(otherwise)", isFatal: isRequired)
+                fix:
+                    "install slirp4netns and nftables and provide /dev/net/tun\(Rootless.isActive ? " with mode 0666" : ""), or \(otherwise)",
+                isFatal: isRequired)
         }
     }
 }

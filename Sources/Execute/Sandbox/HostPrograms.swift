@@ -9,7 +9,8 @@ extension ChildProcess {
 
     /// Both outputs are pipes. For a program in the background `errors` is `.lossyPipe`, as it is read only for `complaint`.
     convenience init(system arguments: [String], input: Handle? = nil, errors: Stream = .pipe) throws {
-        let command = Command(arguments, environment: ["PATH=" + Self.systemPath, "HOME=/"], .ownGroup)
+        var command = Command(arguments, environment: ["PATH=" + Self.systemPath, "HOME=/"], .ownGroup)
+        command.sharesNamespaces = true
         try self.init(command, input: input, output: .pipe, errors: errors)
     }
 

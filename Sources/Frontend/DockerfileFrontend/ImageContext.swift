@@ -189,10 +189,7 @@ package final class ImageContext: ContextNames, Sendable {
         var shipped: [ShippedFile] = []
         for ((file, digest), time) in zip(zip(selection.committed, digests), times.files) {
             let path = GoPath.relative(file.path, to: scope)
-            let entry = ContextEntry(
-                path: path, kind: file.kind.shipped, digest: digest.blob,
-                objectID: file.isFiltered ? nil : file.id.bytes, modified: time)
-            shipped.append(ShippedFile(entry: entry, source: .committed(file, tree.contents)))
+            shipped.append(ShippedFile(file, at: path, digest: digest, time: time, in: tree.contents))
         }
         let contents = try added?.contents(of: selection.added) ?? []
         for ((file, content), time) in zip(zip(selection.added, contents), times.added) {
@@ -200,8 +197,7 @@ package final class ImageContext: ContextNames, Sendable {
             let entry = ContextEntry(path: file.path, kind: file.kind.shipped, digest: digest.blob, modified: time)
             shipped.append(ShippedFile(entry: entry, source: .onDisk(file, added)))
         }
-        let folders = times.folders.map { ContextFolder(path: $0.key, modified: $0.value) }
-        return (shipped, folders.sorted { $0.path.lexicographicallyPrecedes($1.path) })
+        return (shipped, ContextFolder.sorted(times.folders))
     }
 
     // MARK: Giterminism

@@ -4,29 +4,37 @@ package import DockerfileStages
 import Dockerfiles
 package import Fetching
 package import FileTrees
+package import GitMappings
 import GoCompat
 package import Projects
+package import SSH
 import Stages
+package import StapelStages
 import Synchronization
 
-/// The images of one build by their number.
+/// The images of one build by their number; an image stands there once for each of its platforms.
 package final class ImageTable: Sendable {
-    private let images: [DockerfileImage]
+    let images: [ProjectImage]
     private let tree: ProjectTree
     private let files: ProjectFileSet
-    private let hashes: BlobHashes
+    let hashes: BlobHashes
+    let mappings: MappingSources
     private let hasher: TreeHasher
     private let environment: [String: String]
     let remotes: RemoteFiles
     let noCache: NoCache
-    private let contexts = Mutex<[Int: ImageContext]>([:])
+    let sshAgents: SSHAgents?
+    let withholdsSSHAgents = Mutex(false)
+    /// By name: the platforms of an image share its context.
+    private let contexts = Mutex<[String: ImageContext]>([:])
     private let ahead = Mutex<[Int: NameAhead]>([:])
     /// By path: many images may be targets of one file, and each is asked for more than once.
     private let dockerfiles = Mutex<[String: Dockerfile]>([:])
 
     package init(
-        images: [DockerfileImage], tree: ProjectTree, files: ProjectFileSet, hashes: BlobHashes,
-        hasher: TreeHasher, environment: [String: String], remotes: RemoteFiles, noCache: NoCache = .nothing
+        images: [ProjectImage], tree: ProjectTree, files: ProjectFileSet, hashes: BlobHashes,
+        hasher: TreeHasher, environment: [String: String], remotes: RemoteFiles, mappings: MappingSources,
+        noCache: NoCache = .nothing, sshAgents: SSHAgents? = nil
     ) {
         self.images = images
         self.tree = tree
@@ -35,12 +43,23 @@ package final class ImageTable: Sendable {
         self.hasher = hasher
         self.environment = environment
         self.remotes = remotes
+        self.mappings = mappings
         self.noCache = noCache
-        files.dockerfiles.expect(Set(images.map(Self.dockerfilePath)).sorted())
+        self.sshAgents = sshAgents
+        files.dockerfiles.expect(Set(images.compactMap(\.dockerfile).map(Self.dockerfilePath)).sorted())
     }
+
+    package var git: any GitSources { mappings }
+
+    package var gitResults: StoredTexts? { mappings.results }
+
+    /// Files of commits that steps take in place of their image's context.
+    package var gitContexts: GitContexts { mappings.contexts }
 
     /// A name, and the sources that must be committed for it to be true.
     struct NameAhead: Sendable {
+        /// The build platform may change when the nodes of a mesh are known.
+        let platforms: ImagePlatforms
         let rule: NameRule
         let inputs: BlobDigest
         /// Those of werf's checksums, and those of the input hash.
@@ -54,18 +73,30 @@ package final class ImageTable: Sendable {
     /// A table of one image, on the files of another commit.
     func table(of image: DockerfileImage, tree: ProjectTree, files: ProjectFileSet) -> ImageTable {
         ImageTable(
-            images: [image], tree: tree, files: files, hashes: hashes, hasher: hasher, environment: environment,
-            remotes: remotes)
+            images: [.dockerfile(image)], tree: tree, files: files, hashes: hashes, hasher: hasher,
+            environment: environment,
+            remotes: remotes, mappings: mappings)
     }
 
-    func image(_ number: Int) -> DockerfileImage { images[number] }
+    package subscript(number: Int) -> ProjectImage { images[number] }
+
+    /// Throws for a Stapel image, which has neither a Dockerfile nor a context.
+    func image(_ number: Int) throws -> DockerfileImage {
+        guard let image = images[number].dockerfile else {
+            throw BuildingError("\(images[number].location): the image \(images[number].displayName) has no Dockerfile")
+        }
+        return image
+    }
+
+    private var dockerfileNumbers: [Int] { images.indices.filter { images[$0].dockerfile != nil } }
 
     func context(of number: Int) throws -> ImageContext {
-        if let known = contexts.withLock({ $0[number] }) { return known }
-        let made = try makeContext(images[number])
+        let name = images[number].name
+        if let known = contexts.withLock({ $0[name] }) { return known }
+        let made = try makeContext(image(number))
         return contexts.withLock { contexts in
-            if let known = contexts[number] { return known }
-            contexts[number] = made
+            if let known = contexts[name] { return known }
+            contexts[name] = made
             return made
         }
     }
@@ -110,13 +141,13 @@ package final class ImageTable: Sendable {
 
     static func joined(_ folder: String, _ name: String) -> String { folder.isEmpty ? name : folder + "/" + name }
 
-    func dockerfilePath(_ number: Int) -> String { Self.dockerfilePath(images[number]) }
+    func dockerfilePath(_ number: Int) -> String { images[number].dockerfile.map(Self.dockerfilePath) ?? "" }
 
     private static func dockerfilePath(_ image: DockerfileImage) -> String { joined(image.context, image.dockerfile) }
 
     /// The parsed Dockerfile of an image.
     func dockerfile(_ number: Int) throws -> Dockerfile {
-        let path = dockerfilePath(number)
+        let path = Self.dockerfilePath(try image(number))
         if let known = dockerfiles.withLock({ $0[path] }) { return known }
         guard let bytes = try files.dockerfiles.read(path) else {
             throw BuildingError(
@@ -127,9 +158,15 @@ package final class ImageTable: Sendable {
         return parsed
     }
 
+    /// Whether a FROM of the image's Dockerfile has `--platform`.
+    package func namesPlatforms(image: Int) -> Bool {
+        guard images[image].dockerfile != nil, let stages = try? dockerfile(image).stages else { return false }
+        return stages.contains { $0.platform != nil }
+    }
+
     /// What there is to say of the images' Dockerfiles, each of them once. Why one can't be read is said by who builds it.
     package var warnings: [String] {
-        let numbers = Dictionary(images.indices.map { (dockerfilePath($0), $0) }) { first, _ in first }
+        let numbers = Dictionary(dockerfileNumbers.map { (dockerfilePath($0), $0) }) { first, _ in first }
         return numbers.sorted { $0.key < $1.key }.flatMap { (try? dockerfile($0.value))?.warnings ?? [] }
             .map(\.description)
     }
@@ -137,8 +174,9 @@ package final class ImageTable: Sendable {
     /// Throws when `--no-cache-filter` names a stage that no image has.
     package func checkNoCache() throws {
         guard case .stages(let wanted) = noCache, !wanted.isEmpty else { return }
-        let names = Set(try images.indices.flatMap { try dockerfile($0).stages.compactMap(\.name) })
-        guard let unknown = wanted.subtracting(names).min() else { return }
+        var names = Set(try dockerfileNumbers.flatMap { try dockerfile($0).stages.compactMap(\.name) })
+        if images.contains(where: { $0.stapel != nil }) { names.formUnion(StageKind.allCases.map(\.rawValue)) }
+        guard let unknown = wanted.subtracting(names.map { $0.lowercased() }).min() else { return }
         throw BuildingError(
             "--no-cache-filter: no image of this build has a stage \"\(unknown)\"; "
                 + (names.isEmpty
@@ -171,15 +209,6 @@ package final class ImageTable: Sendable {
 
     /// The bytes of a secret; nil when the image has none with that id.
     func secret(_ id: String, of number: Int) throws -> [UInt8]? {
-        guard let secret = images[number].secrets.first(where: { $0.id == id }) else { return nil }
-        switch secret.source {
-        case .value(let value): return Array(value.utf8)
-        case .environment(let name):
-            guard let value = environment[name] else {
-                throw BuildingError("secret \(id): the environment variable \(name) is not set")
-            }
-            return Array(value.utf8)
-        case .file(let path): return try SecretFile.read(path, id: id)
-        }
+        try images[number].secrets.first { $0.id == id }?.bytes(environment: environment)
     }
 }

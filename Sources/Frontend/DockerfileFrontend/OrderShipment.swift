@@ -2,6 +2,8 @@
 package import Digests
 import Fetching
 package import FileTrees
+import Git
+import GitMappings
 package import Solver
 package import Stages
 
@@ -9,32 +11,34 @@ package import Stages
 package struct OrderShipment: Sendable {
     package fileprivate(set) var contexts: [ShippedContext] = []
     package fileprivate(set) var secrets: [ShippedSecret] = []
-    fileprivate var sources: [BlobDigest: ShippedFile] = [:]
+    /// With the number of a context that has the file. The committed files of a context are of one commit.
+    fileprivate var sources: [BlobDigest: (file: ShippedFile, context: Int)] = [:]
 
     /// Every file once.
     package fileprivate(set) var files: [BlobDigest] = []
 
     /// Where the bytes of `wanted` come from, as few readings as can be.
     package func readings(of wanted: [BlobDigest]) -> [ShipmentReading] {
-        var committed: [(file: TreeFile, digest: BlobDigest, contents: any FileContents)] = []
+        var committed: [Int: (files: [TreeFile], digests: [BlobDigest], contents: any FileContents)] = [:]
         var others: [ShipmentReading] = []
         for digest in wanted {
-            switch sources[digest]?.source {
-            case .committed(let file, let contents): committed.append((file, digest, contents))
+            guard let (shipped, context) = sources[digest] else { continue }
+            switch shipped.source {
+            case .committed(let file, let contents):
+                committed[context, default: ([], [], contents)].files.append(file)
+                committed[context]?.digests.append(digest)
             case .onDisk(let file, let folder):
                 others.append(ShipmentReading(digests: [digest], source: .onDisk(file, folder)))
-            case nil: break
             }
         }
-        // A project has one commit.
-        guard let contents = committed.first?.contents else { return others }
-        let source = ShipmentReading.Source.committed(committed.map(\.file), contents)
-        return [ShipmentReading(digests: committed.map(\.digest), source: source)] + others
+        return committed.sorted { $0.key < $1.key }.map(\.value).map {
+            ShipmentReading(digests: $0.digests, source: .committed($0.files, $0.contents))
+        } + others
     }
 
     fileprivate mutating func add(_ shipped: [ShippedFile], in folders: [ContextFolder], as patterns: [String]) {
         contexts.append(ShippedContext(patterns: patterns, entries: shipped.map(\.entry), folders: folders))
-        for file in shipped where sources.updateValue(file, forKey: file.entry.digest) == nil {
+        for file in shipped where sources.updateValue((file, contexts.count), forKey: file.entry.digest) == nil {
             files.append(file.entry.digest)
         }
     }
@@ -71,12 +75,30 @@ struct ShippedFile: Sendable {
     let source: Source
 }
 
+extension ShippedFile {
+    init(_ file: TreeFile, at path: PathBytes, digest: ContentDigest, time: Int64, in contents: any FileContents) {
+        entry = ContextEntry(
+            path: path, kind: file.kind.shipped, digest: digest.blob, objectID: file.isFiltered ? nil : file.id.bytes,
+            modified: time)
+        source = .committed(file, contents)
+    }
+}
+
+extension ContextFolder {
+    static func sorted(_ times: [PathBytes: Int64]) -> [ContextFolder] {
+        times.map { ContextFolder(path: $0.key, modified: $0.value) }.sorted {
+            $0.path.lexicographicallyPrecedes($1.path)
+        }
+    }
+}
+
 extension ImageTable {
     /// Everything of the project and of the web that the stage of `order` looks at. Blocks its thread.
     package func shipment(for order: StageOrder) async throws -> OrderShipment {
         var shipment = OrderShipment()
         for patterns in order.work.contextPatterns {
-            let (files, folders) = try context(of: order.stage.image).shipped(patterns)
+            let (files, folders) =
+                try gitContexts.context(patterns)?.shipped(hashes) ?? context(of: order.stage.image).shipped(patterns)
             shipment.add(files, in: folders, as: patterns)
         }
         for remote in order.work.remoteFiles {
@@ -111,7 +133,9 @@ extension StageWork {
     /// What is asked of the context, each list once.
     fileprivate var contextPatterns: [[String]] {
         switch self {
-        case .copy(let copy): copy.source == .context && !copy.patterns.isEmpty ? [copy.patterns] : []
+        case .copy(let copy):
+            (copy.source == .context && !copy.patterns.isEmpty ? [copy.patterns] : [])
+                + Set(copy.repositoryContexts).sorted { $0.lexicographicallyPrecedes($1) }
         case .run(let run):
             Set(
                 run.mounts.compactMap { mount -> [String]? in
@@ -119,14 +143,15 @@ extension StageWork {
                     return [PathText.relative(source)]
                 }
             ).sorted { $0[0] < $1[0] }
+        case .stapel(let stapel):
+            Set(stapel.git.map(\.context)).filter { !$0.isEmpty }.sorted { $0.lexicographicallyPrecedes($1) }
         case .config, .base, .makeDirectory, .collect: []
         }
     }
 
     fileprivate var secretIDs: [String] {
-        guard case .run(let run) = self else { return [] }
-        return Set(
-            run.mounts.compactMap { mount in
+        Set(
+            mounts.compactMap { mount in
                 if case .secret(let id, _, _, _, _, _, _) = mount { id } else { nil }
             }
         ).sorted()

@@ -2,6 +2,7 @@
 package import FileTrees
 package import Git
 import GoCompat
+import Includes
 package import Projects
 import Synchronization
 import SystemPackage
@@ -55,8 +56,12 @@ package final class ProjectHistory: Sendable {
         }
     }
 
-    /// False where loose giterminism may have read something from the disk that `head` does not hold.
-    var isHeadBuilt: Bool { !options.looseGiterminism || (try? changes.all().isEmpty) ?? false }
+    /// False where something may have been read that `head` does not hold or pin: from the disk under loose giterminism,
+    /// or from the latest commits of includes.
+    var isHeadBuilt: Bool {
+        if options.usesLatestIncludes, !files.includes.isEmpty { return false }
+        return !options.looseGiterminism || (try? changes.all().isEmpty) ?? false
+    }
 
     // MARK: Comparing without reading
 
@@ -64,10 +69,11 @@ package final class ProjectHistory: Sendable {
     func hasSameConfig(_ commit: Commit) throws -> Bool {
         guard isHeadBuilt else { return false }
         if commit.id == head.id { return true }
-        guard try selfContained.value(isSelfContained) else { return false }
+        guard files.includes.isEmpty, try selfContained.value(isSelfContained) else { return false }
         // werf.yaml would go before werf.yml.
         let inputs = [
             configPath, options.configPath ?? "werf.yaml", options.giterminismPath, options.templatesDirectory,
+            Include.configPath,
         ]
         return try inputs.allSatisfy { try paths.isEqual(place(of: $0), in: commit, to: tree) }
     }
@@ -86,6 +92,9 @@ package final class ProjectHistory: Sendable {
     func hasSameFiles(_ image: DockerfileImage, _ commit: Commit) throws -> Bool {
         guard isHeadBuilt else { return false }
         if commit.tree == head.tree { return true }
+        guard files.includes.isEmpty, try paths.isEqual(place(of: Include.configPath), in: commit, to: tree) else {
+            return false
+        }
         let context = place(of: image.context)
         for name in [image.dockerfile, image.dockerfile + ".dockerignore", ".dockerignore"] {
             let path = place(of: ImageTable.joined(image.context, name))
@@ -118,7 +127,8 @@ package final class ProjectHistory: Sendable {
         }
     }
 
-    /// What the commit's giterminism allows to be uncommitted comes from today's disk.
+    /// What the commit's giterminism allows to be uncommitted comes from today's disk. Includes are those of the
+    /// commit's lock file, from the clones that are here.
     func snapshot(of commit: Commit) throws -> Snapshot {
         try opened.withLock { opened in
             let snapshot = try opened.firstIndex { $0.commit == commit }.map { opened.remove(at: $0) } ?? open(commit)
@@ -133,17 +143,24 @@ package final class ProjectHistory: Sendable {
             let giterminism = Git.Giterminism.strict(allowsUncommitted: allows, isDevelopment: true)
             return PastFiles(files: GitProjectFiles(committed, in: repository, giterminism: giterminism))
         }
-        let files = ProjectFileSet(under: try ProjectReader.readGiterminism(options, view(nil))) { view($0) }
+        var files = ProjectFileSet(under: try ProjectReader.readGiterminism(options, view(nil))) { view($0) }
+        let remotes = repository.remotes
+        if let resolver = try IncludeResolver(
+            files.others, options: options, remotes: remotes,
+            secret: { [environment] in try $0.bytes(environment: environment) })
+        {
+            files = files.including(try resolver.files(at: IncludesLock(in: files.others, limits: options.limits)))
+        }
         return Snapshot(commit, .commit(committed, in: repository, changes: nil), files)
     }
 
-    /// Nil where the commit's configuration can't be read with today's environment, or has no such image.
+    /// Nil where the commit's configuration can't be read with today's environment, or has no such Dockerfile image.
     func image(named name: String, at commit: Commit) throws -> DockerfileImage? {
         let snapshot = try snapshot(of: commit)
         let facts = CommitFacts(hash: commit.id.hex, humanDate: commit.time.human, unixDate: Int(commit.time.seconds))
         return snapshot.project.value {
             try? ProjectReader.read(options, files: snapshot.files, environment: environment, commit: facts)
-        }?.image(named: name)
+        }?.image(named: name)?.dockerfile
     }
 }
 

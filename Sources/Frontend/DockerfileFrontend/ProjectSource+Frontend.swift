@@ -57,6 +57,9 @@ extension ProjectSource: Frontend {
         }
     }
 
+    /// Dockerfile stages record no commits of git mappings.
+    package func isAncestor(_ question: AncestryQuestion) -> Bool { false }
+
     /// Asks no registry.
     private func deferredStage(of recipe: ImageRecipe, image: Int) throws -> Stage {
         let (rule, inputs) = try name(recipe, of: image)
@@ -93,14 +96,7 @@ extension ProjectSource: Frontend {
         var arguments: [String: String] = [:]
         for (dependency, stage) in zip(image.dependencies, dependencies) {
             for item in dependency.imports {
-                arguments[item.targetBuildArg] =
-                    switch item.type {
-                    case .imageName: stage.facts.name
-                    case .imageTag: stage.facts.tag
-                    case .imageRepo: publisher.repo
-                    case .imageID: stage.facts.imageID.description
-                    case .imageDigest: stage.facts.manifestDigest?.description ?? ""
-                    }
+                arguments[item.targetBuildArg] = item.type.value(of: stage.facts, repo: publisher.repo)
             }
         }
         return arguments

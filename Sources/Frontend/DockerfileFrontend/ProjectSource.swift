@@ -2,14 +2,16 @@
 import Digests
 package import DockerfileStages
 package import Fetching
+import GitMappings
 package import Images
 import Projects
-import Stages
+package import Stages
 
 package struct ProjectSource: Sendable {
     let images: ImageTable
-    private let bases: BaseImages
-    private let platform: Platform
+    package let bases: BaseImages
+    /// By image number.
+    private let platforms: [ImagePlatforms]
     private let hasFromStage: Bool
     let publisher: PublisherInfo
     let recordless: RecordlessCheck
@@ -18,12 +20,13 @@ package struct ProjectSource: Sendable {
     private static let baseRoundsMax = 32
 
     package init(
-        images: ImageTable, bases: BaseImages, platform: Platform, hasFromStage: Bool, publisher: PublisherInfo,
+        images: ImageTable, bases: BaseImages, platforms: [ImagePlatforms], hasFromStage: Bool,
+        publisher: PublisherInfo,
         recordless: RecordlessCheck
     ) {
         self.images = images
         self.bases = bases
-        self.platform = platform
+        self.platforms = platforms
         self.hasFromStage = hasFromStage
         self.publisher = publisher
         self.recordless = recordless
@@ -34,6 +37,7 @@ package struct ProjectSource: Sendable {
         let context = try images.context(of: image)
         // With something uncommitted it is named once more, to say where the error is.
         if recipe.dependencyArguments.isEmpty, let ahead = images.nameAhead(of: image),
+            ahead.platforms == recipe.platforms,
             ahead.sources.allSatisfy(context.isCommitted), ahead.patterns.allSatisfy(context.areCommitted)
         {
             return (ahead.rule, ahead.inputs)
@@ -48,35 +52,55 @@ package struct ProjectSource: Sendable {
         let names = NamesAhead(context)
         guard let (rule, inputs) = try? UnstagedRecord.first(recipe(image, [:]), names: names) else { return }
         images.keep(
-            ImageTable.NameAhead(rule: rule, inputs: inputs, sources: names.sources, patterns: names.patterns),
+            ImageTable.NameAhead(
+                platforms: platforms[image], rule: rule, inputs: inputs, sources: names.sources,
+                patterns: names.patterns),
             of: image)
     }
 
     /// The registry images that the recipe needs, by the names that it has for them.
-    func bases(of recipe: ImageRecipe, image: Int) async throws -> [String: BaseImage] {
-        var known: [String: BaseImage] = [:]
+    func bases(of recipe: ImageRecipe, image: Int) async throws -> [BaseName: BaseImage] {
+        var known: [BaseName: BaseImage] = [:]
         for _ in 0..<Self.baseRoundsMax {
             let missing = try DockerfileLowering.missingBases(recipe, known: known)
             if missing.isEmpty { return known }
-            for name in missing { known[name] = try await bases.image(named: name) }
+            for name in missing {
+                known[name] = try await bases.image(named: name.name, for: name.platform ?? recipe.platform)
+            }
         }
         throw BuildingError(
             "\(images.dockerfilePath(image)): ONBUILD triggers of its base images reference further images more than "
                 + "\(Self.baseRoundsMax) levels deep")
     }
 
-    /// The Dockerfile stages of an image. What its dependencies will give is not known yet: any value is as good.
-    package func outline(image: Int) throws -> ImageOutline {
-        let imports = images.image(image).dependencies.flatMap(\.imports)
-        let arguments = Dictionary(imports.map { ($0.targetBuildArg, "dependency") }) { $1 }
-        return try DockerfileLowering.outline(recipe(image, arguments))
+    /// The Dockerfile stages of an image.
+    package func outline(image: Int) throws -> ImageOutline { try DockerfileLowering.outline(earlyRecipe(image)) }
+
+    /// The platform and the place of each RUN of an image.
+    package func runs(image: Int) throws -> [(platform: Platform, place: String)] {
+        try DockerfileLowering.runs(earlyRecipe(image))
     }
 
-    /// Where files of the web count in the names of steps, they are fetched first.
-    func lower(_ recipe: ImageRecipe, _ bases: [String: BaseImage], image: Int) async throws -> LoweredImage {
+    /// What its dependencies will give is not known yet: any value is as good.
+    private func earlyRecipe(_ image: Int) throws -> ImageRecipe {
+        let imports = try images.image(image).dependencies.flatMap(\.imports)
+        return try recipe(image, Dictionary(imports.map { ($0.targetBuildArg, "dependency") }) { $1 })
+    }
+
+    /// Where files of the web or of repositories count in the names of steps, they are fetched first.
+    func lower(_ recipe: ImageRecipe, _ bases: [BaseName: BaseImage], image: Int) async throws -> LoweredImage {
         let context = try images.context(of: image)
         let first = try DockerfileLowering.lower(recipe, bases: bases, names: context, imageNumber: image)
-        guard !first.unknownRemotes.isEmpty else { return first }
+        var repositoryNames: [[String]: String] = [:]
+        for use in first.repositories {
+            try await images.mappings.add(
+                use, token: recipe.image.secrets.first { $0.id == use.source.tokenSecret },
+                isNeeded: !recipe.image.staged, scratch: images.remotes.makeDirectory)
+            if recipe.image.staged { continue }
+            let key = GitContextKey.of(use.source.id)
+            repositoryNames[key] = try images.contextName(of: first.last, key)
+        }
+        guard !first.unknownRemotes.isEmpty || !repositoryNames.isEmpty else { return first }
         var contents: [String: BlobDigest] = [:]
         for use in first.unknownRemotes where contents[use.url] == nil {
             do {
@@ -86,12 +110,14 @@ package struct ProjectSource: Sendable {
             }
         }
         return try DockerfileLowering.lower(
-            recipe, bases: bases, remotes: contents, names: context, imageNumber: image)
+            recipe, bases: bases, remotes: contents, repositoryNames: repositoryNames, names: context,
+            imageNumber: image)
     }
 
     func recipe(_ image: Int, _ arguments: [String: String]) throws -> ImageRecipe {
         ImageRecipe(
-            image: images.image(image), dockerfile: try images.dockerfile(image), platform: platform,
-            dependencyArguments: arguments, hasFromStage: hasFromStage, noCache: images.noCache)
+            image: try images.image(image), dockerfile: try images.dockerfile(image), platforms: platforms[image],
+            dependencyArguments: arguments, hasFromStage: hasFromStage, noCache: images.noCache,
+            sshAgent: { [images] in (try? images.image(image)).flatMap(images.sshAgent(of:)) })
     }
 }

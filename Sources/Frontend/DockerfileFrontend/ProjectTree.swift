@@ -68,7 +68,7 @@ package struct ProjectTree: Sendable {
         let changes = try changes()
         if changes.isEmpty { return }
         let matcher = try matcher()
-        let found = changes.filter { $0.isSubmodule ? matcher.isOfInterest($0.path) : matcher.isMatched($0.path) }
+        let found = changes.filter { $0.isMatched(by: matcher) }
         if !found.isEmpty { throw GitError.uncommitted(found.map { GoPath.text($0.path) }) }
     }
 }

@@ -10,7 +10,7 @@ import Synchronization
 import Tasks
 
 package final class RecordlessCheck: Sendable {
-    typealias Bases = [String: BaseImage]
+    typealias Bases = [BaseName: BaseImage]
 
     private let history: ProjectHistory
     /// Stages that were found current. One that was not is replaced by a stage with a record.
@@ -40,8 +40,8 @@ package final class RecordlessCheck: Sendable {
     }
 
     /// - Parameter images: all of the project.
-    package init(images: [DockerfileImage], history: ProjectHistory, stored: StoredKeys, network: String?) {
-        shared = SharedDigests(images)
+    package init(images: [ProjectImage], history: ProjectHistory, stored: StoredKeys, network: String?) {
+        shared = SharedDigests(images.compactMap(\.dockerfile))
         (self.history, self.stored, self.network) = (history, stored, network)
     }
 
@@ -106,7 +106,7 @@ package final class RecordlessCheck: Sendable {
         let snapshot = try history.snapshot(of: commit)
         let pastTable = table.table(of: image, tree: snapshot.tree, files: snapshot.files)
         let past = ImageRecipe(
-            image: image, dockerfile: try pastTable.dockerfile(0), platform: recipe.platform,
+            image: image, dockerfile: try pastTable.dockerfile(0), platforms: recipe.platforms,
             dependencyArguments: recipe.dependencyArguments, hasFromStage: recipe.hasFromStage)
         let names = try pastTable.context(of: 0)
         if image.staged {

@@ -1,5 +1,6 @@
 // Reads the file behind a secret.
 import Fetching
+package import Projects
 import SystemPackage
 
 enum SecretFile {
@@ -33,6 +34,20 @@ enum SecretFile {
             }
         } catch let error as Errno {
             throw BuildingError("secret \(id): can't read \(path): \(error)")
+        }
+    }
+}
+
+extension Secret {
+    package func bytes(environment: [String: String]) throws -> [UInt8] {
+        switch source {
+        case .value(let value): return Array(value.utf8)
+        case .environment(let name):
+            guard let value = environment[name] else {
+                throw BuildingError("secret \(id): the environment variable \(name) is not set")
+            }
+            return Array(value.utf8)
+        case .file(let path): return try SecretFile.read(path, id: id)
         }
     }
 }

@@ -1,6 +1,7 @@
 // Stages whose digest another staged image of the project has too, with other inputs.
 import DockerfileStages
 import Projects
+import Stages
 import Synchronization
 import Tasks
 
@@ -8,8 +9,8 @@ import Tasks
 final class SharedDigests: Sendable {
     private let images: [DockerfileImage]
     private let groups = OnceValue<[[String]: [DockerfileImage]]>()
-    /// By the image's name.
-    private let places = Mutex<[String: Set<String>]>([:])
+    /// By the image's platforms and name.
+    private let places = Mutex<[ImagePlatforms: [String: Set<String>]]>([:])
 
     /// - Parameter images: all of the project, built now or not.
     init(_ images: [DockerfileImage]) { self.images = images }
@@ -20,12 +21,12 @@ final class SharedDigests: Sendable {
     func isShared(_ place: String, of recipe: ImageRecipe) -> Bool {
         guard hasSiblings(recipe.image) else { return false }
         return places.withLock { places in
-            if places[recipe.image.name] == nil {
+            if places[recipe.platforms]?[recipe.image.name] == nil {
                 let group = group(of: recipe.image)
                 let found = DockerfileLowering.placesOfSharedDigests(group.map { Self.recipe(of: $0, like: recipe) })
-                for (image, found) in zip(group, found) { places[image.name] = found }
+                for (image, found) in zip(group, found) { places[recipe.platforms, default: [:]][image.name] = found }
             }
-            return places[recipe.image.name]?.contains(place) ?? false
+            return places[recipe.platforms]?[recipe.image.name]?.contains(place) ?? false
         }
     }
 
@@ -42,7 +43,7 @@ final class SharedDigests: Sendable {
             for item in dependency.imports { arguments[item.targetBuildArg] = item.type.rawValue.lowercased() + name }
         }
         return ImageRecipe(
-            image: image, dockerfile: other.dockerfile, platform: other.platform, dependencyArguments: arguments,
+            image: image, dockerfile: other.dockerfile, platforms: other.platforms, dependencyArguments: arguments,
             hasFromStage: other.hasFromStage)
     }
 }

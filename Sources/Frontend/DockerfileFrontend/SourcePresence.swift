@@ -1,6 +1,7 @@
 // Finds, without writing a file, the sources that COPY, ADD and bind mounts would not find in the build context.
 import FileTrees
 import GoCompat
+import Projects
 package import Stages
 
 /// Follows `FileCopier` on the names of a context. A wildcard may match nothing; the directory before it must exist, and
@@ -70,6 +71,7 @@ struct SourcePresence<Context: ContextListing> {
 extension ImageTable {
     /// The sources for which `work` fails when it runs.
     package func missingSources(of work: StageWork, image: Int) throws -> [String] {
+        guard self[image].dockerfile != nil else { return [] }
         let presence = SourcePresence(context: try context(of: image).context)
         switch work {
         case .copy(let copy) where copy.source == .context:

@@ -51,9 +51,11 @@ extension DockerfileLowering {
             base: isFirst ? walk.base : nil)
     }
 
-    /// A stage of a staged image has content keys only, whose layers the executor fills in.
+    /// A stage of a staged image has content keys only, whose layers the executor fills in. Keys have the platform of the
+    /// Dockerfile stage, so that the targets of a cross build share its steps.
     func origins(_ made: Made, _ walk: Walk) -> StepOrigins {
-        let (platform, salt) = (recipe.platformInDigests, StepOrigins.salt(cacheVersion: recipe.image.cacheVersion))
+        let platform = walk.platform.programs.nameInDigests
+        let salt = StepOrigins.salt(cacheVersion: recipe.image.cacheVersion)
         guard !recipe.image.staged else { return StepOrigins(platform: platform, below: [], sources: [:], salt: salt) }
         return StepOrigins(
             platform: platform, below: made.work.needsNothingBelow ? [] : contentWords(walk.last),
@@ -61,8 +63,11 @@ extension DockerfileLowering {
     }
 
     func stepRule(_ work: StageWork, _ origins: StepOrigins, _ location: SourceLocation) throws -> NameRule {
-        try placed(location.description) {
-            try StepNames.rule(of: work, origins) { try names.contentName(patterns: $0) }
+        let contexts = if case .copy(let copy) = work { copy.repositoryContexts } else { [[String]]() }
+        return try placed(location.description) {
+            try StepNames.rule(of: work, origins) {
+                try contexts.contains($0) ? repositoryNames[$0] ?? "" : names.contentName(patterns: $0)
+            }
         }
     }
 }

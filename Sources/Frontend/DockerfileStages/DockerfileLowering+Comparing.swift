@@ -7,7 +7,7 @@ extension DockerfileLowering {
     /// The input hashes of a staged image's stages. A base that is not among `bases` counts as empty: the hashes above it
     /// have its name, and so equal none that was made with `bases` alone.
     package static func inputs(
-        ofStaged recipe: ImageRecipe, bases: [String: BaseImage], names: any ContextNames
+        ofStaged recipe: ImageRecipe, bases: [BaseName: BaseImage], names: any ContextNames
     ) throws -> Set<BlobDigest> {
         var stages = try stagesWithoutFiles(recipe, bases: bases)
         try StagedRecords.fill(&stages, recipe, names: names)
@@ -28,13 +28,13 @@ extension DockerfileLowering {
         return images.map { Set($0.filter { inputs[$0.1, default: []].count > 1 }.map(\.0)) }
     }
 
-    private static func stagesWithoutFiles(_ recipe: ImageRecipe, bases: [String: BaseImage]) throws -> [Stage] {
+    private static func stagesWithoutFiles(_ recipe: ImageRecipe, bases: [BaseName: BaseImage]) throws -> [Stage] {
         var bases = bases
-        let config = ImageConfig(platform: recipe.platform)
-        let manifest = Manifest(mediaType: .dockerManifest, config: config.encoded().descriptor, layers: [])
         for name in try missingBases(recipe, known: bases) {
+            let config = ImageConfig(platform: name.platform ?? recipe.platform)
+            let manifest = Manifest(mediaType: .dockerManifest, config: config.encoded().descriptor, layers: [])
             bases[name] = BaseImage(
-                reference: try ImageReference(name), manifestDigest: manifest.encoded().digest, manifest: manifest,
+                reference: try ImageReference(name.name), manifestDigest: manifest.encoded().digest, manifest: manifest,
                 config: config)
         }
         return try lower(recipe, bases: bases, names: NoContextNames(), imageNumber: 0).stages

@@ -34,24 +34,28 @@ extension DockerfileLowering {
         let place = located.location.description
         var patterns: [String] = []
         var remotes: [RemoteFile] = []
+        var repositories: [BlobDigest] = []
         try check(mode: add.mode, place)
         for path in add.sources.paths {
             if RemoteText.isFile(path) {
                 remotes.append(remote(path, try checksum(add.checksum, place), place))
+            } else if RemoteText.isRepository(path) {
+                repositories.append(try repository(path, add, place))
             } else {
-                try refuseGit(path, place)
                 patterns.append(Self.pattern(path))
             }
         }
-        if add.checksum != nil, remotes.count != 1 || add.sources.paths.count != 1 {
-            throw StagingError(place: place, reason: "ADD --checksum requires exactly one source, an http(s):// URL")
+        if add.checksum != nil, !patterns.isEmpty || add.sources.paths.count != 1 {
+            throw StagingError(
+                place: place,
+                reason: "ADD --checksum requires exactly one source, an http(s):// URL or a git repository")
         }
         let work = CopyWork(
             source: .context, patterns: patterns, inlineFiles: inline(add.sources), remoteFiles: remotes,
             destination: walk.scope.absolute(add.sources.destination), destinationIsDirectory: isDirectory(add.sources),
             owner: add.owner, mode: add.mode, excludes: add.excludes, keepsParents: false,
             isLinked: Self.isLinked(add.isLinked, mode: add.mode), unpacksArchives: add.unpacks ?? true,
-            unpacksRemoteFiles: add.unpacks ?? false)
+            unpacksRemoteFiles: add.unpacks ?? false, repositories: repositories)
         return made(work, [], "ADD", add.sources)
     }
 
@@ -64,10 +68,23 @@ extension DockerfileLowering {
         return RemoteFile(url: url, checksum: checksum, content: content)
     }
 
+    /// As with an address: a step is named by the files, a published stage by what is written.
+    private mutating func repository(_ text: String, _ add: AddInstruction, _ place: String) throws -> BlobDigest {
+        var source = try RepositoryAddress.source(text, of: add, place: place)
+        if let host = RemoteText.webHost(text) {
+            source.tokenSecret = ["GIT_AUTH_TOKEN.\(host)", "GIT_AUTH_TOKEN"].first(where: recipe.hasSecret)
+        }
+        repositories.append(RepositoryUse(source, place: place))
+        return source.id
+    }
+
     private func made(
         _ work: CopyWork, _ sources: [StageIndex], _ keyword: String, _ written: SourcesAndDestination
     ) -> Made {
-        let words = [keyword] + written.paths + work.inlineFiles.map(\.name) + [written.destination]
+        let words =
+            [keyword] + written.paths.map(RemoteText.withoutCredentials) + work.inlineFiles.map(\.name) + [
+                written.destination
+            ]
         return Made(work: .copy(work), sources: sources, history: words.joined(separator: " "))
     }
 
@@ -88,12 +105,6 @@ extension DockerfileLowering {
 
     private func inline(_ sources: SourcesAndDestination) -> [Stages.InlineFile] {
         sources.files.map { Stages.InlineFile(name: $0.name, bytes: Array($0.content.utf8)) }
-    }
-
-    private func refuseGit(_ path: String, _ place: String) throws(StagingError) {
-        guard !RemoteText.isRepository(path) else {
-            throw StagingError(place: place, reason: "ADD of a git repository is not supported by this version")
-        }
     }
 
     private func check(mode: String?, _ place: String) throws(StagingError) {

@@ -1,6 +1,6 @@
 // What each instruction comes to: its work, its changes, its line in the history.
-import Dockerfiles
-import Images
+package import Dockerfiles
+package import Images
 import Projects
 import Stages
 
@@ -58,19 +58,9 @@ extension DockerfileLowering {
         case .maintainer(let author):
             return Made(changes: [.author(author)], history: "MAINTAINER \(author)")
         case .healthcheck(let check):
-            return Made(changes: [.healthcheck(healthcheck(check))], history: located.original)
+            return Made(changes: [.healthcheck(Images.Healthcheck(check))], history: located.original)
         default: return Made(history: located.original)
         }
-    }
-
-    private func healthcheck(_ check: Dockerfiles.Healthcheck) -> Images.Healthcheck {
-        var health = Images.Healthcheck(test: check.test)
-        health.interval = check.interval
-        health.timeout = check.timeout
-        health.startPeriod = check.startPeriod
-        health.startInterval = check.startInterval
-        health.retries = Int64(check.retries)
-        return health
     }
 
     private func env(_ pairs: [KeyValuePair], _ walk: inout Walk) -> Made {
@@ -91,5 +81,16 @@ extension DockerfileLowering {
         let user = walk.scope.config.user
         return Made(
             work: .makeDirectory(path: directory, owner: user), changes: changes, history: "WORKDIR \(written)")
+    }
+}
+
+extension Images.Healthcheck {
+    package init(_ check: Dockerfiles.Healthcheck) {
+        self.init(test: check.test)
+        interval = check.interval
+        timeout = check.timeout
+        startPeriod = check.startPeriod
+        startInterval = check.startInterval
+        retries = Int64(check.retries)
     }
 }

@@ -6,16 +6,19 @@ import Stages
 
 extension DockerfileLowering {
     /// Nil for a mount that the step goes without.
+    ///
+    /// - Parameter sshNumber: how many SSH mounts come before it.
     func mount(
-        _ mount: Dockerfiles.RunMount, _ located: LocatedInstruction, _ walk: Walk, _ sources: inout [StageIndex]
+        _ mount: Dockerfiles.RunMount, _ located: LocatedInstruction, _ walk: Walk, _ sources: inout [StageIndex],
+        sshNumber: Int
     ) throws -> Stages.RunMount? {
         let place = located.location.description
         let target = walk.scope.absolute(mount.target)
         switch mount.kind {
         case .ssh:
-            // As BuildKit does whose client has no agent.
-            guard mount.isRequired else { return nil }
-            throw StagingError(place: place, reason: "RUN --mount=type=ssh is not supported by this version")
+            let target = mount.target.isEmpty ? "/run/buildkit/ssh_agent.\(sshNumber)" : target
+            try check(target, place)
+            return ssh(mount, target)
         case .tmpfs:
             try check(target, place)
             let byteCount = mount.sizeLimit > 0 ? mount.sizeLimit : nil
@@ -34,6 +37,17 @@ extension DockerfileLowering {
                 source: PathText.absolute(mount.source, from: "/"), target: target, sharing: sharing(mount),
                 readOnly: mount.isReadOnly, mode: mount.mode, uid: mount.uid, gid: mount.gid)
         }
+    }
+
+    /// BuildKit's default is 0600 for root. Here that holds once an owner is written; without one, every user may connect.
+    private func ssh(_ mount: Dockerfiles.RunMount, _ target: String) -> Stages.RunMount? {
+        let id = mount.id.isEmpty ? SSHSource.defaultID : mount.id
+        let agent = id == recipe.image.ssh.id ? recipe.sshAgent() : nil
+        guard agent != nil || mount.isRequired else { return nil }
+        return .ssh(
+            agent: agent ?? Stages.RunMount.missingSSHAgent, target: target,
+            mode: mount.mode ?? (mount.uid == nil && mount.gid == nil ? 0o666 : 0o600), uid: mount.uid ?? 0,
+            gid: mount.gid ?? 0)
     }
 
     /// Without a target a mount covers the working directory.
@@ -96,7 +110,7 @@ extension DockerfileLowering {
         switch references.source(use) {
         case .scratch: break
         case .stage(let index): stage = finished[index]?.last
-        case .image(let name): stage = baseStages[name]
+        case .image(let name): stage = baseStages[BaseName(name)]
         }
         guard let stage else { return .scratch }
         sources.append(stage)

@@ -9,7 +9,7 @@ extension DockerfileLowering {
     static let scriptDirectory = "/dev/pipes/"
 
     func run(_ run: RunInstruction, _ located: LocatedInstruction, _ walk: Walk) throws -> Made {
-        try checkRun(run, located, walk)
+        try checkRun(run, located)
         let executable = run.executableHeredoc
         let arguments: [String]
         if let executable {
@@ -23,8 +23,11 @@ extension DockerfileLowering {
         }
         var sources: [StageIndex] = []
         var mounts: [Stages.RunMount] = []
-        for written in run.mounts {
-            if let mount = try self.mount(written, located, walk, &sources) { mounts.append(mount) }
+        for (index, written) in run.mounts.enumerated() {
+            let sshNumber = run.mounts[..<index].count { $0.kind == .ssh }
+            if let mount = try self.mount(written, located, walk, &sources, sshNumber: sshNumber) {
+                mounts.append(mount)
+            }
         }
         let work = RunWork(
             arguments: arguments, environment: walk.scope.variables.entries, proxies: proxies(walk),
@@ -35,16 +38,8 @@ extension DockerfileLowering {
         return Made(work: .run(work), sources: sources, history: "RUN " + arguments.joined(separator: " "))
     }
 
-    private func checkRun(
-        _ run: RunInstruction, _ located: LocatedInstruction, _ walk: Walk
-    ) throws(StagingError) {
+    private func checkRun(_ run: RunInstruction, _ located: LocatedInstruction) throws(StagingError) {
         let place = located.location.description
-        if walk.platform != recipe.platform {
-            throw StagingError(
-                place: place,
-                reason: "RUN can't execute programs for \(walk.platform), the stage's platform: this version runs "
-                    + "steps for \(recipe.platform) only")
-        }
         if run.security == .insecure {
             throw StagingError(
                 place: place, reason: "RUN --security=insecure is not supported: it would give the step host privileges"

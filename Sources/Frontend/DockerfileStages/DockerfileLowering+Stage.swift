@@ -11,7 +11,7 @@ extension DockerfileLowering {
         let instructions = try triggers(of: index) + stage.instructions
         for use in SourceUse.all(of: instructions) {
             if case .image(let name) = references.source(use) {
-                _ = try baseStage(named: name, place: use.location)
+                _ = try baseStage(named: BaseName(name), place: use.location)
             }
         }
         if recipe.image.staged, recipe.hasFromStage { appendFrom(stage, &walk) }
@@ -26,8 +26,7 @@ extension DockerfileLowering {
     struct Walk {
         let index: Int
         let image: String
-        /// What the programs in the stage are made for.
-        let platform: Images.Platform
+        let platform: StagePlatform
         var scope: InstructionScope
         var names: StagedScope
         /// The stage that the next one is built on.
@@ -49,7 +48,7 @@ extension DockerfileLowering {
 
     /// Where a Dockerfile stage begins.
     private struct Start {
-        let platform: Images.Platform
+        let platform: StagePlatform
         var config: ContainerConfig
         var variables: EnvironmentList = []
         var pending: [ConfigChange] = []
@@ -59,12 +58,15 @@ extension DockerfileLowering {
 
     private mutating func start(_ index: Int) throws(StagingError) -> Walk {
         let stage = recipe.dockerfile.stages[index]
-        let platform = try self.platform(of: stage)
-        var start: Start
-        switch references.bases[index] {
-        case .scratch: start = fromScratch(references.baseNames[index])
-        case .image(let name): start = try from(image: name, platform, stage)
-        case .stage(let other): start = from(stage: other)
+        // An invalid `--platform` is an error also where it has no effect.
+        _ = try requestedPlatform(of: stage)
+        let start: Start
+        if let name = try baseName(of: index) {
+            start = try from(image: name, stage)
+        } else if case .stage(let other) = references.bases[index] {
+            start = from(stage: other)
+        } else {
+            start = fromScratch(references.baseNames[index])
         }
         let scope = InstructionScope(
             config: start.config, inherited: start.variables, escape: recipe.dockerfile.directives.escape)
@@ -80,18 +82,16 @@ extension DockerfileLowering {
         let config = InstructionScope.scratch
         let variables = config.environment.pairs.map { ConfigChange.environment(name: $0.name, value: $0.value) }
         return Start(
-            platform: recipe.platform, config: config,
+            platform: StagePlatform(programs: recipe.platform), config: config,
             pending: variables + [.workingDirectory(config.workingDirectory)], base: .text(name))
     }
 
     /// A base without PATH gets the usual one; its triggers are spent here.
-    private mutating func from(
-        image name: String, _ platform: Images.Platform, _ stage: BuildStage
-    ) throws(StagingError) -> Start {
+    private mutating func from(image name: BaseName, _ stage: BuildStage) throws(StagingError) -> Start {
         let last = try baseStage(named: name, place: stage.location)
-        try check(bases[name], isFor: platform, stage)
         var start = Start(
-            platform: platform, config: bases[name]?.config.config ?? ContainerConfig(), last: last,
+            platform: try platform(on: name, stage), config: bases[name]?.config.config ?? ContainerConfig(),
+            last: last,
             base: .text(references.baseNames[stage.index]))
         if start.config.environment["PATH"] == nil {
             start.config.environment["PATH"] = InstructionScope.defaultPath
@@ -105,7 +105,8 @@ extension DockerfileLowering {
     private func from(stage index: Int) -> Start {
         let below = finished[index]
         var start = Start(
-            platform: below?.platform ?? recipe.platform, config: below?.config ?? ContainerConfig(),
+            platform: below?.platform ?? StagePlatform(programs: recipe.platform),
+            config: below?.config ?? ContainerConfig(),
             variables: below?.variables ?? [], pending: below?.pending ?? [], last: below?.last,
             base: below?.last.map(NameWord.imageName))
         let leavesTriggers = recipe.dockerfile.stages[index].instructions.contains {
@@ -113,32 +114,6 @@ extension DockerfileLowering {
         }
         if leavesTriggers { start.pending.append(.clearOnBuild) }
         return start
-    }
-
-    /// What `--platform` asks for. It chooses among images of registries alone: scratch is for the image's own platform,
-    /// another stage for that stage's, whatever is said here, as in BuildKit.
-    private func platform(of stage: BuildStage) throws(StagingError) -> Images.Platform {
-        guard let text = stage.platform else { return recipe.platform }
-        let expander = Expander(escape: recipe.dockerfile.directives.escape)
-        let name = try expander.expand(text, globals.values, at: stage.location)
-        guard let platform = Images.Platform(name, host: recipe.platform) else {
-            throw StagingError(
-                place: stage.location.description,
-                reason: "FROM --platform=\(text): invalid platform \"\(name)\": use one such as linux/arm64")
-        }
-        return platform
-    }
-
-    /// Of an image for several platforms the host's was taken; one for a single platform is taken whatever it is for.
-    private func check(
-        _ base: BaseImage?, isFor platform: Images.Platform, _ stage: BuildStage
-    ) throws(StagingError) {
-        guard platform != recipe.platform, let offered = base?.config.platform else { return }
-        guard platform.distance(to: offered) == nil else { return }
-        throw StagingError(
-            place: stage.location.description,
-            reason: "FROM requests \(platform), but this version resolves the image for \(offered): reference the "
-                + "image for \(platform) by its digest (IMAGE@sha256:…)")
     }
 
     /// werf takes the reference of another stage when no stage is built yet, so that it is empty in the inputs; the

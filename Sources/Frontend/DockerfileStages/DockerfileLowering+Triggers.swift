@@ -11,7 +11,7 @@ extension DockerfileLowering {
         case .scratch: return []
         case .image(let name):
             var instructions: [LocatedInstruction] = []
-            for trigger in bases[name]?.config.config.onBuild ?? [] {
+            for trigger in try baseName(of: index).flatMap({ bases[$0] })?.config.config.onBuild ?? [] {
                 instructions.append(try parsed(trigger, of: name, at: recipe.dockerfile.stages[index].location))
             }
             return instructions

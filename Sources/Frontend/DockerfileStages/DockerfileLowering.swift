@@ -12,11 +12,14 @@ package struct DockerfileLowering {
     let globals: GlobalArguments
     let names: any ContextNames
     /// Images of registries by the name that the Dockerfile has for them.
-    let bases: [String: BaseImage]
+    let bases: [BaseName: BaseImage]
     /// What addresses of files hold now.
     let remotes: [String: BlobDigest]
     /// Addresses that are not among them, and the steps that need them.
     var unknownRemotes: [RemoteUse] = []
+    var repositories: [RepositoryUse] = []
+    /// The names of their files, by `GitContextKey`.
+    var repositoryNames: [[String]: String] = [:]
     let imageNumber: Int
 
     /// werf's own table of them, for the names of staged images.
@@ -29,10 +32,10 @@ package struct DockerfileLowering {
     var independent: Set<StageIndex> = []
     /// What each finished Dockerfile stage came to.
     var finished: [Int: FinishedStage] = [:]
-    var baseStages: [String: StageIndex] = [:]
+    var baseStages: [BaseName: StageIndex] = [:]
 
     struct FinishedStage {
-        let platform: Images.Platform
+        let platform: StagePlatform
         /// Nil for a stage that is nothing but scratch.
         let last: StageIndex?
         let config: ContainerConfig
@@ -43,7 +46,7 @@ package struct DockerfileLowering {
     }
 
     init(
-        _ recipe: ImageRecipe, bases: [String: BaseImage], remotes: [String: BlobDigest] = [:],
+        _ recipe: ImageRecipe, bases: [BaseName: BaseImage], remotes: [String: BlobDigest] = [:],
         names: any ContextNames, imageNumber: Int
     ) throws(StagingError) {
         self.recipe = recipe
@@ -58,32 +61,36 @@ package struct DockerfileLowering {
 
     /// The registry images that are needed and not among `known`. Asked again with more known ones, it may name more:
     /// a base's ONBUILD triggers can refer to images, too.
-    package static func missingBases(_ recipe: ImageRecipe, known: [String: BaseImage]) throws -> [String] {
+    package static func missingBases(_ recipe: ImageRecipe, known: [BaseName: BaseImage]) throws -> [BaseName] {
         let lowering = try DockerfileLowering(recipe, bases: known, names: NoContextNames(), imageNumber: 0)
-        var missing: Set<String> = []
+        var missing: Set<BaseName> = []
         for index in try lowering.needed() {
-            if case .image(let name) = lowering.references.bases[index], known[name] == nil { missing.insert(name) }
+            if let name = try lowering.baseName(of: index) { missing.insert(name) }
             for use in SourceUse.all(of: try lowering.instructions(of: index)) {
-                if case .image(let name) = lowering.references.source(use), known[name] == nil {
-                    missing.insert(name)
-                }
+                if case .image(let name) = lowering.references.source(use) { missing.insert(BaseName(name)) }
             }
         }
-        return missing.sorted()
+        return missing.filter { known[$0] == nil }.sorted {
+            ($0.name, $0.platform ?? recipe.platform) < ($1.name, $1.platform ?? recipe.platform)
+        }
     }
 
     /// The stages of the image. `bases` holds everything that `missingBases` named, `remotes` what is known of the files
-    /// that ADD fetches: where the result has `unknownRemotes`, its steps are not named yet.
+    /// that ADD fetches: where the result has `unknownRemotes`, its steps are not named yet. Nor are they where
+    /// `repositoryNames` lacks one of its `repositories`.
     package static func lower(
-        _ recipe: ImageRecipe, bases: [String: BaseImage], remotes: [String: BlobDigest] = [:],
-        names: any ContextNames, imageNumber: Int
+        _ recipe: ImageRecipe, bases: [BaseName: BaseImage], remotes: [String: BlobDigest] = [:],
+        repositoryNames: [[String]: String] = [:], names: any ContextNames, imageNumber: Int
     ) throws -> LoweredImage {
         var lowering = try DockerfileLowering(
             recipe, bases: bases, remotes: remotes, names: names, imageNumber: imageNumber)
+        lowering.repositoryNames = repositoryNames
         let needed = try lowering.needed()
         for index in needed { try lowering.lower(stage: index) }
         if recipe.image.staged { try StagedRecords.fill(&lowering.stages, recipe, names: names) }
-        return try lowering.result(needed)
+        var lowered = try lowering.result(needed)
+        lowered.repositories = lowering.repositories
+        return lowered
     }
 
     /// Dockerfile stages that the target needs, itself included, in the order of the file.
@@ -108,16 +115,17 @@ package struct DockerfileLowering {
     }
 
     /// The stage that stands for a registry's image, made at its first use.
-    mutating func baseStage(named name: String, place: SourceLocation) throws(StagingError) -> StageIndex {
-        if let index = baseStages[name] { return index }
-        guard let base = bases[name] else {
+    mutating func baseStage(named key: BaseName, place: SourceLocation) throws(StagingError) -> StageIndex {
+        if let index = baseStages[key] { return index }
+        let name = key.name
+        guard let base = bases[key] else {
             throw StagingError(place: place.description, reason: "the image \(name) was not resolved")
         }
         let title = StageTitle(image: recipe.image.name, name: "FROM", text: "FROM \(name)", place: place.description)
-        let rule = NameRule(platform: recipe.platformInDigests, keyword: "FROM", inputs: [])
+        let rule = NameRule(platform: (key.platform ?? recipe.platform).nameInDigests, keyword: "FROM", inputs: [])
         let index = append(
             Stage(title: title, publicity: .base, parent: nil, work: .base(base), rule: rule))
-        baseStages[name] = index
+        baseStages[key] = index
         return index
     }
 
@@ -155,6 +163,7 @@ package struct DockerfileLowering {
                 place: recipe.dockerfile.stages[references.target].location.description,
                 reason: "the image would be empty: its stage has no instruction that adds anything")
         }
+        if let mismatch = finished[references.target]?.platform.mismatch { throw mismatch }
         guard recipe.image.staged else {
             return LoweredImage(stages: stages, last: last, unknownRemotes: unknownRemotes)
         }

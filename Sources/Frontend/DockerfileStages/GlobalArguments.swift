@@ -1,7 +1,8 @@
 // Values known before the first FROM: platform arguments and the ARGs at the top, as BuildKit evaluates them.
 import Dockerfiles
-package import Images
+import Images
 import Projects
+import Stages
 
 package struct GlobalArguments: Sendable {
     /// Platform arguments included.
@@ -10,7 +11,7 @@ package struct GlobalArguments: Sendable {
     /// Each ARG sees those before it; a value given from outside wins over the default, for the platform's too.
     package init(_ recipe: ImageRecipe) throws(StagingError) {
         let given = recipe.givenArguments
-        values = Self.platformArguments(recipe.platform)
+        values = Self.platformArguments(recipe.platforms)
         values["TARGETOSVERSION"] = ""
         values["BUILDOSVERSION"] = ""
         values["TARGETSTAGE"] = recipe.image.target ?? recipe.dockerfile.stages.last?.name ?? "default"
@@ -27,9 +28,9 @@ package struct GlobalArguments: Sendable {
         }
     }
 
-    package static func platformArguments(_ platform: Images.Platform) -> [String: String] {
+    static func platformArguments(_ platforms: ImagePlatforms) -> [String: String] {
         var values: [String: String] = [:]
-        for side in ["TARGET", "BUILD"] {
+        for (side, platform) in [("TARGET", platforms.target), ("BUILD", platforms.build)] {
             values[side + "PLATFORM"] = platform.description
             values[side + "OS"] = platform.os
             values[side + "ARCH"] = platform.architecture

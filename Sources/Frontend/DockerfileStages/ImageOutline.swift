@@ -1,4 +1,6 @@
 // Which stages of its Dockerfile an image is made of, before anything is fetched: what the plan shows.
+import Dockerfiles
+package import Images
 
 package struct ImageOutline: Sendable {
     /// One for each Dockerfile stage that the target needs, the target included.
@@ -27,5 +29,20 @@ extension DockerfileLowering {
             ImageOutline.Part(name: lowering.partName(of: index), index: index, level: levels[index] ?? 0)
         }
         return ImageOutline(parts: parts, target: lowering.references.target)
+    }
+
+    /// The platform and the place of each RUN that the target needs, in the order of the Dockerfile. Bases count as having
+    /// the platform that is asked for, and no triggers.
+    package static func runs(_ recipe: ImageRecipe) throws -> [(platform: Images.Platform, place: String)] {
+        let lowering = try DockerfileLowering(recipe, bases: [:], names: NoContextNames(), imageNumber: 0)
+        var platforms: [Int: Images.Platform] = [:]
+        return try lowering.needed().flatMap { index in
+            var platform = try lowering.baseName(of: index)?.platform ?? recipe.platform
+            if case .stage(let below) = lowering.references.bases[index] { platform = platforms[below] ?? platform }
+            platforms[index] = platform
+            return try lowering.instructions(of: index).filter { $0.instruction.keyword == .run }.map {
+                (platform, $0.location.description)
+            }
+        }
     }
 }

@@ -7,24 +7,30 @@ package import Stages
 package struct ImageRecipe: Sendable {
     package let image: DockerfileImage
     package let dockerfile: Dockerfile
-    package let platform: Images.Platform
+    package let platforms: ImagePlatforms
     /// Values that dependencies give to build arguments; they go before `args`.
     package let dependencyArguments: [String: String]
     /// Whether a staged image begins with a FROM stage (werf's `v2`).
     package let hasFromStage: Bool
     package let noCache: NoCache
+    /// The id of the agent that `image.ssh` names, if there is one. No digest or input record depends on it.
+    let sshAgent: @Sendable () -> String?
 
     package init(
-        image: DockerfileImage, dockerfile: Dockerfile, platform: Images.Platform,
-        dependencyArguments: [String: String] = [:], hasFromStage: Bool = false, noCache: NoCache = .nothing
+        image: DockerfileImage, dockerfile: Dockerfile, platforms: ImagePlatforms,
+        dependencyArguments: [String: String] = [:], hasFromStage: Bool = false, noCache: NoCache = .nothing,
+        sshAgent: @escaping @Sendable () -> String? = { nil }
     ) {
         self.image = image
         self.dockerfile = dockerfile
-        self.platform = platform
+        self.platforms = platforms
         self.dependencyArguments = dependencyArguments
         self.hasFromStage = hasFromStage
         self.noCache = noCache
+        self.sshAgent = sshAgent
     }
+
+    package var platform: Images.Platform { platforms.target }
 
     /// `args` of werf.yaml by name.
     var buildArguments: [String: String] {
@@ -39,10 +45,7 @@ package struct ImageRecipe: Sendable {
     func hasSecret(_ id: String) -> Bool { image.secrets.contains { $0.id == id } }
 
     /// The platform as digests have it: linux/amd64 stays out.
-    var platformInDigests: String? {
-        let text = platform.description
-        return text == "linux/amd64" ? nil : text
-    }
+    var platformInDigests: String? { platform.nameInDigests }
 }
 
 /// What goes into digests for files of the build context. Paths and patterns are relative to the context.
@@ -63,26 +66,4 @@ extension ContextNames {
     package func addFiles(_ patterns: [String], to hasher: inout InputHasher) throws {
         hasher.add(try contentName(patterns: patterns))
     }
-}
-
-/// Gives what goes wrong in `body` its place in the Dockerfile, unless it has one.
-func placed<Value>(_ place: String, _ body: () throws -> Value) throws -> Value {
-    do {
-        return try body()
-    } catch  where !(error is StagingError || error is CancellationError) {
-        throw StagingError(place: place, reason: "\(error)")
-    }
-}
-
-/// What stands in the way of turning a Dockerfile into stages.
-package struct StagingError: Error, Sendable, CustomStringConvertible {
-    package let place: String
-    package let reason: String
-
-    package init(place: String, reason: String) {
-        self.place = place
-        self.reason = reason
-    }
-
-    package var description: String { place.isEmpty ? reason : "\(place): \(reason)" }
 }

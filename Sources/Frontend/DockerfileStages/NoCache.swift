@@ -8,10 +8,12 @@ package enum NoCache: Hashable, Sendable {
 
     package static let nothing = NoCache.stages([])
 
-    func covers(_ stage: BuildStage) -> Bool {
+    func covers(_ stage: BuildStage) -> Bool { covers(name: stage.name) }
+
+    package func covers(name: String?) -> Bool {
         switch self {
         case .all: true
-        case .stages(let names): stage.name.map(names.contains) ?? false
+        case .stages(let names): name.map(names.contains) ?? false
         }
     }
 }

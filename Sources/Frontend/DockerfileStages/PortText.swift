@@ -2,6 +2,7 @@
 
 package enum PortText {
     package static let portMax = 65_535
+    package static let hint = "Write NUMBER or FIRST-LAST, from 0 to \(portMax), optionally with /tcp, /udp or /sctp."
     private static let kinds = ["tcp", "udp", "sctp"]
 
     /// `NUMBER/PROTOCOL` for each port that `text` names; tcp unless said otherwise.

@@ -14,6 +14,18 @@ enum RemoteText {
         return isWord(text[..<at]) && isWord(text[text.index(after: at)..<colon])
     }
 
+    /// With its port; nil for what is no web address.
+    static func webHost(_ text: String) -> Substring? {
+        guard isWeb(text) else { return nil }
+        return text.drop { $0 != "/" }.dropFirst(2).prefix { $0 != "/" }.split(separator: "@").last
+    }
+
+    /// For an image's history: the user and password of a web address often hold a token.
+    static func withoutCredentials(_ text: String) -> String {
+        guard let host = webHost(text) else { return text }
+        return text.prefix { $0 != "/" } + "//" + text[host.startIndex...]
+    }
+
     private static func isWeb(_ text: String) -> Bool { text.hasPrefix("http://") || text.hasPrefix("https://") }
 
     private static func isWord(_ text: Substring) -> Bool {

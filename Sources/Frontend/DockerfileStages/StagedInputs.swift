@@ -141,11 +141,14 @@ struct StagedInputs {
             .labelled("Sources", add.sources.paths), .labelled("Dest", add.sources.destination),
             .labelled("Chown", add.owner ?? ""), .labelled("Chmod", add.mode ?? ""),
         ]
-        let local = add.sources.paths.filter { !$0.hasPrefix("http://") && !$0.hasPrefix("https://") }
+        let local = add.sources.paths.filter { !RemoteText.isFile($0) && !RemoteText.isRepository($0) }
         if !local.isEmpty {
             inputs.append(.labelled("SourcesChecksum", try lowering.names.stagedChecksum(globs: local)))
         }
         if let checksum = add.checksum { inputs.append(.labelled("Checksum", checksum)) }
+        if add.keepsGitDirectory == true, add.sources.paths.contains(where: RemoteText.isRepository) {
+            inputs.append(.labelled("KeepGitDir", "true"))
+        }
         if let unpacks = add.unpacks { inputs.append(.labelled("Unpack", String(unpacks))) }
         return inputs + extras(add.sources, false, false, add.excludes)
     }

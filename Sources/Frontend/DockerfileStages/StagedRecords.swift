@@ -40,9 +40,12 @@ struct StagedRecords {
         case .base(let base):
             hasher.add("base")
             hasher.add(base.reference.description)
+            // werf's digests leave `FROM --platform` out.
+            if stage.platform != recipe.platform { hasher.add(optional: stage.platform?.description) }
         case .makeDirectory(let path, let owner):
             hasher.add("directory")
             hasher.add([path, owner])
+        case .stapel: preconditionFailure("no instruction is lowered to Stapel work")
         case .run(let run): try add(run, to: &hasher)
         case .copy(let copy): try add(copy, to: &hasher)
         }
@@ -59,8 +62,10 @@ struct StagedRecords {
         hasher.add(run.hosts)
         hasher.add(optional: run.scriptName)
         hasher.add(bytes: run.script ?? [])
-        hasher.add(run.mounts.count)
-        for mount in run.mounts { try add(mount, to: &hasher) }
+        // Whether there is an agent is no input, and the options of its mount are in the stage's digest.
+        let mounts = run.mounts.filter { if case .ssh = $0 { false } else { true } }
+        hasher.add(mounts.count)
+        for mount in mounts { try add(mount, to: &hasher) }
     }
 
     private func add(_ mount: RunMount, to hasher: inout InputHasher) throws {
@@ -82,6 +87,8 @@ struct StagedRecords {
             hasher.add(["secret", id, target ?? "", environment ?? ""])
             hasher.add(recipe.hasSecret(id))
             for number in [mode, uid, gid] { hasher.add(number) }
+        case .ssh: break
+        case .temporary, .hostPath: preconditionFailure("no instruction is lowered to a Stapel mount")
         }
     }
 
@@ -108,6 +115,7 @@ struct StagedRecords {
         hasher.add(copy.isLinked)
         hasher.add(copy.unpacksArchives)
         hasher.add(copy.unpacksRemoteFiles)
+        for repository in copy.repositories { hasher.add(repository) }
     }
 
     private func add(_ source: ContentSource, _ patterns: [String], to hasher: inout InputHasher) throws {

@@ -39,7 +39,7 @@ struct StagedScope {
             let written = argument.value.flatMap { try? expander.word($0, table) } ?? ""
             table[argument.key] = given[argument.key] ?? written
         }
-        return GlobalArguments.platformArguments(recipe.platform).merging(table) { $1 }
+        return GlobalArguments.platformArguments(recipe.platforms).merging(table) { $1 }
     }
 
     private var firstPass: Expander { Expander(escape: recipe.dockerfile.directives.escape, unset: .keep) }

@@ -58,7 +58,7 @@ package struct UnstagedName {
                 }
             }
         }
-        return GlobalArguments.platformArguments(recipe.platform).merging(resolved) { $1 }
+        return GlobalArguments.platformArguments(recipe.platforms).merging(resolved) { $1 }
     }
 
     /// In the order of the stages, each takes over the items of the stages that it names.

@@ -35,7 +35,7 @@ package struct UnstagedRecord {
 
     /// The hash that is published. `bases` holds everything that `DockerfileLowering.missingBases` named.
     package static func inputs(
-        _ recipe: ImageRecipe, bases: [String: BaseImage], names: any ContextNames
+        _ recipe: ImageRecipe, bases: [BaseName: BaseImage], names: any ContextNames
     ) throws -> BlobDigest {
         try hash(DockerfileLowering(recipe, bases: bases, names: names, imageNumber: 0))
     }
@@ -66,13 +66,13 @@ package struct UnstagedRecord {
     }
 
     /// The variables that a Dockerfile stage starts with, as lowering has them.
-    private func scope(of index: Int) -> InstructionScope {
+    private func scope(of index: Int) throws -> InstructionScope {
         var config = ContainerConfig()
         var inherited: EnvironmentList = []
         switch lowering.references.bases[index] {
         case .scratch: config = InstructionScope.scratch
-        case .image(let name):
-            config = lowering.bases[name]?.config.config ?? config
+        case .image:
+            config = try lowering.baseName(of: index).flatMap { lowering.bases[$0] }?.config.config ?? config
             if config.environment["PATH"] == nil { config.environment["PATH"] = InstructionScope.defaultPath }
         case .stage(let parent):
             if let scope = scopes[parent] { (config, inherited) = (scope.config, scope.variables) }
@@ -169,7 +169,11 @@ package struct UnstagedRecord {
         patterns.reserveCapacity(sources.count)
         for source in sources {
             let path = Self.isPlain(source) ? source : try expander.expand(source, values, at: located.location)
-            if !RemoteText.isFile(path) { patterns.append(DockerfileLowering.pattern(path)) }
+            if RemoteText.isRepository(path) {
+                hasher.add(path)
+            } else if !RemoteText.isFile(path) {
+                patterns.append(DockerfileLowering.pattern(path))
+            }
         }
         try add(patterns: patterns, located, to: &hasher)
     }

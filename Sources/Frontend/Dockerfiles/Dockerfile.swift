@@ -20,6 +20,14 @@ package struct Dockerfile: Sendable, Equatable {
         try parse(Array(text.utf8), name: name)
     }
 
+    /// The RUN instructions that mount an SSH agent, as far as that is known before variables are expanded.
+    package var sshMounts: [SourceLocation] {
+        stages.flatMap(\.instructions).compactMap { located in
+            guard case .run(let run) = located.instruction else { return nil }
+            return run.mountTexts.contains(where: MountReader.isAgent) ? located.location : nil
+        }
+    }
+
     /// The stage that `reference` names: of several with one name the last, else the one at that index.
     /// Names don't depend on case.
     package func stage(_ reference: String) -> BuildStage? {

@@ -7,11 +7,11 @@ package struct ImageSpecs: Sendable {
     package private(set) var warnings: [String] = []
 
     /// - Parameter images: in the order of `BuildRequest.targets`.
-    package init(of images: [DockerfileImage], project: String) throws(ConfigError) {
+    package init(of images: [ProjectImage], project: String) throws(ConfigError) {
         var seen: Set<String> = []
         for (number, image) in images.enumerated() {
             guard let spec = image.imageSpec else { continue }
-            guard !image.staged else {
+            guard !image.isStaged else {
                 warnings.append(
                     "\(spec.location): imageSpec is ignored for the staged image \(image.displayName), as in werf: "
                         + "set `staged: false`, or make the changes in its Dockerfile")

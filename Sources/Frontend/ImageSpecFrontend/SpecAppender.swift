@@ -61,4 +61,6 @@ package final class SpecAppender: Frontend {
         }
         return plan.isDeterminedByDigest && stage.labels[StageLabel.commitName] == .text(commit)
     }
+
+    package func isAncestor(_ question: AncestryQuestion) async throws -> Bool { try await inner.isAncestor(question) }
 }

@@ -1,5 +1,6 @@
 // What names an `imageSpec` stage: werf's inputs for its digest, and the exact ones for its record (Digests.md#imagespec).
 import Digests
+import GoCompat
 package import Projects
 package import Stages
 
@@ -68,13 +69,4 @@ extension SpecPlan {
             && spec.removeLabels.isEmpty && spec.removeVolumes.isEmpty && spec.removeEnv.isEmpty
             && labels == spec.labels
     }
-}
-
-extension [String] {
-    /// Go's order of strings.
-    var sortedByBytes: [String] { sorted { $0.utf8.lexicographicallyPrecedes($1.utf8) } }
-}
-
-extension Dictionary where Key == String {
-    var sortedPairs: [(key: String, value: Value)] { sorted { $0.key.utf8.lexicographicallyPrecedes($1.key.utf8) } }
 }

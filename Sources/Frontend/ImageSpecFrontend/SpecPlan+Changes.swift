@@ -1,5 +1,6 @@
 // Turns an `imageSpec` into plain changes of the config of the stage below.
 import Dockerfiles
+import GoCompat
 import Images
 import Projects
 import Stages

@@ -10,9 +10,10 @@ extension SpecPlan {
     func stage(on below: Stage, at index: StageIndex, chosen: PublishedStage, changes: [ConfigChange]) -> Stage {
         let title = StageTitle(
             image: below.title.image, name: Self.stageName, text: Self.stageName, place: spec.location.description)
+        var rule = rule(on: index, platform: below.rule.platform)
+        rule.previousCommits = below.commits(chosen: chosen.labels)
         var stage = Stage(
-            title: title, publicity: .published, parent: index, work: .config, changes: changes,
-            rule: rule(on: index, platform: below.rule.platform))
+            title: title, publicity: .published, parent: index, work: .config, changes: changes, rule: rule)
         stage.labels = [StageLabel.contentDigestName: .contentDigest, StageLabel.parentName: .parentID]
         // They are set after the changes, so one that the spec removes or sets is left out.
         for name in [StageLabel.projectName, StageLabel.versionName] where !removesLabel(name) && labels[name] == nil {

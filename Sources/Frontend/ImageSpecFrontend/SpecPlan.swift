@@ -1,6 +1,7 @@
 // The `imageSpec` of one image, checked and with its placeholders replaced: all that is known without the image's config.
 import DockerfileStages
 import Dockerfiles
+import GoCompat
 import Projects
 import Stages
 
@@ -47,7 +48,8 @@ struct SpecPlan: Sendable {
         self.warnings = warnings.map { "\(spec.location): \($0)" }
         ports = try spec.expose.map(Self.ports)
         if let signal = spec.stopSignal, !SignalText.isSignal(signal.text) {
-            throw signal.error("`\(signal.text)` is not a signal.", hint: "Write a name such as SIGTERM, or a number.")
+            throw signal.location.error(
+                "`\(signal.text)` is not a signal.", hint: "Write a name such as SIGTERM, or a number.")
         }
         // Syntax errors are found before anything is built.
         for (name, value) in spec.env.sortedPairs { _ = try value.expanded(name, by: Expander(unset: .keep), in: [:]) }
@@ -58,11 +60,9 @@ struct SpecPlan: Sendable {
         var ports: Set<String> = []
         for value in values where !value.text.isEmpty {
             guard let named = try? PortText.ports(value.text, place: "") else {
-                throw value.error(
+                throw value.location.error(
                     "`\(value.text)` in `expose` is not a port.",
-                    hint:
-                        "Write NUMBER or FIRST-LAST, from 0 to \(PortText.portMax), optionally with /tcp, /udp or /sctp."
-                )
+                    hint: PortText.hint)
             }
             ports.formUnion(named)
         }
@@ -87,17 +87,13 @@ struct SpecPlan: Sendable {
 }
 
 extension ImageSpec.Value {
-    func error(_ problem: String, hint: String) -> ConfigError {
-        ConfigError(file: location.file, line: location.line, rendered: location.rendered, problem: problem, hint: hint)
-    }
-
     /// As the value of the variable `name`.
     func expanded(_ name: String, by expander: Expander, in environment: [String: String]) throws(ConfigError) -> String
     {
         do {
             return try expander.word(text, environment)
         } catch {
-            throw self.error(
+            throw location.error(
                 "`\(name)` in `env`: \(error).",
                 hint: "Values are expanded as in a Dockerfile's ENV: put a backslash before a literal $ or quote.")
         }

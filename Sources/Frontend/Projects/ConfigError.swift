@@ -15,6 +15,10 @@ package struct ConfigLocation: Sendable, Hashable, CustomStringConvertible {
 
     /// `werf.yaml:12`, or `the rendered werf.yaml:12`.
     package var description: String { rendered ? "the rendered \(file):\(line)" : "\(file):\(line)" }
+
+    package func error(_ problem: String, hint: String? = nil) -> ConfigError {
+        ConfigError(file: file, line: line, rendered: rendered, problem: problem, hint: hint)
+    }
 }
 
 package struct ConfigError: Error, Sendable, Equatable, CustomStringConvertible {
@@ -30,6 +34,8 @@ package struct ConfigError: Error, Sendable, Equatable, CustomStringConvertible 
     package let hint: String?
     /// The configuration after its templates, where that is what can't be read: people look for the place in it.
     package internal(set) var renderedText: String?
+    /// The project has neither werf.yaml nor werf.yml.
+    package internal(set) var isMissingConfig = false
 
     package init(
         file: String, line: Int? = nil, column: Int? = nil, rendered: Bool = false, problem: String, hint: String? = nil

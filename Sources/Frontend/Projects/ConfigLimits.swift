@@ -33,6 +33,8 @@ package struct ConfigLimits: Sendable {
     var documentValues: Int { factor * 200_000 }
     /// The same for all documents of werf.yaml together.
     var configValues: Int { factor * 2_000_000 }
+    /// Paths compared to find the automatic excludes of all Stapel images.
+    var pathComparisons: Int { factor * 2_000_000 }
     /// Images of one project, a list of names counted by its names.
     var images: Int { factor * 20_000 }
 

@@ -24,6 +24,7 @@ package struct DockerfileImage: Sendable, Equatable {
     package var addHost: [String] = []
     package var network: String?
     package var secrets: [Secret] = []
+    package var ssh = SSHSource.standard
     package var staged = false
     package var dependencies: [Dependency] = []
     /// Merged with the project's; nil with `--skip-image-spec-stage`.

@@ -50,14 +50,10 @@ extension Project {
 
     /// The images and all that they depend on, in the order of the file. Unknown names are left out.
     package func closure(of names: [String]) -> [String] {
-        var byName: [String: DockerfileImage] = [:]
-        for image in images { byName[image.name] = image }
         var found = Set(names)
         var rest = names
         while let name = rest.popLast() {
-            for dependency in byName[name]?.dependencies ?? [] where found.insert(dependency.image).inserted {
-                rest.append(dependency.image)
-            }
+            for needed in image(named: name)?.needs ?? [] where found.insert(needed).inserted { rest.append(needed) }
         }
         return images.map(\.name).filter(found.contains)
     }
@@ -71,7 +67,7 @@ extension Project {
         var index: [String: Int] = [:]
         for (number, image) in selected.enumerated() { index[image.name] = number }
         let needs = selected.map { image in
-            Set((image.dependencies.map(\.image) + (later[image.name] ?? [])).compactMap { index[$0] })
+            Set((image.needs + (later[image.name] ?? [])).compactMap { index[$0] })
         }
         var dependents = Array(repeating: [Int](), count: selected.count)
         for (number, needed) in needs.enumerated() {

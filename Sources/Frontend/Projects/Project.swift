@@ -9,18 +9,20 @@ package struct Project: Sendable, Equatable {
     package let configVersion: Int
     package let meta: ProjectMeta
     /// In the order of the file; a document with a list of names gives one value per name.
-    package let images: [DockerfileImage]
+    package let images: [ProjectImage]
     /// The documents of `rendered` that define images, in the order of the file.
     package internal(set) var sections: [ImageSection] = []
     /// The file after its templates were executed.
     package let rendered: String
     /// The path that was read, relative to the project's root.
     package let configPath: String
+    /// Whether giterminism allows `--use-custom-tag`.
+    package internal(set) var allowsCustomTags = false
     /// In `images`, by name; the first of equal names.
     private let places: [String: Int]
 
     package init(
-        name: String, configVersion: Int = 1, meta: ProjectMeta = ProjectMeta(), images: [DockerfileImage],
+        name: String, configVersion: Int = 1, meta: ProjectMeta = ProjectMeta(), images: [ProjectImage],
         rendered: String = "", configPath: String = "werf.yaml"
     ) {
         self.name = name
@@ -32,7 +34,7 @@ package struct Project: Sendable, Equatable {
         places = Dictionary(images.enumerated().map { ($1.name, $0) }, uniquingKeysWith: { first, _ in first })
     }
 
-    package func image(named name: String) -> DockerfileImage? { places[name].map { images[$0] } }
+    package func image(named name: String) -> ProjectImage? { places[name].map { images[$0] } }
 }
 
 /// One document of the rendered file, and the images that it defines.
@@ -55,12 +57,17 @@ package struct ProjectMeta: Sendable, Equatable {
     package var cleanupDisabled = false
     /// `cleanup.disableGitHistoryBasedPolicy`: true also stops the publishing of commit metadata tags.
     package var gitHistoryBasedCleanupDisabled = false
+    package var cleanup = CleanupConfig()
     /// `gitWorktree.forceShallowClone`
     package var forceShallowClone = false
     /// `gitWorktree.allowUnshallow`
     package var allowUnshallow = true
     /// `gitWorktree.allowFetchOriginBranchesAndTags`
     package var allowFetchOriginBranchesAndTags = true
+    /// `deploy.namespace`: a template with `[[ ]]` as delimiters.
+    package var namespace: String?
+    /// `deploy.namespaceSlug`
+    package var namespaceSlug = true
 
     package init() {}
 }

@@ -29,11 +29,13 @@ package struct ProjectFileSet: Sendable {
     /// For the templates of the templates folder.
     package let templates: any ProjectFiles
     /// For `.Files` of templates.
-    package let templateFiles: any ProjectFiles
-    package let dockerfiles: any ProjectFiles
-    package let ignoreFiles: any ProjectFiles
+    package private(set) var templateFiles: any ProjectFiles
+    package private(set) var dockerfiles: any ProjectFiles
+    package private(set) var ignoreFiles: any ProjectFiles
     /// For what knows no exceptions: giterminism's own file, includes.
     package let others: any ProjectFiles
+    /// From the last in werf-includes.yaml to the first: each goes before those that follow.
+    package private(set) var includes: [any IncludedFiles] = []
 
     /// `view` gives the files with exceptions for the paths, from the project's root, that its argument accepts.
     package init(under rules: Giterminism, view: (@escaping @Sendable (String) -> Bool) -> any ProjectFiles) {
@@ -49,5 +51,16 @@ package struct ProjectFileSet: Sendable {
     package init(all files: any ProjectFiles) {
         (config, templates, templateFiles) = (files, files, files)
         (dockerfiles, ignoreFiles, others) = (files, files, files)
+    }
+
+    /// With these below the project's files, in the order of werf-includes.yaml. werf.yaml and templates have rules of
+    /// their own, so `config` and `templates` stay the project's.
+    package func including(_ included: [any IncludedFiles]) -> ProjectFileSet {
+        var files = self
+        files.includes = included.reversed()
+        files.templateFiles = OverlaidFiles(project: templateFiles, includes: files.includes)
+        files.dockerfiles = OverlaidFiles(project: dockerfiles, includes: files.includes)
+        files.ignoreFiles = OverlaidFiles(project: ignoreFiles, includes: files.includes)
+        return files
     }
 }

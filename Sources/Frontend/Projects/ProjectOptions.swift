@@ -12,6 +12,8 @@ package struct ProjectOptions: Sendable {
     package var giterminismPath = "werf-giterminism.yaml"
     /// `--loose-giterminism`: nothing that giterminism guards is refused.
     package var looseGiterminism = false
+    /// `--allow-includes-update`: includes are taken at their latest commits, without the lock file.
+    package var usesLatestIncludes = false
     /// `--project-name`, put in the place of `project`; nil or "" leaves it.
     package var projectName: String?
     /// `--env`, seen by templates as `.Env`.
@@ -23,8 +25,6 @@ package struct ProjectOptions: Sendable {
     package var forceStaged = false
     /// `--skip-image-spec-stage`: `imageSpec` is checked, and no image gets one.
     package var skipsImageSpec = false
-    /// For `config render`: `ssh`, other platforms and Stapel images are no errors. The latter get a section only.
-    package var acceptsUnsupported = false
     /// `--config-limit-factor`
     package var limits = ConfigLimits()
     /// The project's root from the top of its repository, "" for the top itself: `.Files` may climb that far.

@@ -8,9 +8,8 @@ package enum ProjectReader {
     package static func read(
         _ options: ProjectOptions, files: ProjectFileSet, environment: [String: String], commit: CommitFacts
     ) throws(ConfigError) -> Project {
-        let (path, text) = try findConfig(options, files.config)
+        let (path, text) = try findConfig(options, files)
         let giterminism = try readGiterminism(options, files.others)
-        try refuseIncludes(files.others, options.limits)
         let rendering = ConfigRendering(
             files: files, options: options, giterminism: giterminism, environment: environment, commit: commit)
         let (rendered, source) = try rendering.render(path, text)
@@ -39,34 +38,31 @@ package enum ProjectReader {
 
     // MARK: Files
 
+    /// The project's werf.yml goes before an included werf.yaml.
     private static func findConfig(
-        _ options: ProjectOptions, _ files: any ProjectFiles
+        _ options: ProjectOptions, _ files: ProjectFileSet
     ) throws(ConfigError) -> (path: String, text: String) {
+        var paths = ["werf.yaml", "werf.yml"]
         if let written = options.configPath {
             guard let path = RelativePath.cleanClimbing(written) else {
                 throw ConfigError(file: "--config", problem: "the path \(written) is outside the project.")
             }
-            guard let text = try ConfigFile.read(path, in: files, options.limits) else {
-                throw ConfigError(file: path, problem: "file not found in the project.")
+            paths = [path]
+        }
+        for source in [files.config] + files.includes.map(\.alone) {
+            for path in paths {
+                if let text = try ConfigFile.read(path, in: source, options.limits) { return (path, text) }
             }
-            return (path, text)
         }
-        for path in ["werf.yaml", "werf.yml"] {
-            if let text = try ConfigFile.read(path, in: files, options.limits) { return (path, text) }
+        let place = files.includes.isEmpty ? "the project" : "the project or its includes"
+        guard options.configPath == nil else {
+            throw ConfigError(file: paths[0], problem: "file not found in \(place).")
         }
-        throw ConfigError(
-            file: "werf.yaml", problem: "neither werf.yaml nor werf.yml was found in the project.",
+        var error = ConfigError(
+            file: "werf.yaml", problem: "neither werf.yaml nor werf.yml was found in \(place).",
             hint: "Create one and commit it, or specify another file with --config.")
-    }
-
-    private static func refuseIncludes(_ files: any ProjectFiles, _ limits: ConfigLimits) throws(ConfigError) {
-        let path = "werf-includes.yaml"
-        guard let text = try ConfigFile.read(path, in: files, limits) else { return }
-        let source = ConfigSource(file: path, limits: limits)
-        var composer = YAMLComposer(source: source)
-        guard let node = try composer.compose(text), let pair = node.pairs?.first else { return }
-        throw source.error(
-            pair.keyLine, pair.keyColumn, "includes from other repositories are not supported by this version of weft.")
+        error.isMissingConfig = true
+        throw error
     }
 
     // MARK: Documents
@@ -75,7 +71,9 @@ package enum ProjectReader {
         _ rendered: String, from source: ConfigSource, options: ProjectOptions, giterminism: Giterminism
     ) throws(ConfigError) -> Project {
         var meta: (document: MetaDocument, line: Int)?
-        var documents: [(node: YAMLNode, text: String, stapelNames: [String]?)] = []
+        var list: ImageList?
+        // Only those before the meta section wait: the trees of a large file are not all held at once.
+        var waiting: [(fields: FieldReader, text: String)] = []
         var values = 0
         for document in ConfigDocuments.split(rendered) {
             var composer = YAMLComposer(source: source, firstLine: document.firstLine)
@@ -90,53 +88,30 @@ package enum ProjectReader {
                 if let earlier = meta {
                     throw source.error(node, "there are two meta sections; the first is on line \(earlier.line).")
                 }
-                meta = (try MetaDocument(node, in: source, options: options), node.line)
-            } else if fields.has("dockerfile") {
-                documents.append((node, document.text, nil))
-            } else if options.acceptsUnsupported, let names = try UnknownDocument.stapelNames(fields) {
-                documents.append((node, document.text, names))
+                let read = try MetaDocument(node, in: source, options: options)
+                meta = (read, node.line)
+                list = ImageList(
+                    context: DocumentContext(
+                        source: source, options: options, giterminism: giterminism, meta: read.meta,
+                        forcedPlatforms: try Platform.forced(options)))
+            } else if fields.has("dockerfile") || StapelDocument.ownKeys.contains(where: fields.has) {
+                waiting.append((fields, document.text))
             } else {
-                throw UnknownDocument.refusal(fields)
+                throw UnknownDocument.error(fields)
             }
+            guard list != nil else { continue }
+            for (fields, text) in waiting { try list?.add(fields, text: text) }
+            waiting = []
         }
-        guard let meta = meta?.document else {
+        guard let meta = meta?.document, var list = list.take() else {
             throw source.error(
                 1, "there is no meta section.",
                 hint: "Begin the file with `configVersion: 1`, `project: NAME` and `---`.")
         }
-        let context = DocumentContext(
-            source: source, options: options, giterminism: giterminism, meta: meta.meta,
-            forcedPlatforms: try Platform.forced(options))
-        let (images, sections) = try readImages(documents, context)
         var project = Project(
-            name: meta.name, meta: meta.meta, images: images, rendered: rendered, configPath: source.file)
-        project.sections = sections
+            name: meta.name, meta: meta.meta, images: try list.resolved(), rendered: rendered, configPath: source.file)
+        project.sections = list.sections
+        project.allowsCustomTags = options.looseGiterminism || giterminism.allowsCustomTags
         return project
-    }
-
-    private static func readImages(
-        _ documents: [(node: YAMLNode, text: String, stapelNames: [String]?)], _ context: DocumentContext
-    ) throws(ConfigError) -> ([DockerfileImage], [ImageSection]) {
-        let limits = context.options.limits
-        var images: [DockerfileImage] = []
-        var sections: [ImageSection] = []
-        var unread: Set<String> = []
-        for (node, text, stapelNames) in documents {
-            let read = stapelNames == nil ? try ImageDocument(node, context: context).images() : []
-            images += read
-            unread.formUnion(stapelNames ?? [])
-            sections.append(ImageSection(names: stapelNames ?? read.map(\.name), text: text))
-            guard images.count + unread.count <= limits.images else {
-                throw context.source.error(
-                    node, "a project can have \(limits.images) images at most.", hint: limits.hint)
-            }
-        }
-        try ImageRelations(images: images, unread: unread).check()
-        if !unread.isEmpty {
-            context.options.warn?(
-                "\(context.source.file): Stapel images (\(unread.count)) are not validated, and can't be built by this "
-                    + "version of weft.")
-        }
-        return (images, sections)
     }
 }

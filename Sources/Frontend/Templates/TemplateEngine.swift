@@ -27,8 +27,10 @@ package struct TemplateEngine {
 
     /// Parses a text as the template `name`, and with it the templates that it defines.
     /// - Parameter file: how errors call the text; the name when nil.
-    package mutating func add(_ text: String, as name: String, file: String? = nil) throws(TemplateError) {
-        let source = TemplateSource(file: file ?? name, text: text)
+    package mutating func add(
+        _ text: String, as name: String, file: String? = nil, delimiters: TemplateDelimiters = .braces
+    ) throws(TemplateError) {
+        let source = TemplateSource(file: file ?? name, text: text, delimiters: delimiters)
         try Self.add(source, as: name, to: &templates, functions: functions, limits: limits)
     }
 

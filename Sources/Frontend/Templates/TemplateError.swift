@@ -40,9 +40,11 @@ package struct TemplateError: Error, Sendable, Equatable, CustomStringConvertibl
 struct TemplateSource: Sendable {
     let file: String
     let bytes: [UInt8]
+    let delimiters: TemplateDelimiters
 
-    init(file: String, text: String) {
+    init(file: String, text: String, delimiters: TemplateDelimiters = .braces) {
         self.file = file
+        self.delimiters = delimiters
         bytes = Array(text.utf8)
     }
 

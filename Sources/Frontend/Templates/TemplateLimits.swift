@@ -10,7 +10,7 @@ package struct TemplateLimits: Sendable {
     package var workBytes = 512 << 20
     /// Nodes, operands and elements of collections handled: bounds the time.
     package var steps = 50_000_000
-    /// Elements of all lists and maps created. They live until the render ends, so this bounds the memory.
+    /// Elements of all lists and maps created. They may live until the render ends, so this bounds the memory.
     package var elements = 4_000_000
     /// `include`, `tpl` and `template` inside one another.
     package var callDepth = 100
@@ -53,7 +53,7 @@ package final class TemplateBudget {
     private var elementsLeft: Int
     private var bytesLeft: Int
 
-    init(_ limits: TemplateLimits) {
+    package init(_ limits: TemplateLimits) {
         self.limits = limits
         stepsLeft = limits.steps
         elementsLeft = limits.elements

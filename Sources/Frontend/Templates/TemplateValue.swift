@@ -71,9 +71,28 @@ package final class TemplateList {
 package final class TemplateMap {
     package var entries: [String: TemplateValue]
     fileprivate var isInHeap = false
+    /// Set while the values of `entries` are placeholders. The evaluator loads them before anything else sees them.
+    private(set) var loader: ((String) throws(FunctionFailure) -> TemplateValue)?
 
     package init(_ entries: [String: TemplateValue] = [:]) {
         self.entries = entries
+    }
+
+    /// A map whose values are computed when a template uses them. `loader` may be called again for the same key.
+    package init(keys: [String], loader: @escaping (String) throws(FunctionFailure) -> TemplateValue) {
+        entries = Dictionary(keys.map { ($0, .none) }) { first, _ in first }
+        self.loader = loader
+    }
+
+    func load(_ key: String) throws(FunctionFailure) {
+        guard let loader, let index = entries.index(forKey: key) else { return }
+        entries.values[index] = try loader(entries.keys[index])
+    }
+
+    func loadAll() throws(FunctionFailure) {
+        guard loader != nil else { return }
+        for key in sortedKeys { try load(key) }
+        loader = nil
     }
 
     /// In the order of their bytes, as `range` and printing go.
@@ -127,28 +146,41 @@ package struct FunctionFailure: Error {
 /// Holds every collection that a render makes, so that releasing a chain of a million maps is a loop and not a
 /// recursion, and circles made by `set` are broken.
 final class ValueHeap {
-    private var values: [TemplateValue] = []
+    /// Collections that are kept between two sweeps, at least.
+    private static let sweepIntervalMin = 256
+
+    private var lists: [TemplateList?] = []
+    private var maps: [TemplateMap?] = []
+    private var nextSweep = sweepIntervalMin
 
     /// A collection that is new to the heap counts as one element, also when it is empty.
     func keep(_ value: TemplateValue, _ budget: TemplateBudget) throws(FunctionFailure) {
         switch value {
-        case .list(let list) where !list.isInHeap: list.isInHeap = true
-        case .map(let map) where !map.isInHeap: map.isInHeap = true
+        case .list(let list) where !list.isInHeap:
+            list.isInHeap = true
+            lists.append(list)
+        case .map(let map) where !map.isInHeap:
+            map.isInHeap = true
+            maps.append(map)
         default: return
         }
-        values.append(value)
         try budget.spend(elements: 1)
+        guard lists.count + maps.count >= nextSweep else { return }
+        Self.sweep(&lists)
+        Self.sweep(&maps)
+        nextSweep = 2 * (lists.count + maps.count) + Self.sweepIntervalMin
+    }
+
+    /// Releases what only the heap holds, the newest first: a collection is mostly newer than those inside it.
+    private static func sweep<Item: AnyObject>(_ items: inout [Item?]) {
+        for index in items.indices.reversed() where isKnownUniquelyReferenced(&items[index]) { items[index] = nil }
+        items.removeAll { $0 == nil }
     }
 
     func clear() {
-        for value in values {
-            switch value {
-            case .list(let list): (list.items, list.isInHeap) = ([], false)
-            case .map(let map): (map.entries, map.isInHeap) = ([:], false)
-            default: break
-            }
-        }
-        values = []
+        for case let list? in lists { (list.items, list.isInHeap) = ([], false) }
+        for case let map? in maps { (map.entries, map.isInHeap) = ([:], false) }
+        (lists, maps) = ([], [])
     }
 }
 

@@ -23,12 +23,12 @@ package final class PeerLayers: LayersElsewhere {
 
     private struct State {
         /// By diff id, names of nodes that have the layer, as the build says for which they made or fetched it.
-        var hints: [BlobDigest: [String]] = [:]
+        var hints = BoundedCache<BlobDigest, [String]>(capacity: PeerLayers.hintsMax)
         var fetchedBytes: Int64 = 0
     }
 
     /// Layers of which hints are kept.
-    private static let hintsMax = 100_000
+    private static let hintsMax = 8_192
     /// Peers that are asked for a layer of which nobody said where it is.
     private static let askedMax = 16
 
@@ -75,10 +75,7 @@ package final class PeerLayers: LayersElsewhere {
 
     package func note(_ names: [String], have diffID: BlobDigest) {
         guard !names.isEmpty else { return }
-        state.withLock { state in
-            if state.hints.count >= Self.hintsMax { state.hints.removeAll() }
-            state.hints[diffID] = names
-        }
+        state.withLock { $0.hints[diffID] = names }
     }
 
     package func bring(
@@ -176,26 +173,22 @@ package final class PeerLayers: LayersElsewhere {
         }
     }
 
-    package func blob(of layer: BlobDigest) async throws -> Descriptor? {
-        // Nobody sees whether it holds the layer: gossip is not enough, nor the word of who gave wrong bytes.
-        let believed = Set(state.withLock { $0.hints[layer] ?? [] }).subtracting(distrust.peers)
-        for holder in nodes() where believed.contains(holder.name) {
-            do {
-                guard let found = try await blob(of: layer, at: holder, isDoubted: false) else { continue }
-                return Descriptor(mediaType: .dockerLayerGzip, digest: found.blob, size: found.byteCount)
-            } catch is LinkLost { continue }
-        }
-        return nil
+    /// Nodes that built or fetched one of the layers for this build. Only their word that a blob holds a layer is taken
+    /// unchecked: gossip is not enough, nor the word of a node that gave wrong bytes.
+    func workers(with diffIDs: [BlobDigest]) -> [Holder] {
+        let named = Set(state.withLock { state in diffIDs.flatMap { state.hints[$0] ?? [] } })
+        let trusted = named.subtracting(distrust.peers)
+        return nodes().filter { trusted.contains($0.name) }
     }
 
     /// Those who are said to have it, then others that live; whoever is distrusted comes last.
-    private func holders(of diffID: BlobDigest) async -> [Holder] {
+    package func holders(of diffID: BlobDigest) async -> [Holder] {
         let hints = state.withLock { $0.hints[diffID] ?? [] }
         return distrust.last(
             await beliefs.order(nodes(), for: HeldName(layer: diffID), hints: hints, othersMax: Self.askedMax))
     }
 
-    private func blob(of diffID: BlobDigest, at holder: Holder, isDoubted: Bool) async throws -> LayerBlob? {
+    func blob(of diffID: BlobDigest, at holder: Holder, isDoubted: Bool) async throws -> LayerBlob? {
         do {
             let (_, desk) = try await links.node(at: holder.address)
             let answer = try await desk.layerBlobs(LayerQuery(diffIDs: [diffID], isDoubted: isDoubted))
@@ -213,7 +206,7 @@ package final class PeerLayers: LayersElsewhere {
     }
 
     /// A full disk is nobody else's fault.
-    private func distrustOrThrow(_ holder: Holder, _ error: any Error) throws {
+    func distrustOrThrow(_ holder: Holder, _ error: any Error) throws {
         if let error = error as? StoreError, error.isDiskFull { throw error }
         let reason = "\(error)"
         switch error {
@@ -230,7 +223,7 @@ package final class PeerLayers: LayersElsewhere {
     private func unpack(_ blob: BlobDigest, _ diffID: BlobDigest) async throws {
         let layers = store.layers
         try await withTaskExecutorPreference(threads) {
-            _ = try layers.unpack(blob, expecting: diffID) { try Task.checkCancellation() }
+            try layers.add(blob, expecting: diffID) { try Task.checkCancellation() }
         }
     }
 }

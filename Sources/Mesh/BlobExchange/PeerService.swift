@@ -11,6 +11,7 @@ package import Transport
 package struct PeerService: HTTPService {
     private let system: MeshSystem
     private let blobs: BlobService
+    private let uploads: UploadService?
     private let registry: any HTTPService
     private let denied: DeniedPeers
     private let refusals: Refusals
@@ -21,11 +22,12 @@ package struct PeerService: HTTPService {
     ///   - denied: whose certificates count no more.
     ///   - refusals: of the listener that this answers on.
     package init(
-        system: MeshSystem, blobs: BlobService, registry: any HTTPService, denied: DeniedPeers, refusals: Refusals,
-        logger: Logger
+        system: MeshSystem, blobs: BlobService, uploads: UploadService? = nil, registry: any HTTPService,
+        denied: DeniedPeers, refusals: Refusals, logger: Logger
     ) {
         self.system = system
         self.blobs = blobs
+        self.uploads = uploads
         self.registry = registry
         self.denied = denied
         self.refusals = refusals
@@ -65,6 +67,8 @@ package struct PeerService: HTTPService {
         case (_, let path) where path.contains("/../"): return .text(.badRequest, "the path must not contain ..")
         case (.post, PeerPath.calls): return calls(with: peer, request)
         case (.post, PeerPath.denied): return await DenialNews.answer(request, denied)
+        case (.post, PeerPath.uploads), (.post, PeerPath.uploadLocks):
+            return uploads?.answer(request, from: peer) ?? .text(.notFound, "\(request.path) not found")
         case (.post, PeerPath.files): return await blobs.takeFiles(request)
         case (.post, PeerPath.wantedFiles): return await blobs.sendFiles(request)
         case (.get, let path) where path.hasPrefix(PeerPath.blobs): return blobs.send(path, request)

@@ -27,7 +27,10 @@ package final class LedgerVoters: Sendable {
     }
 
     /// Asks nodes for the voters.
-    package func find() async throws -> Found {
+    package func find() async throws -> Found { try await discover().found }
+
+    /// `rejection` is set when no node answers and one rejects this host's certificate.
+    private func discover() async throws -> (found: Found, rejection: String?) {
         let known = order.withLock { $0 }
         let all = join + known.filter { !join.contains($0) }
         let (voters, failures) = try await firstAnswer(of: all) { [links] address in
@@ -35,12 +38,14 @@ package final class LedgerVoters: Sendable {
             guard case .voters(let voters) = try await desk.ledger(LedgerQuery(.voters)) else { throw Self.nonsense }
             return voters
         }
-        guard let voters else { return .silence(zip(all, failures).map { "\($0): \($1)" }) }
+        guard let voters else {
+            return (.silence(zip(all, failures).map { "\($0): \($1)" }), MeshOutage.rejection(in: failures))
+        }
         let addresses = voters.compactMap { PeerAddress($0.address) }
         order.withLock { order in
             order = order.filter(addresses.contains) + addresses.filter { !order.contains($0) }
         }
-        return voters.isEmpty ? .none : .voters
+        return (voters.isEmpty ? .none : .voters, nil)
     }
 
     /// The first answer of a voter that is more than "the others can't be reached".
@@ -69,7 +74,9 @@ package final class LedgerVoters: Sendable {
             postpone(address)
         }
         // Voters may have moved, or not have been met by the node that named them.
-        _ = try await find()
+        if let reason = try await discover().rejection {
+            throw LedgerError.refused(MeshOutage.rejected(reason).summary)
+        }
         throw LedgerError.unavailable(
             "no voter is reachable\n  "
                 + (reasons.isEmpty ? ["no voters are known"] : reasons).joined(separator: "\n  "))

@@ -42,6 +42,10 @@ package struct CertificateRenewal {
     private let clients: [Principal]
     private let denied: DeniedPeers
     private let logger: Logger
+    /// Whether the peer joined with a token: it is renewed like one of `clients`.
+    package var isEnrolled: @Sendable (CertifiedPeer) -> Bool = { _ in false }
+    /// Hears of each certificate that is granted.
+    package var granted: @Sendable (IssuedCertificate) -> Void = { _ in }
 
     package init(_ tls: TLSFiles, _ denied: DeniedPeers, _ logger: Logger) throws {
         files = PeerFiles(certificate: FilePath(tls.certificate), key: FilePath(tls.key))
@@ -65,7 +69,7 @@ package struct CertificateRenewal {
                 return .refused(reason: "the certificate does not belong to `\(peer.name)`")
             }
             let request = try CertificateRequest(der: query.request)
-            let isListed = clients.contains { $0.names(owner) }
+            let isListed = clients.contains { $0.names(owner) } || isEnrolled(old)
             let decision = RenewalRule.decide(
                 request, from: old, proof: query.signature, denied: denied.current, isListed: isListed,
                 now: Clock.seconds)
@@ -78,6 +82,7 @@ package struct CertificateRenewal {
                 logger.notice(
                     "a certificate was issued",
                     metadata: ["peer": "\(owner.name)", "serial": "\(issued.peer.serial)", "after": "\(old.serial)"])
+                granted(issued)
                 return .granted(pem: issued.pem)
             }
         } catch { return .refused(reason: "\(error)") }

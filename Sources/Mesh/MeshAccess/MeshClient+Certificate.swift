@@ -13,6 +13,10 @@ extension MeshClient {
     /// Does nothing while two thirds of its time are not over. That of a node is renewed by the node.
     func keepCertificate() async {
         guard own.needsRenewal(Clock.seconds) else { return }
+        guard !settings.isFromEnvironment else {
+            return warn(
+                "the certificate of \(own.name) expires at \(Clock.text(own.notAfter)); " + MeshIdentity.advice(own))
+        }
         let problem = own.role == .node ? "its node has not renewed it" : await renew()
         guard let problem else { return }
         warn(

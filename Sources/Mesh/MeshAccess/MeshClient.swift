@@ -41,9 +41,8 @@ package struct MeshClient {
         self.warn = warn
         let authority = try AuthorityCertificate(file: FilePath(settings.authority))
         mesh = authority.fingerprint
-        let denied = DeniedPeers(
-            authority, memory: FilePath(settings.certificate).removingLastComponent().appending(DeniedPeers.memoryName),
-            logger: logger)
+        let memory = FilePath(settings.certificate).removingLastComponent().appending(DeniedPeers.memoryName)
+        let denied = DeniedPeers(authority, memory: settings.isFromEnvironment ? nil : memory, logger: logger)
         renewal = try CertificateRenewal(settings.tls, denied, logger)
         try renewal.settle()
         files = MeshFiles(settings.tls)
@@ -51,7 +50,9 @@ package struct MeshClient {
         own = read.peer
         verdicts = try StepVerdicts(files, signer: nil, denial: { denied.current.isDenied($0) }, logger)
         let name = read.peer.role == .node ? PeerIdentity.guest(of: read.peer.name) : read.peer.name
-        let system = MeshSystem(name: name, program: "weft-" + Program.version, clock: MeshClock(ContinuousClock()))
+        let system = MeshSystem(
+            name: name, program: "weft-" + Program.version,
+            clock: MeshClock(ContinuousClock(), timerMax: MeshClock.realTimerMax))
         context = try CurrentTLSContext(read.settings(.client))
         links = PeerLinks(
             system: system, context: context, denied: denied, absenceMax: LastingStages.absenceMax, logger: logger)
@@ -131,6 +132,9 @@ package struct MeshClient {
     package func desk() async throws -> NodeDesk {
         let (desk, failures) = try await firstAnswer(of: join) { [links] in try await links.node(at: $0).desk }
         if let desk { return desk }
+        if let outage = MeshOutage.rejection(in: failures).map(MeshOutage.rejected) {
+            throw UsageError(outage.summary + outage.details)
+        }
         let reasons = zip(join, failures).map { "\($0): \($1)" }
         throw UsageError("no mesh node is reachable:\n  " + reasons.joined(separator: "\n  "))
     }

@@ -10,16 +10,29 @@ package enum SettingsFile {
         try NodeSettings.read(try text(path), from: source(path))
     }
 
+    /// A config that is about to be written to `path`, as are the files that it names.
+    package static func node(planned text: String, at path: String) throws -> NodeSettings {
+        try NodeSettings.read(text, from: source(path) { _ in true })
+    }
+
     /// Beside a node's config: the mesh of all who build on its host and have none of their own.
     package static let clientOfHost = "/etc/weft/mesh.yaml"
 
-    /// Of `--mesh FILE`, `$WEFT_MESH`, `~/.weft/mesh.yaml` or this host's; nil when nothing says that there is a mesh.
+    /// Of `--mesh FILE`, `$WEFT_MESH`, `$WEFT_MESH_IDENTITY`, `~/.weft/mesh.yaml` or this host's; nil when nothing says
+    /// that there is a mesh.
     /// - Parameter unfit: hears why this host's is not used.
     package static func client(
         option: String?, environment: [String: String] = ProcessInfo.processInfo.environment,
         ofHost: String = clientOfHost, unfit: (String) -> Void = { _ in }
     ) throws -> ClientSettings? {
-        switch ClientSettingsPlace(option: option, environment: environment) {
+        let place = ClientSettingsPlace(option: option, environment: environment)
+        if place != .refused, let identity = try MeshIdentity.load(from: environment) {
+            guard case .named(let path) = place else {
+                return try ClientSettings.read("{}", from: source(ClientSettings.Identity.variable), identity: identity)
+            }
+            return try ClientSettings.read(try text(path), from: source(path), identity: identity)
+        }
+        switch place {
         case .named(let path): return try readClient(path)
         case .usual(let path) where CertificateFiles.exists(FilePath(path)): return try readClient(path)
         case .usual, .nowhere: return readClient(ofHost: ofHost, unfit)
@@ -47,10 +60,13 @@ package enum SettingsFile {
 
     private static func text(_ path: String) throws -> String { try CertificateFiles.read(FilePath(path)) }
 
-    static func source(_ path: String) -> SettingsSource {
+    static func source(
+        _ path: String,
+        exists: @escaping @Sendable (String) -> Bool = { FileManager.default.isReadableFile(atPath: $0) }
+    ) -> SettingsSource {
         let host = ProcessInfo.processInfo
         return SettingsSource(
             file: path, folder: FilePath(path).removingLastComponent().string, cores: host.activeProcessorCount,
-            memory: Int(clamping: host.physicalMemory), exists: { FileManager.default.isReadableFile(atPath: $0) })
+            memory: Int(clamping: host.physicalMemory), exists: exists)
     }
 }

@@ -1,7 +1,7 @@
 // The nodes and clients of a mesh to be made, and the config file of each.
 import CommandSupport
 import MeshAccess
-import PKI
+package import PKI
 import Settings
 
 package enum MeshPorts {
@@ -75,7 +75,16 @@ package struct MeshPlan {
         renewedClients.contains { $0.name == client.name } ? PeerRole.node.lifetime : nil
     }
 
-    package func config(of node: PeerOperand) throws -> String {
+    package func config(of node: PeerOperand) throws -> String { Self.config(of: node, try values(of: node)) }
+
+    /// - Parameter values: YAML by key path.
+    package static func config(of node: PeerOperand, _ values: [String: String]) -> String {
+        ConfigText(.node, values: values).text(
+            heading: "Config of weft node \(node.name), for `weft node --config FILE`. Paths are relative to this file."
+        )
+    }
+
+    package func values(of node: PeerOperand) throws -> [String: String] {
         let home = try node.home
         let isLocal = home.isLoopback
         var values = [
@@ -86,9 +95,9 @@ package struct MeshPlan {
             "registry.listen": isLocal ? home.endpoint(port: MeshPorts.registry) : "127.0.0.1:\(MeshPorts.registry)",
             "metrics.listen": isLocal ? home.endpoint(port: MeshPorts.metrics) : "127.0.0.1:\(MeshPorts.metrics)",
         ]
-        values["peers.listen"] = quoted(home.isIP ? home.endpoint(port: port) : "0.0.0.0:\(port)")
-        values["registry.listen"] = values["registry.listen"].map(quoted)
-        values["metrics.listen"] = values["metrics.listen"].map(quoted)
+        values["peers.listen"] = Self.quoted(home.isIP ? home.endpoint(port: port) : "0.0.0.0:\(port)")
+        values["registry.listen"] = values["registry.listen"].map(Self.quoted)
+        values["metrics.listen"] = values["metrics.listen"].map(Self.quoted)
         if !voters.isEmpty {
             values["ledger.voters"] = "[" + voters.map(\.name).joined(separator: ", ") + "]"
             if voters.contains(where: { $0.name == node.name }) {
@@ -105,16 +114,15 @@ package struct MeshPlan {
         }
         if let administrator { values["administrators"] = "['client:\(administrator.name)']" }
         if !home.isIP { values["peers.advertise"] = home.endpoint(port: port) }
-        return ConfigText(.node, values: values).text(
-            heading: "Config of weft node \(node.name), for `weft node --config FILE`. Paths are relative to this file."
-        )
+        return values
     }
 
+    package static let clientHeading =
+        "Mesh client config for `weft build`: use it as ~/.weft/mesh.yaml, with --mesh FILE, or with $WEFT_MESH. Paths "
+        + "are relative to this file."
+
     package func config(ofClient client: PeerOperand) throws -> String {
-        try config(
-            of: client.client(), joining: nodes,
-            heading: "Mesh client config for `weft build`: use it as ~/.weft/mesh.yaml, with --mesh FILE, or with "
-                + "$WEFT_MESH. Paths are relative to this file.")
+        try config(of: client.client(), joining: nodes, heading: Self.clientHeading)
     }
 
     /// They ask their own node first.
@@ -128,9 +136,13 @@ package struct MeshPlan {
     private func config(
         of subject: CertificateSubject, joining nodes: [PeerOperand], heading: String
     ) throws -> String {
+        Self.clientConfig(of: subject, join: try nodes.map { try $0.home.endpoint(port: port) }, heading: heading)
+    }
+
+    package static func clientConfig(of subject: CertificateSubject, join: [String], heading: String) -> String {
         let values = [
             "certificate": "\(subject.name).pem", "key": "\(subject.name).key",
-            "authority": AuthorityCertificate.fileName, "join": try list(nodes),
+            "authority": AuthorityCertificate.fileName, "join": list(endpoints: join),
             "class": subject.classes.first ?? PeerOperand.usualClass,
         ]
         return ConfigText(.client, values: values).text(heading: heading)
@@ -138,10 +150,14 @@ package struct MeshPlan {
 
     /// A flow list; in quotes where brackets of IPv6 would end it.
     private func list(_ nodes: [PeerOperand]) throws -> String {
-        "[" + (try nodes.map { quoted(try $0.home.endpoint(port: port)) }).joined(separator: ", ") + "]"
+        Self.list(endpoints: try nodes.map { try $0.home.endpoint(port: port) })
     }
 
-    private func quoted(_ text: String) -> String { text.hasPrefix("[") ? "'\(text)'" : text }
+    private static func list(endpoints: [String]) -> String {
+        "[" + endpoints.map(quoted).joined(separator: ", ") + "]"
+    }
+
+    private static func quoted(_ text: String) -> String { text.hasPrefix("[") ? "'\(text)'" : text }
 }
 
 extension HostAddress {

@@ -11,11 +11,14 @@ package distributed actor BuildWatcher {
     private let hear: @Sendable (BuildEvent) -> Void
     private let began: @Sendable (StageTitle) -> Void
     private let made: @Sendable (StageResult) -> Void
+    private let forwarding: SSHForwarding?
 
     package init(
         actorSystem: MeshSystem, hear: @escaping @Sendable (BuildEvent) -> Void,
-        began: @escaping @Sendable (StageTitle) -> Void, made: @escaping @Sendable (StageResult) -> Void
+        began: @escaping @Sendable (StageTitle) -> Void, made: @escaping @Sendable (StageResult) -> Void,
+        forwarding: SSHForwarding? = nil
     ) {
+        self.forwarding = forwarding
         self.hear = hear
         self.began = began
         self.made = made
@@ -27,12 +30,13 @@ package distributed actor BuildWatcher {
     ///
     /// - Parameter made: hears of each stage of a shard that goes on with another.
     package static func open(
-        _ name: String, on system: MeshSystem, hear: @escaping @Sendable (BuildEvent) -> Void,
+        _ name: String, on system: MeshSystem, forwarding: SSHForwarding? = nil,
+        hear: @escaping @Sendable (BuildEvent) -> Void,
         began: @escaping @Sendable (StageTitle) -> Void = { _ in },
         made: @escaping @Sendable (StageResult) -> Void = { _ in }
     ) -> BuildWatcher {
         MeshSystem.$actorName.withValue(name) {
-            BuildWatcher(actorSystem: system, hear: hear, began: began, made: made)
+            BuildWatcher(actorSystem: system, hear: hear, began: began, made: made, forwarding: forwarding)
         }
     }
 
@@ -44,6 +48,14 @@ package distributed actor BuildWatcher {
         }
         for result in events.made { made(result) }
     }
+
+    /// Passes a step's request on to an SSH agent of this client.
+    package distributed func ssh(_ request: SSHRequest) async throws -> SSHReply {
+        guard let exchange = forwarding?.exchange(request.agent, for: IncomingCall.current?.peer.name) else {
+            throw CallError.refused(peer: id.node, reason: "this SSH agent is not forwarded to the caller")
+        }
+        do { return .message(try await exchange(request.messages)) } catch { return .failed("\(error)") }
+    }
 }
 
 extension BuildWatcher {
@@ -51,6 +63,11 @@ extension BuildWatcher {
         CallTarget(
             "build.heard/1", of: BuildWatcher.self,
             symbol: "$s12MeshProtocol12BuildWatcherC5heardyyAA11StageEventsVYaKFTE",
-            callers: [.node], timeout: .seconds(60))
+            callers: [.node], timeout: .seconds(60)),
+        // Longer than the client waits for its agent.
+        CallTarget(
+            "build.ssh/1", of: BuildWatcher.self,
+            symbol: "$s12MeshProtocol12BuildWatcherC3sshyAA8SSHReplyOAA10SSHRequestVYaKFTE",
+            callers: [.node], timeout: .seconds(180)),
     ]
 }

@@ -41,9 +41,13 @@ package final class EventQueue: Sendable {
     }
 
     private let title: StageTitle
+    /// Of the client that watches.
+    package let sshAgents: ForwardedAgents?
     private let state = Mutex(State())
 
-    package init(of title: StageTitle) { self.title = title }
+    package init(of title: StageTitle, sshAgents: ForwardedAgents? = nil) {
+        (self.title, self.sshAgents) = (title, sshAgents)
+    }
 
     package func add(_ event: BuildEvent) {
         guard event.isOfStage else { return }

@@ -50,6 +50,10 @@ package distributed actor NodeDesk {
 
     package distributed func layerBlobs(_ query: LayerQuery) async -> LayerBlobs { await services.layerBlobs(query) }
 
+    package distributed func importChecksum(_ query: ImportQuery) async -> ImportAnswer {
+        await services.importChecksum(query)
+    }
+
     /// Answers when there is something to say, or when the question had its time.
     package distributed func claim(_ query: ClaimQuery) async throws -> ClaimAnswers {
         await services.claim(query, from: try caller())
@@ -84,6 +88,10 @@ package distributed actor NodeDesk {
         try await services.drain(reason.text, for: try caller())
     }
 
+    package distributed func takeOver(_ request: HandoverRequest) async throws -> Lacking {
+        try await services.takeOver(request, from: try caller())
+    }
+
     /// Ends what `drain` began.
     package distributed func resume(_ reason: DrainReason) async throws {
         try await services.resume(reason.text, for: try caller())
@@ -94,10 +102,11 @@ package distributed actor NodeDesk {
         let caller = IncomingCall.current?.peer.name ?? id.node
         let watcher = try BuildWatcher.resolve(
             id: MeshAddress(node: caller, actor: order.watcher), using: actorSystem)
-        let events = EventQueue(of: order.order.title)
+        let events = EventQueue(
+            of: order.order.title, sshAgents: ForwardedAgents(watcher: watcher, call: IncomingCall.current))
         return await withDiscardingTaskGroup(returning: ShardOutcome.self) { [services] group in
             group.addTask { [clock = actorSystem.clock] in
-                await events.deliver { try await Self.tell(watcher, $0, clock) }
+                await events.deliver { batch in try await Self.whenNotBusy(clock) { try await watcher.heard(batch) } }
             }
             let outcome = await services.perform(order, events: events)
             events.finish()
@@ -106,9 +115,9 @@ package distributed actor NodeDesk {
     }
 
     /// A watcher's process that is busy didn't hear a word.
-    private static func tell(_ watcher: BuildWatcher, _ events: StageEvents, _ clock: MeshClock) async throws {
+    static func whenNotBusy<Value>(_ clock: MeshClock, _ call: () async throws -> Value) async throws -> Value {
         while true {
-            do { return try await watcher.heard(events) } catch CallError.busy { try await clock.sleep(busyPause) }
+            do { return try await call() } catch CallError.busy { try await clock.sleep(busyPause) }
         }
     }
 
@@ -134,6 +143,9 @@ extension NodeDesk {
         target("node.lacking/1", "C7lackingyAA7LackingVAA10NeedsQueryVYaKFTE", [.node, .client], layersTime),
         target("node.layerBlobs/1", "C10layerBlobsyAA05LayerF0VAA0G5QueryVYaKFTE", [.node, .client], layersTime),
         target(
+            "node.importChecksum/1", "C14importChecksumyAA12ImportAnswerOAA0G5QueryVYaKFTE", [.node, .client],
+            layersTime),
+        target(
             "node.perform/1", "C7performyAA12ShardOutcomeVAA12ShippedOrderVYaKFTE", [.node, .client],
             .seconds(24 * 60 * 60)),
         target("node.claim/1", "C5claimyAA12ClaimAnswersVAA0F5QueryVYaKFTE", [.node], .seconds(10)),
@@ -144,6 +156,7 @@ extension NodeDesk {
             .seconds(10)),
         target(
             "node.ledger/1", "C6ledgeryAA12LedgerAnswerOAA0F5QueryVYaKFTE", [.node, .client], .seconds(30)),
+        target("node.takeOver/1", "C8takeOveryAA7LackingVAA15HandoverRequestVYaKFTE", [.node], layersTime),
         target("node.drain/1", "C5drainyyAA11DrainReasonVYaKFTE", [.node, .client], .seconds(10)),
         target("node.resume/1", "C6resumeyyAA11DrainReasonVYaKFTE", [.node, .client], .seconds(10)),
     ]

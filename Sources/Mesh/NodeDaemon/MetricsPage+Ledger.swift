@@ -13,7 +13,7 @@ extension MetricsPage {
         gauge(
             "weft_ledger_quorum", "1 if this voter is part of a quorum.",
             health.agrees ? 1 : 0)
-        gauge("weft_ledger_open", "1 if builds can publish through this node.", health.isOpen ? 1 : 0)
+        gauge("weft_ledger_open", "1 if builds can publish through this node.", health.acceptsPublications ? 1 : 0)
         gauge("weft_ledger_voters", "Members of the ledger's etcd cluster.", Double(health.members.count))
         gauge(
             "weft_ledger_database_bytes", "Size of this voter's etcd database on disk.",

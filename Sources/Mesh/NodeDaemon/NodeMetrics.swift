@@ -26,6 +26,7 @@ struct NodeMetrics: HTTPService {
         let claims: ClaimKeeper
         let verdicts: StepVerdicts
         let layers: PeerLayers
+        let uploads: UploadService
         let registry: RegistryService
         let listeners: [(name: String, listener: Listener)]
         let distrust: Distrust
@@ -58,6 +59,7 @@ struct NodeMetrics: HTTPService {
         addCalls(to: &page)
         addClaims(to: &page)
         addBytes(to: &page)
+        addUploads(to: &page)
         page.add(sources.registry.counters)
         for (name, listener) in sources.listeners { page.add(listener, named: name) }
         page.add(sources.distrust)
@@ -156,6 +158,17 @@ struct NodeMetrics: HTTPService {
                 "weft_home_claims_total", "Claims handled as a stage's home node, by outcome.", Double(count),
                 ["word": word])
         }
+    }
+
+    private func addUploads(to page: inout MetricsPage) {
+        let counts = sources.uploads.counts
+        for (outcome, count) in counts.outcomes.sorted(by: { $0.key.rawValue < $1.key.rawValue }) {
+            page.counter(
+                "weft_uploads_total", "Requests to upload a layer to a registry, by outcome.", Double(count),
+                ["outcome": outcome.rawValue])
+        }
+        page.counter(
+            "weft_upload_bytes_total", "Bytes of layers uploaded to registries.", Double(counts.uploadedBytes))
     }
 
     private func addBytes(to page: inout MetricsPage) {

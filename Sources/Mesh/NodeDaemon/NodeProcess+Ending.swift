@@ -1,4 +1,4 @@
-// How a node ends: it takes nothing new, and goes when what it makes is made and what others take of it is taken.
+// How a node ends: it finishes its running stages, hands their results to a peer, and waits for downloads.
 import BlobExchange
 import Gossip
 import MeshProtocol
@@ -19,6 +19,9 @@ extension NodeProcess {
     /// What is left to answers that are under way.
     private static let answerTime = Duration.seconds(2)
 
+    /// For the last results, however little is left of `drainTimeout`.
+    private static let handoverTimeMin = Duration.seconds(10)
+
     struct Listeners {
         let peers: Listener
         let registry: Listener
@@ -30,10 +33,21 @@ extension NodeProcess {
 
     private var isNeeded: Bool { host.card().running > 0 || !blobs.given.isQuiet(for: Self.quietTime) }
 
-    /// At most `drainTimeout`, and some seconds for goodbyes.
+    /// Results that are ready are copied while the last stages run.
+    private func finishAndHandOver(until deadline: ContinuousClock.Instant) async {
+        let first = await host.handOver(to: view.nearest, over: links, until: deadline, isFinal: false)
+        while host.card().running > 0, ContinuousClock.now < deadline { try? await Task.sleep(for: Self.endInterval) }
+        let peers = [first].compactMap(\.self) + view.nearest.filter { $0.name != first?.name }
+        let limit = max(deadline, .now.advanced(by: Self.handoverTimeMin))
+        guard let successor = await host.handOver(to: peers, over: links, until: limit, isFinal: true) else { return }
+        await host.announce(successor: successor.name)
+    }
+
+    /// At most `drainTimeout`, and 20 s for the handover and goodbyes.
     func end(_ listeners: Listeners) async {
         host.end("it is shutting down")
         let deadline = ContinuousClock.now.advanced(by: settings.drainTimeout)
+        await finishAndHandOver(until: deadline)
         while isNeeded, ContinuousClock.now < deadline { try? await Task.sleep(for: Self.endInterval) }
         gossip.member.tell(.leave)
         try? await Task.sleep(for: Self.goodbyeTime)

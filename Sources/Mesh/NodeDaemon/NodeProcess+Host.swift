@@ -43,19 +43,21 @@ extension NodeProcess {
         return card
     }
 
-    static func facts(_ settings: NodeSettings, _ peers: PeerSettings) -> NodeHost.Facts {
+    static func facts(_ settings: NodeSettings, _ peers: PeerSettings) throws -> NodeHost.Facts {
         let capacity = settings.capacity
         return NodeHost.Facts(
             name: settings.name, version: program, zone: settings.zone, peerAddress: peers.advertise.description,
             registryAddress: settings.registry.advertise.description, slots: capacity.slots,
             transfers: capacity.transfers, memoryBytes: Int64(capacity.memory), reserveBytes: Int64(capacity.reserve),
             classSlots: settings.classes.map { ClassSlots(buildClass: $0.name, slots: capacity.slots(of: $0)) },
-            locksAddress: settings.locks?.reachable(from: peers.advertise)?.description ?? "")
+            locksAddress: settings.locks?.reachable(from: peers.advertise)?.description ?? "",
+            platforms: try NodeRequirements.platforms(settings.platforms))
     }
 
     static func claims(_ name: NodeName, _ links: PeerLinks, _ view: MeshView) -> ClaimKeeper {
         let world = ClaimKeeper.World(
-            view: { view.homes }, desk: { try await links.desk(of: $0, in: view) }, clock: MeshClock(ContinuousClock()))
+            view: { view.homes }, desk: { try await links.desk(of: $0, in: view) },
+            clock: MeshClock(ContinuousClock(), timerMax: MeshClock.realTimerMax))
         return ClaimKeeper(own: name, firstNumber: UInt64(clamping: Clock.milliseconds()), world: world)
     }
 
@@ -116,5 +118,6 @@ private struct NoInputs: StageInputs {
     func file(_ remote: RemoteFile, of stage: StageIndex, into directory: FilePath) throws -> FetchedFile {
         throw UsageError("nodes do not download URLs")
     }
+    func sshExchange(_ id: String) throws -> SSHExchange { throw BuildingError("a node has no SSH agent") }
     func secret(_ id: String, of stage: StageIndex) throws -> [UInt8]? { nil }
 }

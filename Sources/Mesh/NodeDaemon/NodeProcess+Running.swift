@@ -26,6 +26,8 @@ import VoterSupervisor
 extension NodeProcess {
     /// Runs until a signal asks for the end, and until what runs then has ended or its time is over.
     package func run() async throws {
+        let watchdog = try StepWatchdog(stateRoot: RuntimeState.root(of: store.work.path))
+        defer { watchdog.stop() }
         let listeners = try await listen()
         // Before it is said to be up: who reads that may send a signal at once.
         let (stopped, stop) = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
@@ -47,20 +49,24 @@ extension NodeProcess {
             group.addTask { await tellHoldings() }
             group.addTask { await claims.run() }
             group.addTask { await host.lasting.run() }
+            group.addTask { await host.expireTemporaries() }
             group.addTask { await ledger.run() }
             group.addTask { await locks?.run() }
             group.addTask { await keepNetworks() }
             group.addTask { await bounds.room.run() }
             group.addTask { await cleaning.run() }
+            group.addTask { await HeapTrimming.run(on: threads) }
             group.addTask { await followFiles(reloads) }
             group.addTask { await DenialNews(trust.denied, links) { [view] in view.nearest.map(\.address) }.run() }
             group.addTask { await dropIdleUploads() }
             group.addTask { await keepCertificate() }
+            group.addTask { await growLedger() }
             for await _ in stopped {}
             await end(listeners)
             group.cancelAll()
         }
         for client in [registry, bases] { try? await client.shutdown() }
+        await uploads.shutdown()
         try? FileManager.default.removeItem(atPath: RuntimeState.root(of: store.work.path))
         bounds.memory?.remove()
         try? store.close()
@@ -110,11 +116,12 @@ extension NodeProcess {
 
     private func listen() async throws -> Listeners {
         let service = PeerService(
-            system: links.system, blobs: blobs,
+            system: links.system, blobs: blobs, uploads: uploads,
             registry: ownRegistry.forPeers, denied: trust.denied, refusals: refusals, logger: logger)
         let peerListener = try await Listener.bind(
-            address: peers.listen.host, port: peers.listen.port, tls: trust.server, service: service, limits: .peers,
-            refusals: refusals, logger: logger)
+            address: peers.listen.host, port: peers.listen.port, tls: trust.server,
+            service: try acceptingTokens(service),
+            limits: .peers, refusals: refusals, logger: logger)
         trust.denied.hear { [trust, host] in
             peerListener.close { trust.denied.refusal(of: $0) != nil }
             host.lasting.endDenied()
@@ -128,7 +135,7 @@ extension NodeProcess {
             host: host, given: blobs.given, storeBytes: { [cleaning] in cleaning.storeBytes },
             rows: { [view] in view.rows }, member: gossip.member,
             availability: gossip.availability, calls: links.system.counts, claims: claims, verdicts: trust.verdicts,
-            layers: layers,
+            layers: layers, uploads: uploads,
             registry: ownRegistry.service,
             listeners: [("peers", peerListener), ("registry", registryListener)]
                 + (lockListener.map { [("locks", $0)] } ?? []), distrust: trust.distrust,

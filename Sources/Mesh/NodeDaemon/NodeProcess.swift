@@ -44,6 +44,7 @@ package struct NodeProcess {
     let claims: ClaimKeeper
     let layers: PeerLayers
     let blobs: BlobService
+    let uploads: UploadService
     let ownRegistry: NodeRegistry
     let cleaning: NodeCleaning
     let bounds: StepBounds
@@ -63,6 +64,7 @@ package struct NodeProcess {
         }
         (self.settings, self.peers, self.logger) = (settings, peers, logger)
         try HostProbes.requireForSteps(store: settings.store)
+        let facts = try Self.facts(settings, peers)
         try FileManager.default.createDirectory(atPath: settings.store, withIntermediateDirectories: true)
         let trust = try NodeTrust(settings, tls, logger)
         self.trust = trust
@@ -78,7 +80,8 @@ package struct NodeProcess {
         let refusals = Refusals(at: "peers", logger: logger)
         self.refusals = refusals
         let system = MeshSystem(
-            name: settings.name, program: Self.program, clock: MeshClock(ContinuousClock()),
+            name: settings.name, program: Self.program,
+            clock: MeshClock(ContinuousClock(), timerMax: MeshClock.realTimerMax),
             refused: { refusals.note(.role, of: $0.name, $1) })
         links = PeerLinks(system: system, context: trust.client, denied: trust.denied, logger: logger)
         let view = MeshView(own: settings.name, denied: trust.denied)
@@ -91,6 +94,8 @@ package struct NodeProcess {
             store: store, links: links, threads: threads, nodes: { view.nearest }, beliefs: beliefs,
             distrust: trust.distrust, atOnce: settings.capacity.transfers, logger: logger)
         blobs = BlobService(store: store, threads: threads, arriving: layers.arriving)
+        uploads = UploadService(
+            UploadPolicy(settings), store: store, registries: configuration, refusals: refusals, logger: logger)
         ownRegistry = try NodeRegistry(
             settings.registry, authority: tls.authority, refusal: { trust.denied.refusal(of: $0) },
             members: { view.rows.map(\.card.registryAddress) }, store: store, threads: threads,
@@ -105,7 +110,7 @@ package struct NodeProcess {
         ledger = NodeLedger(settings, peers, world, logger)
         locks = try NodeLocks(settings, ledger, logger)
         host = NodeHost(
-            Self.facts(settings, peers), store: store,
+            facts, store: store,
             runner: Self.runner(store, bases, threads, layers, trust.verdicts, logger), layers: layers,
             contexts: PeerContexts(store: store, links: links, nodes: { view.nearest }), threads: threads,
             surroundings: Self.surroundings(settings, view, gossip, trust, bounds, claims, ledger, refusals),

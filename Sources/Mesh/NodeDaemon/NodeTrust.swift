@@ -1,5 +1,6 @@
 // Who a node is, and whom it believes: its certificates, whom the mesh denied, and the keys of results.
 import BlobExchange
+import Enrollment
 import Logging
 import MeshAccess
 import PKI
@@ -21,6 +22,7 @@ struct NodeTrust {
     /// The certificate that the node starts with, and its key.
     let leaf: [UInt8]
     let key: NodeKey
+    private let acceptsTokens: Bool
 
     init(_ settings: NodeSettings, _ tls: TLSFiles, _ logger: Logger) throws {
         let files = MeshFiles(tls)
@@ -28,10 +30,13 @@ struct NodeTrust {
             try AuthorityCertificate(file: FilePath(tls.authority)),
             memory: FilePath(settings.store).appending(DeniedPeers.memoryName), logger: logger)
         try files.readDenied(into: denied)
-        certificates = try CertificateRenewal(tls, denied, logger)
+        var certificates = try CertificateRenewal(tls, denied, logger)
+        if let path = tls.enrollment { EnrollmentDirectory(FilePath(path)).follow(&certificates, logger) }
+        self.certificates = certificates
+        acceptsTokens = tls.enrollment != nil
         try certificates.settle()
         let read = try files.read(ofNode: settings.name)
-        server = try CurrentTLSContext(read.settings(.server))
+        server = try CurrentTLSContext(read.settings(.server).acceptingTokens(acceptsTokens))
         client = try CurrentTLSContext(read.settings(.client))
         (leaf, key) = (read.leaf, read.key)
         verdicts = try StepVerdicts(
@@ -44,7 +49,7 @@ struct NodeTrust {
     func reload() throws -> MeshFiles.Read {
         try files.readDenied(into: denied)
         let read = try files.read()
-        try server.replace(by: read.settings(.server))
+        try server.replace(by: read.settings(.server).acceptingTokens(acceptsTokens))
         try client.replace(by: read.settings(.client))
         verdicts.replace(by: try files.signer(read))
         return read

@@ -56,6 +56,7 @@ package struct SoleNode {
             group.addTask { await listener.run() }
             group.addTask { await metrics?.run() }
             group.addTask { await cleaning.run() }
+            group.addTask { await HeapTrimming.run(on: threads) }
             group.addTask {
                 await FileMarks.follow({ registry.paths }, reloads) {
                     do {

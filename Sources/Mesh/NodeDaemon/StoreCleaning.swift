@@ -29,7 +29,6 @@ package struct StoreCleaning {
         // Only the node's config says which there are.
         caches = []
         guard !isDryRun else { return }
-        try RuntimeState.makeDirectory()
         try RuntimeState.reapDead(of: store) { event in
             if case .warning(let text) = event { log(text) }
         }

@@ -99,5 +99,5 @@ package final class Admission: Sendable {
 
 extension StageWork {
     /// Only what an image's own commands do takes memory worth counting.
-    package var runsProgram: Bool { if case .run = self { true } else { false } }
+    package var runsProgram: Bool { process != nil }
 }

@@ -16,6 +16,11 @@ package final class MeshNodes: Sendable {
         var refusal: String?
         /// Of the mesh protocol.
         var version = ProtocolVersion.oldest
+        var interpreters: Capabilities = []
+        var platforms: PlatformSupport?
+        var classes: [String] = []
+        /// The node that took over its results.
+        var successor = ""
     }
 
     private struct State {
@@ -25,7 +30,7 @@ package final class MeshNodes: Sendable {
         var makeWorker: (@Sendable (PeerAddress) -> any WorkerLink)?
         var own: (alone: NodeArrival, withOthers: NodeArrival)?
         /// By address, why the node there does not answer.
-        var troubles: [PeerAddress: String] = [:]
+        var troubles: [PeerAddress: any Error] = [:]
         /// Where nodes are, as one of them said last.
         var told: Set<PeerAddress> = []
         /// Who is asked at this moment: one that has fallen silent holds up nobody else.
@@ -33,21 +38,16 @@ package final class MeshNodes: Sendable {
         /// The address, as text, up to which it was everybody's turn.
         var lastAsked = ""
 
-        /// The newest version of the protocol among those that take work; 0 when nobody does.
-        var newestVersion: UInt32 {
-            nodes.values.filter { $0.isPresent && $0.refusal == nil }.map(\.version).max() ?? 0
+        var coverage: MeshCoverage {
+            nodes.values.filter { $0.isPresent && $0.refusal == nil }.reduce(into: MeshCoverage()) {
+                $0.add(version: $1.version, $1.interpreters, $1.platforms)
+            }
         }
 
-        /// The coordinator's own process takes the work that is too new for all nodes.
-        var ownArrival: NodeArrival? {
-            guard newestVersion < ProtocolVersion.current else { return own?.withOthers }
-            var arrival = own?.alone
-            arrival?.capacity.versions = (newestVersion + 1)...ProtocolVersion.current
-            return arrival
-        }
+        var ownArrival: NodeArrival? { own.map(coverage.remainder) }
 
-        /// The same, if it is another than with `version` as the newest.
-        func ownArrival(after version: UInt32) -> NodeArrival? { version == newestVersion ? nil : ownArrival }
+        /// The same, if it is another than it was with `before`.
+        func ownArrival(after before: MeshCoverage) -> NodeArrival? { before == coverage ? nil : ownArrival }
     }
 
     /// What a node said of itself, and, if it was asked, where others are.
@@ -69,18 +69,20 @@ package final class MeshNodes: Sendable {
     private let links: any NodeLinks
     private let join: [PeerAddress]
     private let buildClass: String
+    private let allowsEmulation: Bool
     private let sleep: @Sendable (Duration) async throws -> Void
     private let state = Mutex(State())
     package let changes: AsyncStream<NodeChange>
     private let sender: AsyncStream<NodeChange>.Continuation
 
     package init(
-        _ links: any NodeLinks, join: [PeerAddress], buildClass: String,
+        _ links: any NodeLinks, join: [PeerAddress], buildClass: String, allowsEmulation: Bool = true,
         sleep: @escaping @Sendable (Duration) async throws -> Void
     ) {
         self.links = links
         self.join = join
         self.buildClass = buildClass
+        self.allowsEmulation = allowsEmulation
         self.sleep = sleep
         // Changes of membership; the coordinator takes each at once.
         (changes, sender) = AsyncStream.makeStream(bufferingPolicy: .unbounded)
@@ -90,9 +92,15 @@ package final class MeshNodes: Sendable {
         state.withLock { state in state.nodes.first { $0.value.number.raw == number }?.key }
     }
 
-    /// Why nodes of the config do not answer, a line each.
-    package var troubles: [String] {
-        state.withLock { state in join.compactMap { address in state.troubles[address].map { "\(address): \($0)" } } }
+    /// Nil while a node accepts work.
+    package var outage: MeshOutage? {
+        state.withLock { state in
+            let nodes = state.nodes.filter(\.value.isPresent).map {
+                MeshOutage.Node(name: $0.key, refusal: $0.value.refusal, classes: $0.value.classes)
+            }
+            let failures = join.compactMap { address in state.troubles[address].map { (address, $0) } }
+            return MeshOutage(nodes: nodes, failures: failures, buildClass: buildClass)
+        }
     }
 
     /// Those that are there, in the order of their names.
@@ -158,14 +166,15 @@ package final class MeshNodes: Sendable {
     // MARK: Who is there
 
     private func lose(_ name: String, _ reason: String) {
-        let (number, own) = state.withLock { state -> (Scheduler.NodeID?, NodeArrival?) in
-            guard let known = state.nodes[name], known.isPresent else { return (nil, nil) }
-            let before = state.newestVersion
+        let changes = state.withLock { state -> [NodeChange] in
+            guard let known = state.nodes[name], known.isPresent else { return [] }
+            let before = state.coverage
             state.nodes[name]?.isPresent = false
-            return (known.number, state.ownArrival(after: before))
+            let handover = state.nodes[known.successor].map { NodeChange.handedOver(known.number, to: $0.number) }
+            let own = state.ownArrival(after: before).map(NodeChange.joined)
+            return [handover, .left(known.number, .lost, reason: reason), own].compactMap(\.self)
         }
-        if let number { sender.yield(.left(number, .lost, reason: reason)) }
-        if let own { sender.yield(.joined(own)) }
+        for change in changes { sender.yield(change) }
     }
 
     /// Those whose turn it is, of all that a node told of, and of them one that is there to tell again. Where they are too
@@ -241,13 +250,16 @@ package final class MeshNodes: Sendable {
             let card = try await desk.card()
             let others = rows.filter { $0.state == .alive || $0.state == .suspect }
                 .compactMap { PeerAddress($0.peerAddress) }
-            if !others.isEmpty { state.withLock { $0.told = Set(others) } }
+            state.withLock { state in
+                state.troubles[address] = nil
+                if !others.isEmpty { state.told = Set(others) }
+            }
             // Without a link it is lost in `meet`.
             let version = links.system.protocolVersion(of: name) ?? ProtocolVersion.oldest
             return Answer(name: name, address: address, card: card, version: version, others: others)
         } catch {
             let lost = state.withLock { state in
-                state.troubles[address] = "\(error)"
+                if !Task.isCancelled { state.troubles[address] = error }
                 return error is NodeTrouble ? state.nodes.first { $0.value.address == address }?.key : nil
             }
             if let lost { lose(lost, "\(error)") }
@@ -270,14 +282,17 @@ package final class MeshNodes: Sendable {
     private func note(_ answer: Answer, tellsOwn: Bool) -> NodeArrival? {
         let card = answer.card
         let refusal = card.refusal(of: buildClass)
+        let platforms = allowsEmulation ? card.platforms : card.platforms?.withoutEmulation
         let (number, isNew, drains, makeWorker, own) = state.withLock { state in
-            let (before, isNew) = (state.newestVersion, state.nodes[answer.name] == nil)
+            let (before, isNew) = (state.coverage, state.nodes[answer.name] == nil)
             if isNew { state.next += 1 }
             var known =
                 state.nodes[answer.name] ?? Known(number: Scheduler.NodeID(state.next - 1), address: answer.address)
             let drains = known.isPresent && refusal != nil && known.refusal == nil
             known.address = answer.address
             (known.isPresent, known.refusal, known.version) = (true, refusal, answer.version)
+            (known.interpreters, known.platforms) = (card.interpreters, platforms)
+            (known.classes, known.successor) = (card.classSlots.map(\.buildClass), card.successor)
             state.nodes[answer.name] = known
             return (known.number, isNew, drains, state.makeWorker, state.ownArrival(after: before))
         }
@@ -289,7 +304,7 @@ package final class MeshNodes: Sendable {
             id: number, name: answer.name,
             capacity: .init(
                 run: slots, transfer: 0, busy: card.orders(inSlotsOf: buildClass),
-                versions: ProtocolVersion.oldest...answer.version),
-            worker: makeWorker(answer.address))
+                versions: ProtocolVersion.oldest...answer.version, capabilities: card.interpreters.rawValue),
+            worker: makeWorker(answer.address), platforms: platforms)
     }
 }

@@ -51,8 +51,11 @@ extension NodeLinks {
 package struct NodeTrouble: RetryableFailure, UnreachedNode, CustomStringConvertible {
     package let description: String
     package let isAbsent: Bool
+    /// The node's reason for rejecting this host's certificate; retrying does not help.
+    package let rejection: String?
 
-    package init(_ description: String, isAbsent: Bool = false) {
+    package init(_ description: String, isAbsent: Bool = false, rejection: String? = nil) {
+        self.rejection = rejection
         self.description = description
         self.isAbsent = isAbsent
     }

@@ -1,5 +1,5 @@
 // What a stage says, to all who wait for it: each hears it under the title that it knows the stage by.
-import MeshProtocol
+package import MeshProtocol
 package import Reports
 import Stages
 import Synchronization
@@ -57,6 +57,14 @@ package final class StageVoice: Sendable {
 
     /// What comes now may be dropped: whoever can wait does. Those who came before the last may be gone already.
     package var isFull: Bool { state.withLock { $0.hearings.last?.listener }?.events.isFull ?? false }
+
+    /// Asks the client that ordered the stage last: after a reconnect, the earlier order's watcher is gone.
+    package func askSSHAgent(_ request: SSHRequest) async throws -> [UInt8] {
+        guard let agents = state.withLock({ $0.hearings.last?.listener })?.events.sshAgents else {
+            throw ForwardedAgents.ClientGone("it has disconnected")
+        }
+        return try await agents.exchange(request)
+    }
 
     var hasBegun: Bool { state.withLock { $0.hasBegun } }
 

@@ -69,7 +69,7 @@ package enum CertificateFiles {
     /// Who has a file, for root to leave it to them; nil without such a file, and for others, who can give nothing away.
     private static func owner(of path: FilePath) -> stat? {
         var status = stat()
-        guard geteuid() == 0, unsafe stat(path.string, &status) == 0 else { return nil }
+        guard UserAccount.effectiveID == 0, unsafe stat(path.string, &status) == 0 else { return nil }
         return status
     }
 
@@ -102,6 +102,13 @@ package enum CertificateFiles {
             pause()
         }
         try body()
+    }
+
+    /// The same for work that has a result.
+    package static func withLock<Value>(_ path: FilePath, _ body: () throws -> Value) throws -> Value {
+        var result = Result<Value, any Error>.failure(AuthorityError.locked(path: path.string))
+        try locked(by: path, ownedAs: path) { result = Result(catching: body) }
+        return try result.get()
     }
 
     static func move(_ path: FilePath, to target: FilePath) throws(AuthorityError) {

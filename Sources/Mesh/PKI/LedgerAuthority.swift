@@ -64,12 +64,7 @@ package struct LedgerAuthority: Sendable {
         do {
             let owner = try Key.newP256()
             keyPEM = try owner.privatePEM()
-            pem = try Certificate.signed(
-                by: key, issuer: certificate.subject, subject: DistinguishedName(commonName: voter.name),
-                publicKey: owner, serial: CertificateShape.serial(),
-                validity: CertificateTime(from: now, seconds: Self.leafLifetime).ending(noLaterThan: notAfter),
-                extensions: CertificateShape.voter(voter.addresses, key: owner, authority: certificate)
-            ).pem
+            pem = try sign(voter, owner, now: now)
         } catch { throw Self.failure(error, voter.name) }
         try CertificateFiles.makeFolder(folder)
         try CertificateFiles.write(keyPEM, to: folder.appending(LedgerFile.keyName), isSecret: true, replaces: true)
@@ -79,8 +74,43 @@ package struct LedgerAuthority: Sendable {
         return try LedgerFile(pem: pem, what: "the certificate of `\(voter.name)`")
     }
 
+    /// The certificate, as PEM, for the key of a `LedgerKeyRequest`. Names and addresses are taken from `voter` alone.
+    package func issue(to voter: CertificateSubject, request der: [UInt8], now: Int64) throws(AuthorityError) -> String
+    {
+        guard now <= notAfter else { throw .authorityEnded(name: "weft ledger") }
+        guard der.count <= CertificateRequest.bytesMax, let request = try? SigningRequest(der: der),
+            request.publicKey.kind == .p256, request.isSignedByItsKey
+        else { throw .unfit(what: "the ledger certificate request", why: "it is not signed with its own P-256 key") }
+        do { return try sign(voter, request.publicKey, now: now) } catch { throw Self.failure(error, voter.name) }
+    }
+
+    private func sign(_ voter: CertificateSubject, _ owner: Key, now: Int64) throws -> String {
+        try Certificate.signed(
+            by: key, issuer: certificate.subject, subject: DistinguishedName(commonName: voter.name),
+            publicKey: owner, serial: CertificateShape.serial(),
+            validity: CertificateTime(from: now, seconds: Self.leafLifetime).ending(noLaterThan: notAfter),
+            extensions: CertificateShape.voter(voter.addresses, key: owner, authority: certificate)
+        ).pem
+    }
+
     private static func failure(_ error: any Error, _ name: String) -> AuthorityError {
         error as? AuthorityError ?? .unfit(what: "`\(name)`", why: "no certificate can be issued for it: \(error)")
+    }
+}
+
+/// A voter's new key for the ledger, and the request (PKCS#10) that is sent in its place.
+package struct LedgerKeyRequest: Sendable {
+    package let keyPEM: String
+    package let der: [UInt8]
+
+    package init(_ voter: CertificateSubject) throws(AuthorityError) {
+        do {
+            let key = try Key.newP256()
+            keyPEM = try key.privatePEM()
+            der = try SigningRequest.signed(
+                by: key, subject: DistinguishedName(commonName: voter.name),
+                asking: .alternativeNames(SubjectNames.names(of: voter)))
+        } catch { throw .unfit(what: "the ledger request of `\(voter.name)`", why: "it can't be created: \(error)") }
     }
 }
 

@@ -148,7 +148,8 @@ package final class PeerLinks: NodeLinks {
             let asked = ContinuousClock.now
             let (head, incoming) = try await connection.exchange(.peer(.post, PeerPath.calls), body: outgoing)
             guard head.status == .ok else {
-                throw NodeTrouble("\(address) refused: \(await Self.text(of: incoming, head))")
+                let reason = await Self.text(of: incoming, head)
+                throw NodeTrouble("\(address) refused: \(reason)", rejection: head.status == .forbidden ? reason : nil)
             }
             let time = PeerTime(head, asked: asked)
             let link = BodyLink(peer: peer, incoming: incoming, outgoing: outgoing)

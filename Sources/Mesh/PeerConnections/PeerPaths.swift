@@ -12,6 +12,10 @@ package enum PeerPath {
     package static let parts = "/weft/parts/"
     /// The digests of the parts of a blob that is here whole.
     package static let partDigests = "/weft/part-digests/"
+    /// Has the node upload a blob to a registry.
+    package static let uploads = "/weft/uploads"
+    /// Locks a layer of a repo for as long as the request lasts.
+    package static let uploadLocks = "/weft/upload-locks"
     /// Whom the mesh denies.
     package static let denied = "/weft/denied"
     /// Of the distribution-spec.

@@ -61,9 +61,11 @@ extension NodeHost {
         return Lacking(objects: objects, layers: layers)
     }
 
+    /// A layer that is named with a blob counts only when that blob is known to hold it.
     func bring(_ layer: ShippedLayer) async -> Bool {
-        if store.layers.contains(layer.diffID) { return true }
-        if let blob = layer.blob, store.blobs.contains(blob) {
+        if let blob = layer.blob {
+            if store.layers.contains(layer.diffID, as: blob) { return true }
+            guard store.blobs.contains(blob) else { return false }
             let (store, threads) = (store, threads)
             let trouble = await withTaskExecutorPreference(threads) { () -> (any Error)? in
                 do {
@@ -73,7 +75,9 @@ extension NodeHost {
             }
             guard let trouble else { return true }
             logger.warning("layer rejected", metadata: ["layer": "\(layer.diffID)", "reason": "\(trouble)"])
+            return false
         }
+        if store.layers.contains(layer.diffID) { return true }
         layers.note(layer.holders, have: layer.diffID)
         do {
             return try await layers.bring(LayerName(diffID: layer.diffID, byteCount: layer.byteCount)) { _ in }

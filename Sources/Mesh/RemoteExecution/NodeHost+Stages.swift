@@ -3,6 +3,7 @@ import BlobExchange
 import Claims
 import Digests
 import Executor
+import Images
 import Linux
 import Logging
 package import MeshProtocol
@@ -32,6 +33,7 @@ extension NodeHost {
             outcomes.append(outcome)
             guard case .made(let result) = outcome else { break }
             layers[order.order.stage] = .some(result.layer)
+            noteUse([], [result.layer].compactMap(\.self), order.buildClass)
             // The answer comes with the last one; others may go on with this one before.
             if outcomes.count <= shard.following.count { events.add(result) }
         }
@@ -53,6 +55,14 @@ extension NodeHost {
                 metadata: ["peer": "\(call.peer.name)", "stage": "\(order.order.title)", "reason": "\(problem)"])
             return .failed(message: "\(facts.name) rejected \(order.order.title): \(problem)", isRetryable: false)
         }
+        if let platform = order.order.programPlatform, facts.platforms.mode(for: platform) == nil {
+            logger.info(
+                "refused a stage for another platform",
+                metadata: ["stage": "\(order.order.title)", "platform": "\(platform)"])
+            return .refused(reason: "\(facts.name) is a \(facts.platforms.host) node and does not emulate \(platform)")
+        }
+        retainTemporaries(of: order, for: call)
+        noteUse(of: order)
         return await lasting.perform(order, for: call, events) { await self.perform(order, policy, $0) }
     }
 
@@ -68,7 +78,8 @@ extension NodeHost {
         }
         guard !isDraining.withLock({ $0 }) else { return .refused(reason: "\(facts.name) is draining") }
         let runner = runner.taking(
-            ShippedInputs(order, store: store), under: policy, scope: surroundings.scope(order.buildClass))
+            ShippedInputs(order, store: store, voice: voice), under: policy, scope: surroundings.scope(order.buildClass)
+        )
         let keys = await runner.keys(of: order.order)
         @Sendable func peers(_ producer: String? = nil) -> NodeStepPeers? {
             surroundings.claims.map {
@@ -81,10 +92,13 @@ extension NodeHost {
             return .made(result)
         }
         func cachedOrMade() async -> StageOutcome {
-            if let outcome = await cached() { return outcome }
-            return await make(order, voice) {
-                try await runner.execute(order.order, keys, peers: peers(), report: report)
+            let outcome = try? await runner.singleFlight(keys) {
+                if let outcome = await cached() { return outcome }
+                return await make(order, voice) {
+                    try await runner.execute(order.order, keys, peers: peers(), report: report)
+                }
             }
+            return outcome ?? .stopped
         }
         guard let claims = surroundings.claims, let want = order.want else { return await cachedOrMade() }
         do {

@@ -33,11 +33,12 @@ package final class NodeHost: NodeServices {
         package let reserveBytes: Int64
         package let classSlots: [ClassSlots]
         package let locksAddress: String
+        package let platforms: PlatformSupport
 
         package init(
             name: String, version: String, zone: String, peerAddress: String, registryAddress: String, slots: Int,
             transfers: Int, memoryBytes: Int64?, reserveBytes: Int64, classSlots: [ClassSlots] = [],
-            locksAddress: String = ""
+            locksAddress: String = "", platforms: PlatformSupport
         ) {
             self.name = name
             self.version = version
@@ -50,6 +51,7 @@ package final class NodeHost: NodeServices {
             self.reserveBytes = reserveBytes
             self.classSlots = classSlots
             self.locksAddress = locksAddress
+            self.platforms = platforms
         }
     }
 
@@ -117,10 +119,16 @@ package final class NodeHost: NodeServices {
     let contexts: PeerContexts
     let threads: BlockingThreads
     let admission: Admission
+    let importAdmission = Admission(slots: NodeHost.importSlots)
     /// Runs as long as the node: without it nothing is made.
     package let lasting: LastingStages
     let surroundings: Surroundings
     let logger: Logger
+    /// As they were when the node started.
+    private let interpreters = Capabilities.ofHost
+    /// By `tmp_dir`, the last request that named it.
+    let temporaryUsers = Mutex<[TemporaryDirectories.Key: IncomingCall]>([:])
+    let clients = ClientTable()
     let isDraining = Mutex(false)
     /// It drains for good.
     let isEnding = Mutex(false)
@@ -138,7 +146,8 @@ package final class NodeHost: NodeServices {
         self.threads = threads
         self.surroundings = surroundings
         self.logger = logger
-        lasting = LastingStages(MeshClock(ContinuousClock())) { [claims = surroundings.claims] in
+        lasting = LastingStages(MeshClock(ContinuousClock(), timerMax: MeshClock.realTimerMax)) {
+            [claims = surroundings.claims] in
             await claims?.isAwaited($0) ?? false
         }
         admission = Admission(slots: facts.slots, memory: facts.memoryBytes ?? .max)
@@ -146,12 +155,15 @@ package final class NodeHost: NodeServices {
 
     package func card() -> NodeCard {
         let counts = admission.counts
-        return NodeCard(
+        var card = NodeCard(
             name: facts.name, version: facts.version, zone: facts.zone, peerAddress: facts.peerAddress,
             registryAddress: facts.registryAddress, slots: facts.slots, transfers: facts.transfers,
             memoryBytes: facts.memoryBytes, isDraining: isDraining.withLock { $0 }, isFull: room < facts.reserveBytes,
             running: counts.running, waiting: counts.waiting, ledger: surroundings.ledgerWord(),
             classSlots: facts.classSlots, locksAddress: facts.locksAddress)
+        (card.interpreters, card.platforms) = (interpreters, facts.platforms)
+        card.successor = clients.successorForCaller()
+        return card
     }
 
     package func members() async -> MemberRows { MemberRows(rows: await surroundings.rows()) }
@@ -180,9 +192,11 @@ package final class NodeHost: NodeServices {
             return RememberedSteps(steps: [:])
         }
         let (runner, threads, scope) = (runner, threads, surroundings.scope(query.buildClass))
-        return await withTaskExecutorPreference(threads) {
-            RememberedSteps(steps: runner.memory.remembered(query.steps, by: scope))
+        let (steps, caches) = await withTaskExecutorPreference(threads) {
+            (runner.memory.remembered(query.steps, by: scope), runner.warmCaches(query.caches, by: scope))
         }
+        noteUse(Array(steps.keys), [], query.buildClass)
+        return RememberedSteps(steps: steps, caches: caches)
     }
 
     /// With less room than this a command that failed may well have failed for want of it, bytes.

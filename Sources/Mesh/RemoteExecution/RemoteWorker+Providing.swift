@@ -126,26 +126,29 @@ extension RemoteWorker {
         let blob = try await withTaskExecutorPreference(build.threads) {
             try store.layers.compressed(diffID, cores: 2) { try Task.checkCancellation() }
         }
+        try await send(blob: blob.digest, blob.byteCount, of: diffID, report)
+    }
+
+    func send(
+        blob: BlobDigest, _ byteCount: Int64, of diffID: BlobDigest, _ report: @escaping @Sendable (BuildEvent) -> Void
+    ) async throws {
         let connection = try await build.links.stream(to: address)
-        var head = HTTPRequest.peer(.put, PeerPath.blob(blob.digest))
-        head.headerFields[.weftSize] = String(blob.byteCount)
+        var head = HTTPRequest.peer(.put, PeerPath.blob(blob))
+        head.headerFields[.weftSize] = String(byteCount)
         let body = Body()
         async let answer = connection.exchange(head, body: body)
-        try await BlobSender(store: store, threads: build.threads).send(blob.digest, blob.byteCount, into: body) {
-            report(
-                .transferred(
-                    Transfer(.push, subject: "\(address)", blob: blob.digest), byteCount: $0, total: blob.byteCount))
+        try await BlobSender(store: build.store, threads: build.threads).send(blob, byteCount, into: body) {
+            report(.transferred(Transfer(.push, subject: "\(address)", blob: blob), byteCount: $0, total: byteCount))
         }
         try await check(try await answer, "the layer \(diffID)")
-        try await unpack(diffID, as: blob)
+        try await unpack(ShippedLayer(diffID: diffID, blob: blob, byteCount: byteCount, holders: []))
     }
 
     /// The node has the blob: from now on it has the layer, too.
-    private func unpack(_ diffID: BlobDigest, as blob: CompressedBlob) async throws {
+    private func unpack(_ layer: ShippedLayer) async throws {
         let desk = try await build.links.node(at: address).desk
-        let layer = ShippedLayer(diffID: diffID, blob: blob.digest, byteCount: blob.byteCount, holders: [])
         let lacking = try await desk.lacking(NeedsQuery(objects: [], layers: [layer]))
-        guard lacking.layers.isEmpty else { throw NodeTrouble("\(address) did not accept the layer \(diffID)") }
+        guard lacking.layers.isEmpty else { throw NodeTrouble("\(address) did not accept the layer \(layer.diffID)") }
     }
 
     private func check(_ answer: (head: HTTPResponse, body: Body), _ what: String) async throws {

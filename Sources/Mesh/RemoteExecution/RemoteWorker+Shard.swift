@@ -1,4 +1,5 @@
 // How a remote worker gets a shard made: as many of its stages as can go together in one order, then the next ones.
+import Distributed
 import DockerfileFrontend
 import HTTPMessages
 import MeshProtocol
@@ -32,7 +33,7 @@ extension RemoteWorker {
                     if case .unsupplied = outcome, let next = progress.open?.first,
                         !withBases.contains(next.stage)
                     {
-                        try await sendBases(of: next, desk, report)
+                        try await sendBases(of: next, report)
                         withBases.insert(next.stage)
                     } else {
                         try outcome.check()
@@ -111,7 +112,9 @@ extension RemoteWorker {
         _ report: @escaping @Sendable (BuildEvent) -> Void
     ) async throws -> StageOutcome {
         let part = progress.part([order] + order.following)
-        let watcher = BuildWatcher.open(order.watcher, on: build.links.system, hear: report) {
+        let forwarding = SSHForwarding(try sshAgents(of: [order] + order.following), to: desk.id.node)
+        defer { forwarding.close() }
+        let watcher = BuildWatcher.open(order.watcher, on: build.links.system, forwarding: forwarding, hear: report) {
             progress.begin($0)
         } made: { result in
             // One that is not believed comes again with the answer, and fails there.
@@ -120,6 +123,16 @@ extension RemoteWorker {
         let outcomes = try await desk.perform(order).outcomes
         withExtendedLifetime(watcher) {}
         return try part.take(outcomes)
+    }
+
+    private func sshAgents(of orders: [ShippedOrder]) throws -> [String: SSHExchange] {
+        var agents: [String: SSHExchange] = [:]
+        for order in orders.map(\.order) {
+            do {
+                for id in order.work.sshAgents { agents[id] = try build.sshExchange(id) }
+            } catch { throw StageFailure(description: "\(order.title.place): \(error)") }
+        }
+        return agents
     }
 }
 

@@ -11,7 +11,7 @@ package import Linux
 import MeshProtocol
 package import NodeState
 package import PeerConnections
-import Reports
+package import Reports
 import Scheduling
 package import Solver
 package import Stages
@@ -45,6 +45,8 @@ package struct RemoteWorker: WorkerLink {
         package let buildClass: String
         /// Whose results of steps are taken.
         package let verdicts: StepVerdicts
+        /// The SSH agent with an id; throws when this client has none.
+        let sshExchange: @Sendable (String) throws -> SSHExchange
         let claims = SendClaims()
 
         package init(
@@ -52,7 +54,7 @@ package struct RemoteWorker: WorkerLink {
             shipment: @escaping @Sendable (StageOrder) async throws -> OrderShipment, store: Store,
             threads: BlockingThreads, nodeName: @escaping @Sendable (UInt32) -> String?,
             newName: @escaping @Sendable () -> String, buildClass: String,
-            verdicts: StepVerdicts
+            verdicts: StepVerdicts, sshExchange: @escaping @Sendable (String) throws -> SSHExchange
         ) {
             self.name = name
             self.links = links
@@ -64,6 +66,7 @@ package struct RemoteWorker: WorkerLink {
             self.newName = newName
             self.buildClass = buildClass
             self.verdicts = verdicts
+            self.sshExchange = sshExchange
         }
     }
 
@@ -94,17 +97,42 @@ package struct RemoteWorker: WorkerLink {
         return found
     }
 
+    package func warmCaches(_ uses: [CacheUse]) async throws -> [CacheUse: CacheWarmth] {
+        let (_, desk) = try await build.links.node(at: address)
+        return try await desk.remembered(StepQuery(steps: [], buildClass: build.buildClass, caches: uses)).caches
+    }
+
     /// What the stage stands on that this client may fetch and the node may not: bases, and stages of the repo. Credentials
     /// do not travel, bytes do.
     func sendBases(
-        of order: StageOrder, _ desk: NodeDesk, _ report: @escaping @Sendable (BuildEvent) -> Void
+        of order: StageOrder, _ report: @escaping @Sendable (BuildEvent) -> Void
     ) async throws {
         for content in [order.parent] + order.sources.values {
-            if case .scratch = content.root { continue }
-            let here = try await build.supply.layers(of: StageContent(root: content.root), report: report)
-            let layers = here.diffIDs.map { ShippedLayer(diffID: $0, blob: nil, byteCount: 0, holders: []) }
-            for diffID in try await desk.lacking(NeedsQuery(objects: [], layers: layers)).layers {
+            guard !build.supply.isLocal(content.root), let image = try await build.supply.image(of: content) else {
+                continue
+            }
+            try await provide(image, report)
+        }
+    }
+
+    /// Sends the layers of an image that the node lacks. Those of a registry's image are fetched if need be.
+    package func provide(_ image: BaseImage, _ report: @escaping @Sendable (BuildEvent) -> Void) async throws {
+        let desk = try await build.links.node(at: address).desk
+        let isLocal = build.supply.isLocal(.base(image))
+        let layers = Array(zip(image.manifest.layers, image.config.diffIDs))
+        // By blob: a node that has built the same layer itself does not know that the image's blob holds it.
+        let asked = layers.map {
+            ShippedLayer(diffID: $1, blob: isLocal ? nil : $0.digest, byteCount: $0.size, holders: [])
+        }
+        let lacking = Set(try await desk.lacking(NeedsQuery(objects: [], layers: asked)).layers)
+        if !isLocal { try await build.supply.bring(lacking, of: image, report: report) }
+        var sent: Set<BlobDigest> = []
+        for (blob, diffID) in layers where lacking.contains(diffID) && sent.insert(blob.digest).inserted {
+            if isLocal {
                 try await send(layer: diffID, report)
+            } else {
+                try await build.supply.fetch(blob, of: image, report: report)
+                try await send(blob: blob.digest, blob.size, of: diffID, report)
             }
         }
     }

@@ -6,6 +6,7 @@ import FileTrees
 import Git
 import GoCompat
 package import MeshProtocol
+package import NodeState
 package import Stages
 package import SystemPackage
 
@@ -13,8 +14,11 @@ package struct ShippedInputs: StageInputs {
     private let store: Store
     private let contexts: [ShippedContext]
     private let secrets: [ShippedSecret]
+    /// Leads to the client, which has the SSH agents.
+    private let voice: StageVoice?
 
-    package init(_ order: ShippedOrder, store: Store) {
+    package init(_ order: ShippedOrder, store: Store, voice: StageVoice? = nil) {
+        self.voice = voice
         self.store = store
         contexts = order.contexts
         secrets = order.secrets
@@ -58,6 +62,11 @@ package struct ShippedInputs: StageInputs {
         let name = String(decoding: entry.path, as: UTF8.self)
         try HostFolder.setMode(directory.appending(name), FetchedFile.mode)
         return FetchedFile(folder: directory, name: name, digest: entry.digest, modified: entry.modified ?? 0)
+    }
+
+    package func sshExchange(_ id: String) throws -> SSHExchange {
+        guard let voice else { throw BuildingError("the request has no client to forward an SSH agent") }
+        return { try await voice.askSSHAgent(SSHRequest(agent: id, messages: $0)) }
     }
 
     package func secret(_ id: String, of stage: StageIndex) throws -> [UInt8]? {

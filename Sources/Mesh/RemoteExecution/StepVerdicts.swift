@@ -1,4 +1,5 @@
 // Signs the results that this node makes, and checks those of others: by keys that certificates of the mesh bind to names.
+import BlobStore
 package import Digests
 import Executor
 package import Logging
@@ -26,13 +27,13 @@ package final class StepVerdicts: StepWitness {
 
     private struct State {
         /// Names of statements that were checked: many nodes hand on the same.
-        var good: Set<BlobDigest> = []
+        var good = BoundedCache<BlobDigest, Bool>(capacity: StepVerdicts.goodMax)
         /// By the node that gave them.
         var refused: [String: Int] = [:]
     }
 
     /// Statements whose check is remembered.
-    private static let goodMax = 100_000
+    private static let goodMax = 32_768
     /// Nodes whose refused results are counted one by one.
     private static let giversMax = 10_000
 
@@ -118,14 +119,11 @@ package final class StepVerdicts: StepWitness {
         let text = StepStatement.text(
             of: stated.step, as: digest, buildClass: statement.buildClass, maker: peer.name, madeAt: statement.madeAt)
         let name = BlobDigest(of: peer.publicKey + statement.signature + text)
-        if state.withLock({ $0.good.contains(name) }) { return nil }
+        if state.withLock({ $0.good[name] != nil }) { return nil }
         guard NodeKey.verify(statement.signature, of: text, by: peer.publicKey) else {
             return "the signature of `\(peer.name)` does not match it"
         }
-        state.withLock { state in
-            if state.good.count >= Self.goodMax { state.good.removeAll() }
-            state.good.insert(name)
-        }
+        state.withLock { $0.good[name] = true }
         return nil
     }
 

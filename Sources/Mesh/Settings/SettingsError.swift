@@ -11,6 +11,11 @@ package struct SettingsError: Error, Equatable, Sendable, CustomStringConvertibl
     /// What to do; a sentence.
     package let hint: String?
 
+    /// The same problem in a file that was copied into this one.
+    package func moved(to file: String, line: Int) -> Self {
+        Self(file: file, line: line, column: column, problem: problem, hint: hint)
+    }
+
     /// `FILE:LINE:COLUMN: PROBLEM HINT`
     package var description: String { "\(file):\(line):\(column): \(problem)" + (hint.map { " \($0)" } ?? "") }
 }

@@ -23,6 +23,9 @@ package struct VoterHealth: Hashable, Sendable {
 
     var isWell: Bool { isOpen && agrees }
 
+    /// A proposal would be recorded now. etcd takes no writes under any alarm.
+    package var acceptsPublications: Bool { isWell && alarms.isEmpty && !makesRoom }
+
     package var isLeader: Bool { member.map { $0.leader == $0.member } ?? false }
 
     /// It has a vote, and knows of a leader.
@@ -108,7 +111,7 @@ extension NodeLedger {
         var upkeep = ContinuousClock.now - Self.upkeepPause
         var isShort = false
         while !Task.isCancelled {
-            let member = try? await client.status(of: endpoint, limit: Self.healthLimit)
+            let member = await memberStatus(client)
             let alarms = member?.errors.isEmpty == false ? (try? await client.alarms().map(\.kind)) ?? [] : []
             let before = state.withLock { state in
                 defer { (state.health.member, state.health.alarms) = (member, Array(Set(alarms)).sorted()) }
@@ -127,6 +130,15 @@ extension NodeLedger {
             }
             try? await Task.sleep(for: health.isWell ? Self.healthPause : Self.illnessPause)
         }
+    }
+
+    /// An external etcd serves as long as one of its endpoints has a leader.
+    private func memberStatus(_ client: EtcdClient) async -> MemberStatus? {
+        var answer: MemberStatus?
+        for endpoint in endpoints where (answer?.leader ?? 0) == 0 {
+            answer = (try? await client.status(of: endpoint, limit: Self.healthLimit)) ?? answer
+        }
+        return answer
     }
 
     private func makesRoom(_ member: MemberStatus, _ voter: NodeVoter, _ client: EtcdClient) async -> Bool {

@@ -47,6 +47,7 @@ package struct NodeVoter: Sendable {
     func part() async throws -> VoterPart {
         let part = try folder.part(isNamed: named.contains(name))
         guard part == .begins else { return part }
+        guard own.bootstraps else { return .lost }
         while true {
             // In this order: who is met now is asked.
             let isMet = named.allSatisfy { $0 == name || world.peer($0) != nil }

@@ -1,9 +1,10 @@
 // What a voter keeps on its disk: etcd's data, a note of its part in the ledger, and certificates that it was sent.
 import CommandSupport
 import FoundationEssentials
+import Ledgers
 import MeshProtocol
 import PKI
-import Settings
+package import Settings
 import SystemPackage
 
 struct VoterFolder: Sendable {
@@ -83,5 +84,12 @@ struct VoterFolder: Sendable {
         guard CertificateFiles.exists(data) else { return }
         try FileManager.default.moveItem(atPath: data.string, toPath: gone.string)
         try? FileManager.default.removeItem(atPath: gone.string)
+    }
+}
+
+extension VoterSettings {
+    /// Has the node start a new etcd cluster of one member at its next start, and at no later one.
+    package func beginLedger() throws {
+        try VoterFolder(self).join(VoterOrder(members: [], files: nil, token: "weft-ledger-" + EpochKey.draw()))
     }
 }

@@ -1,4 +1,5 @@
 // Who asked for what runs now, and until when.
+import Synchronization
 
 /// Known to everything that runs for a call of another node, in its task and the children of that.
 package struct IncomingCall: Sendable {
@@ -18,6 +19,9 @@ package struct IncomingCall: Sendable {
     package var isCutOff: Bool { session.clock.now() < deadline && session.isCutOff(id) }
 
     package var isDenied: Bool { session.isDenied() }
+
+    /// The time since its link ended; nil while it is up.
+    package var disconnectedFor: Duration? { session.state.withLock { $0.endedAt }.map { session.clock.now() - $0 } }
 
     /// When its link was made, on the clock of the system.
     package var linkedAt: Duration { session.madeAt }

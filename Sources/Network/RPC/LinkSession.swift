@@ -19,6 +19,7 @@ final class LinkSession: Sendable {
         /// The message that comes in parts; nil when none does.
         var parts: [UInt8]?
         var end: LinkEnd?
+        var endedAt: Duration?
         var heardAt: Duration
     }
 
@@ -70,7 +71,7 @@ final class LinkSession: Sendable {
     func end(_ end: LinkEnd, farewell: String? = nil) {
         let (waiters, stoppers) = state.withLock { state -> ([Waiter], [JobStopper]) in
             guard state.end == nil else { return ([], []) }
-            state.end = end
+            (state.end, state.endedAt) = (end, clock.now())
             defer { state.waiters = [:] }
             takeParts(&state)
             // By number: who waits goes on in an order that is the same in every process.

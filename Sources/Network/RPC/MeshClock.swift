@@ -6,9 +6,20 @@ package struct MeshClock: Sendable {
     /// Throws only when the caller is cancelled.
     package let sleep: @Sendable (Duration) async throws -> Void
 
-    package init<Source: Clock>(_ clock: Source) where Source.Duration == Duration {
+    /// For `timerMax` on a real clock. Swift's runtime keeps the timer of a cancelled sleep, about 600 bytes, until its
+    /// deadline, and each call cancels one: of a day for a stage.
+    package static let realTimerMax = Duration.seconds(5)
+
+    /// - Parameter timerMax: a longer sleep is made of several timers.
+    package init<Source: Clock>(_ clock: Source, timerMax: Duration? = nil) where Source.Duration == Duration {
         let start = clock.now
         now = { start.duration(to: clock.now) }
-        sleep = { try await clock.sleep(until: clock.now.advanced(by: $0), tolerance: nil) }
+        sleep = { time in
+            let deadline = clock.now.advanced(by: time)
+            while let timerMax, clock.now.duration(to: deadline) > timerMax {
+                try await clock.sleep(until: clock.now.advanced(by: timerMax), tolerance: nil)
+            }
+            try await clock.sleep(until: deadline, tolerance: nil)
+        }
     }
 }

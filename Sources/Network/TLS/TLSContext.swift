@@ -71,23 +71,29 @@ import COpenSSL
         case .server:
             unsafe SSL_CTX_set_alpn_select_cb(
                 pointer,
-                { _, chosen, chosenCount, offered, offeredCount, context in
+                { ssl, chosen, chosenCount, offered, offeredCount, context in
                     guard let context = unsafe context else { return SSL_TLSEXT_ERR_ALERT_FATAL }
                     return unsafe Unmanaged<TLSContext>.fromOpaque(context).takeUnretainedValue()
-                        .choose(chosen, chosenCount, from: offered, offeredCount)
+                        .choose(chosen, chosenCount, from: offered, offeredCount, on: ssl)
                 }, Unmanaged.passUnretained(self).toOpaque())
         }
     }
 
     private func choose(
         _ chosen: UnsafeMutablePointer<UnsafePointer<UInt8>?>?, _ chosenCount: UnsafeMutablePointer<UInt8>?,
-        from offered: UnsafePointer<UInt8>?, _ offeredCount: UInt32
+        from offered: UnsafePointer<UInt8>?, _ offeredCount: UInt32, on ssl: OpaquePointer?
     ) -> Int32 {
         var name: UnsafeMutablePointer<UInt8>?
         let found = unsafe SSL_select_next_proto(
             &name, chosenCount, protocols.baseAddress, UInt32(protocols.count), offered, offeredCount)
         guard found == OPENSSL_NPN_NEGOTIATED else { return SSL_TLSEXT_ERR_ALERT_FATAL }
         unsafe chosen?.pointee = UnsafePointer(name)
+        if let anonymous = settings.anonymousProtocol,
+            unsafe UnsafeBufferPointer(start: name, count: Int(chosenCount?.pointee ?? 0)).elementsEqual(anonymous.utf8)
+        {
+            // The ClientHello is processed before the CertificateRequest is written.
+            unsafe SSL_set_verify(ssl, SSL_VERIFY_NONE, nil)
+        }
         return SSL_TLSEXT_ERR_OK
     }
 
@@ -106,7 +112,7 @@ import COpenSSL
         }
         if settings.trustsSystemCAs {
             loadSystemCAs()
-        } else if count == 0, settings.side == .client {
+        } else if count == 0, settings.side == .client, settings.verifiesServer {
             throw .badSettings("there is no certificate in the CA's PEM")
         }
         if let checkedAt = settings.checkedAt {
@@ -123,7 +129,8 @@ import COpenSSL
 
     private var verifyMode: Int32 {
         switch (settings.side, settings.clientCertificates) {
-        case (.client, _), (.server, .optional): SSL_VERIFY_PEER
+        case (.client, _): settings.verifiesServer ? SSL_VERIFY_PEER : SSL_VERIFY_NONE
+        case (.server, .optional): SSL_VERIFY_PEER
         case (.server, .required): SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT
         case (.server, .none): SSL_VERIFY_NONE
         }

@@ -30,6 +30,10 @@ package struct TLSSettings: Sendable {
     /// Whether the CAs of this host are trusted, too. Without it nothing but `authorities` is.
     package var trustsSystemCAs = false
     package var clientCertificates = ClientCertificates.required
+    /// For a server: one of `protocols` whose clients are not asked for a certificate.
+    package var anonymousProtocol: String?
+    /// False for a client that sends nothing secret, and checks by other means what it is told.
+    package var verifiesServer = true
     /// Seconds since 1970 at which certificates are checked; nil: now.
     package var checkedAt: Int64?
 
@@ -44,6 +48,9 @@ package struct TLSSettings: Sendable {
     package static func peers(_ side: Side, identity: Identity?, authorities: [UInt8]) -> TLSSettings {
         TLSSettings(side: side, protocols: ["h2"], identity: identity, authorities: authorities)
     }
+
+    /// The ALPN name of HTTP/2 between a node and a host that has a join token and no certificate yet.
+    package static let joinProtocol = "weft-join/1"
 
     /// For docker, skopeo and people: old versions and HTTP/1.1 too, certificates of clients only where they have one.
     package static func registry(identity: Identity, authorities: [UInt8] = []) -> TLSSettings {

@@ -11,6 +11,8 @@ package struct LinkLimits: Sendable {
     package var requestBodyBytesMax = Int64.max
     /// From accept to the end of the TLS handshake.
     package var handshakeTimeMax = Duration.seconds(10)
+    /// The whole life of a connection that a joining host makes without a certificate.
+    package var anonymousTimeMax = Duration.seconds(20)
     /// From the first byte of a head to its last.
     package var headTimeMax = Duration.seconds(10)
     /// Without an exchange.

@@ -153,14 +153,22 @@ struct AcceptedConnection {
         _ secure: SecureHandler, _ channel: any Channel, _ watch: WireWatch, _ offered: [String]
     ) throws {
         switch secure.applicationProtocol {
-        case "h2": try speakHTTP2(secure, channel, watch)
+        case "h2": try speakHTTP2(secure, channel, watch, serving.limits)
+        case TLSSettings.joinProtocol:
+            let end = channel.eventLoop.scheduleTask(in: TimeAmount(serving.limits.anonymousTimeMax)) {
+                channel.close(promise: nil)
+            }
+            channel.closeFuture.whenComplete { _ in end.cancel() }
+            try speakHTTP2(secure, channel, watch, .pages)
         case nil where !offered.contains("http/1.1"): throw TLSFailure.noCommonProtocol
         default: try speakHTTP1(channel, watch, scheme: "https", certificate: secure.peerCertificate)
         }
     }
 
-    private func speakHTTP2(_ secure: SecureHandler, _ channel: any Channel, _ watch: WireWatch) throws {
-        let link = try HTTP2Link(.server, limits: serving.limits, shell: secure, loop: channel.eventLoop)
+    private func speakHTTP2(
+        _ secure: SecureHandler, _ channel: any Channel, _ watch: WireWatch, _ limits: LinkLimits
+    ) throws {
+        let link = try HTTP2Link(.server, limits: limits, shell: secure, loop: channel.eventLoop)
         link.owner = ServedStreams(link, serving, Caller(address: address, certificate: secure.peerCertificate))
         secure.hand(to: link)
         watch.watched = link

@@ -124,7 +124,9 @@ package final class PeerConnection: Sendable {
         let secure = try SecureHandler(
             tls.context, peer: tls.name, watch: watch,
             chooseProtocol: { secure, _ in
-                guard secure.applicationProtocol == "h2" else { throw TLSFailure.noCommonProtocol }
+                guard ["h2", TLSSettings.joinProtocol].contains(secure.applicationProtocol) else {
+                    throw TLSFailure.noCommonProtocol
+                }
                 let link = try HTTP2Link(.client, limits: limits, shell: secure, loop: channel.eventLoop)
                 link.owner = AskedStreams(link, shared)
                 shared.showed(secure.peerCertificate)

@@ -14,6 +14,12 @@ package final class Refusals: Sendable {
         case certificateForeign = "foreign_certificate"
         case handshakeFailed = "handshake"
         case denied = "denied"
+        /// A join token that was never issued, or was revoked.
+        case tokenUnknown = "unknown_token"
+        case tokenUsedUp = "used_token"
+        case tokenExpired = "expired_token"
+        /// A join token that pins another CA.
+        case tokenForeign = "foreign_token"
         /// A client asked for what only nodes may.
         case role = "role"
         /// Wrong credentials, or some that do not give the right.

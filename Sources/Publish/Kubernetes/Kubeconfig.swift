@@ -29,12 +29,15 @@ struct Kubeconfig: Sendable {
     struct Context: Hashable, Sendable {
         var cluster: String
         var user: String
+        var namespace: String?
     }
 
     private(set) var clusters: [String: Cluster] = [:]
     private(set) var users: [String: User] = [:]
     private(set) var contexts: [String: Context] = [:]
     private(set) var current: String?
+    /// Entries of `contexts` that were left out: a scan of all contexts would miss their clusters.
+    private(set) var unreadableContextCount = 0
 
     /// Bytes of one file.
     static let bytesMax = 1 << 20
@@ -54,8 +57,11 @@ struct Kubeconfig: Sendable {
         clusters = Self.named(root["clusters"], "cluster") { place.cluster($0) }
         users = Self.named(root["users"], "user") { place.user($0) }
         contexts = Self.named(root["contexts"], "context") { node in
-            Context(cluster: node["cluster"]?.text ?? "", user: node["user"]?.text ?? "")
+            Context(
+                cluster: node["cluster"]?.text ?? "", user: node["user"]?.text ?? "", namespace: node["namespace"]?.text
+            )
         }
+        unreadableContextCount = (root["contexts"]?.items ?? []).count - contexts.count
         current = root["current-context"]?.text
     }
 
@@ -75,6 +81,7 @@ struct Kubeconfig: Sendable {
         users.merge(later.users) { first, _ in first }
         contexts.merge(later.contexts) { first, _ in first }
         current = current ?? later.current
+        unreadableContextCount += later.unreadableContextCount
     }
 
     /// - Parameter context: nil for the current one.

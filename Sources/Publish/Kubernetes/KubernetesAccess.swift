@@ -7,10 +7,16 @@ package struct KubernetesAccess: Sendable {
     package let tls: ClientTLS
     package let token: KubernetesToken
 
+    static let serviceAccount = "/var/run/secrets/kubernetes.io/serviceaccount/"
+
     typealias Reading = @Sendable (String) throws -> [UInt8]
 
     init(_ config: Kubeconfig, context: String?, read: @escaping Reading) throws {
         let (cluster, user) = try config.choice(context)
+        try self.init(cluster, user, read: read)
+    }
+
+    init(_ cluster: Kubeconfig.Cluster, _ user: Kubeconfig.User, read: @escaping Reading) throws {
         if let key = (cluster.unknown + user.unknown).first {
             throw KubernetesError("its `\(key)` is not supported by this version; use a token or a client certificate")
         }
@@ -35,11 +41,10 @@ package struct KubernetesAccess: Sendable {
         guard let host = environment["KUBERNETES_SERVICE_HOST"], let port = environment["KUBERNETES_SERVICE_PORT"],
             !host.isEmpty
         else { return nil }
-        let account = "/var/run/secrets/kubernetes.io/serviceaccount/"
         try self.init(
             server: "https://\(host.contains(":") ? "[\(host)]" : host):\(port)",
-            tls: Parts(read: read).tls(.file(account + "ca.crt")),
-            token: KubernetesToken(.file(account + "token"), read: read))
+            tls: Parts(read: read).tls(.file(Self.serviceAccount + "ca.crt")),
+            token: KubernetesToken(.file(Self.serviceAccount + "token"), read: read))
     }
 
     private init(server: String, tls: ClientTLS, token: KubernetesToken) throws(KubernetesError) {

@@ -48,7 +48,7 @@ package struct KubernetesAddress: Hashable, Sendable {
         return text.hasPrefix(dataPrefix) ? .data(String(text.dropFirst(dataPrefix.count))) : .path(String(text))
     }
 
-    private static func isNamespace(_ name: String) -> Bool {
+    static func isNamespace(_ name: String) -> Bool {
         !name.isEmpty && name.utf8.count <= namespaceBytesMax && !name.hasPrefix("-") && !name.hasSuffix("-")
             && name.utf8.allSatisfy { (0x30...0x39).contains($0) || (0x61...0x7A).contains($0) || $0 == 0x2D }
     }

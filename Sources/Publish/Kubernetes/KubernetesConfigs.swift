@@ -39,7 +39,9 @@ package struct KubernetesConfigs: Sendable {
         } catch let error as KubernetesError { throw KubernetesError("the kubeconfig \(name): \(error)") }
     }
 
-    private func chosen(_ named: KubernetesAddress.Config?) throws -> (Kubeconfig, name: String)? {
+    var pathList: [String] { paths.map { isFile($0) ? [$0] : $0.split(separator: ":").map(String.init) } ?? [] }
+
+    func chosen(_ named: KubernetesAddress.Config?) throws -> (Kubeconfig, name: String)? {
         switch named {
         case .data(let text): return (try decoded(text), "of the address")
         case .path(let path): return (try file(path), path)
@@ -47,9 +49,8 @@ package struct KubernetesConfigs: Sendable {
         }
         if let base64 { return (try decoded(base64), "of --kube-config-base64") }
         if let paths {
-            let names = isFile(paths) ? [paths] : paths.split(separator: ":").map(String.init)
             // As kubectl does it: those that are missing are left out.
-            let there = names.filter(isFile)
+            let there = pathList.filter(isFile)
             guard let first = there.first else { throw KubernetesError("the kubeconfig \(paths) is missing") }
             var config = try file(first)
             for path in there.dropFirst() { config.add(try file(path)) }

@@ -1,13 +1,15 @@
 // A client of werf's lock API (Locks.md#http-api): of `werf synchronization`, of weft's own, or of a mesh's voters.
 import FoundationEssentials
 import HTTPTypes
+import Registry
+import TLS
 
 package struct LockServer: Sendable {
     /// As the subject of a sentence.
     let name: String
     let isMesh: Bool
     private let addresses: LockAddresses
-    private let exchange: LockExchange
+    private let client: APIClient
 
     /// A server that waits for its own quorum may take a while to answer.
     private static let answerTime = Duration.seconds(10)
@@ -16,7 +18,7 @@ package struct LockServer: Sendable {
 
     /// `address`: as `SynchronizationAddress` gives it. `environment` may name proxies.
     package init(_ address: String, environment: [String: String] = [:]) {
-        exchange = LockExchange(environment: environment)
+        client = APIClient(tls: ClientTLS(), proxies: ProxySettings(environment), limits: .locks)
         name = "the lock server \(address)"
         isMesh = false
         addresses = LockAddresses { [address] }
@@ -28,7 +30,7 @@ package struct LockServer: Sendable {
         name = "the mesh"
         isMesh = true
         // Like every connection to a node, without a proxy.
-        exchange = LockExchange()
+        client = APIClient(tls: ClientTLS(), proxies: ProxySettings([:]), limits: .locks)
         self.addresses = LockAddresses(addresses)
     }
 
@@ -36,7 +38,7 @@ package struct LockServer: Sendable {
     func newClientID() async throws -> String {
         let (answer, _) = try await ask(ClientIDAnswer.self, "new-client-id", [String: String](), Self.answerTime)
         guard answer.err.isEmpty, ClientID.isName(answer.clientID) else {
-            throw LockTrouble("it returned no client id: \(LockExchange.shown(Array(answer.err.utf8)))")
+            throw LockTrouble("it returned no client id: \(APIClient.shown(Array(answer.err.utf8)))")
         }
         return answer.clientID
     }
@@ -45,7 +47,7 @@ package struct LockServer: Sendable {
     func acquire(_ name: String, client: String) async throws -> LockHandle? {
         let request = AcquireRequest(lockName: name, opts: .init(shared: false, acquirerId: ""))
         let (answer, address) = try await ask(LockAnswer.self, Self.path(.acquire, client), request, Self.answerTime) {
-            if let trouble = $0.trouble { throw LockTrouble(LockExchange.shown(Array(trouble.utf8))) }
+            if let trouble = $0.trouble { throw LockTrouble(APIClient.shown(Array(trouble.utf8))) }
         }
         switch (LockRefusal(rawValue: answer.err), answer.lockHandle) {
         case (.shouldWait?, _):
@@ -70,7 +72,7 @@ package struct LockServer: Sendable {
     }
 
     private static func trouble(_ answer: LockAnswer) -> LockTrouble {
-        LockTrouble(answer.err.isEmpty ? "it returned a different lock" : LockExchange.shown(Array(answer.err.utf8)))
+        LockTrouble(answer.err.isEmpty ? "it returned a different lock" : APIClient.shown(Array(answer.err.utf8)))
     }
 
     private static func path(_ verb: LockVerb, _ client: String) -> String { client + "/locker/" + verb.rawValue }
@@ -102,7 +104,9 @@ package struct LockServer: Sendable {
     private func ask<Written: Decodable>(
         _ type: Written.Type, at address: String, _ sent: [UInt8], _ limit: Duration
     ) async throws -> Written {
-        let answer = try await exchange.ask(.post, address, body: sent, within: limit)
+        let answer = try await LockTrouble.catching {
+            try await client.send(.post, address, body: sent, timeout: limit)
+        }
         guard answer.status == 200 else { throw answer.trouble }
         do {
             return try JSONDecoder().decode(type, from: Data(answer.body))

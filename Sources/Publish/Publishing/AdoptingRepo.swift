@@ -14,12 +14,15 @@ package protocol AdoptingRepo: RejectingRepo {
     /// Copies the stage from `other` under the same tag. Nil when it is rejected here, or when `selection` prefers a stage
     /// that was published since the repo had the tags `own`.
     func adopt(
-        _ id: StageID, from other: SecondaryRepo, selection: Selection, beside own: Set<String>
+        _ id: StageID, from other: SecondaryRepo, selection: Selection, isAncestor: @escaping AncestryCheck,
+        beside own: Set<String>
     ) async throws -> PublishedStage?
 }
 
 extension AdoptingRepo {
-    package func rejectBroken() async throws -> Bool {
+    package func rejectBroken() async throws -> Bool { try await rejectNoted() }
+
+    func rejectNoted() async throws -> Bool {
         let stages = broken.take()
         for (stage, reason) in stages { try await reject(stage, reason: reason) }
         return !stages.isEmpty

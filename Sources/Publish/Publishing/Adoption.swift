@@ -8,13 +8,16 @@ struct Adoption: Sendable {
     let id: StageID
     let summary: StageSummary
     let selection: Selection
+    let isAncestor: AncestryCheck
     /// The tags that the own repo had when the stage was chosen: none of them was preferred.
     let listed: Set<String>
 
     /// False when the selection prefers one of `candidates` that was published since. Such a one counts as current if it
     /// has no record: the stage is built then, and its publication checks the commit.
     func isStillChosen(beside candidates: [StageID], reading read: @escaping StageSearch.Read) async throws -> Bool {
-        var search = StageSearch(selection, among: candidates.filter { !listed.contains($0.description) })
+        var search = StageSearch(
+            selection, among: candidates.filter { !listed.contains($0.description) }, isAncestor: isAncestor,
+            isCurrent: { _ in true })
         search.add(summary.published(id, repo: "", isRemote: false, added: nil), repo: 1)
         return try await search.next(reading: read)?.id == id
     }

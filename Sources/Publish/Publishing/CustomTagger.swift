@@ -9,15 +9,15 @@ package struct CustomTagger: Sendable {
     private let tags: CustomTags
     /// Where the images are that get them: the final repo, or the build's own.
     private let images: RegistryImages
-    /// Of the build's own repo in any case: cleanup looks there.
-    private let markers: MarkerImages
+    /// Never the final repo: cleanup does not look there.
+    private let meta: MetaRepo
 
     private static let stageLabel = "stage-id"
 
-    package init(_ tags: CustomTags, images: RegistryImages, markers: MarkerImages) {
+    package init(_ tags: CustomTags, images: RegistryImages, meta: MetaRepo) {
         self.tags = tags
         self.images = images
-        self.markers = markers
+        self.meta = meta
     }
 
     func tags(of record: ImageRecord) -> [String] { tags.tags(of: record.name, contentTag: record.facts.tag) }
@@ -31,12 +31,26 @@ package struct CustomTagger: Sendable {
     }
 
     private func isMarked(_ tag: String, _ record: ImageRecord) async throws -> Bool {
-        try await markers.labels(at: ServiceTags.customTag(tag))?[Self.stageLabel] == record.facts.id.description
+        try await meta.markers.labels(at: ServiceTags.customTag(tag))?[Self.stageLabel] == record.facts.id.description
     }
 
     /// Whether the tag has the image, in whatever manifest: a check asks for no more, as in werf (Tags.md#custom-tags).
     func leads(_ tag: String, to record: ImageRecord) async throws -> Bool {
-        try await images.client.imageManifest(at: tag, of: images.repository)?.config.digest == record.facts.imageID
+        let (client, repository) = (images.client, images.repository)
+        guard record.facts.id.isIndex else {
+            return try await client.imageManifest(at: tag, of: repository)?.config.digest == record.facts.imageID
+        }
+        guard let held = try await client.digest(at: tag, of: repository) else { return false }
+        if held == record.facts.imageID { return true }
+        guard let own = try await client.index(at: .digest(record.facts.imageID), of: repository) else { return false }
+        return try await client.index(at: .digest(held), of: repository)?.listsSameImages(as: own) == true
+    }
+
+    /// The manifest or index, byte for byte as the repo has it.
+    private func document(of record: ImageRecord) async throws -> EncodedDocument {
+        guard record.facts.id.isIndex else { return try await images.document(record.facts.id) }
+        let index = try await images.client.manifest(.digest(record.facts.imageID), of: images.repository)
+        return EncodedDocument(bytes: index.bytes, mediaType: try index.decoded().mediaType)
     }
 
     /// Moves the tag where another image has it, and then the marker, as werf does. After a build that ended between the
@@ -45,9 +59,10 @@ package struct CustomTagger: Sendable {
     func put(_ tag: String, _ record: ImageRecord) async throws -> Bool {
         let id = record.facts.id
         try await images.client.putManifest(
-            try await images.document(id), at: .tag(tag), of: images.repository)
+            try await document(of: record), at: .tag(tag), of: images.repository)
         let labels = [Self.stageLabel: id.description, "tag": tag]
-        if try await markers.put(ServiceTags.customTag(tag), labels: labels) { return true }
+        try await meta.ensureMarker()
+        if try await meta.markers.put(ServiceTags.customTag(tag), labels: labels) { return true }
         return try await isMarked(tag, record)
     }
 }

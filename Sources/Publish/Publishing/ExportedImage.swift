@@ -27,3 +27,10 @@ package struct ExportedImage: Sendable {
         return (config, form.manifest(config: config.descriptor, layers: layers).encoded())
     }
 }
+
+/// What one name stands for in an export.
+package enum ExportedContent: Sendable {
+    case image(ExportedImage)
+    /// In the order of the platforms' names.
+    case index([(platform: Platform, image: ExportedImage)])
+}

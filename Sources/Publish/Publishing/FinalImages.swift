@@ -1,5 +1,7 @@
 // What becomes of final images when all are built: they are copied to the final repo, and get their further tags.
+import Images
 package import Reports
+import Solver
 import Stages
 import Tasks
 
@@ -14,6 +16,8 @@ package struct FinalImages: Sendable {
 
     /// Images that are copied and tagged at once.
     private static let imagesAtOnce = 4
+    /// Of each of those.
+    private static let platformsAtOnce = 4
 
     package init(
         repo: FinalRepo?, tagger: CustomTagger?, isCheck: Bool, report: @escaping @Sendable (BuildEvent) -> Void
@@ -37,16 +41,43 @@ package struct FinalImages: Sendable {
 
     private func place(_ record: ImageRecord, _ copied: Set<String>) async throws -> ImageRecord {
         guard let repo else { return record }
+        guard record.platforms.isEmpty else { return try await placeIndex(record, in: repo, copied) }
         if copied.contains(record.facts.tag), let facts = try await repo.facts(of: record.facts) {
             report(.detail("the final image \(facts.name) already exists"))
             return record.copied(to: repo.name, as: facts)
         }
         let title = Self.title(record)
-        guard !isCheck else {
-            throw PublishingError("\(title) is not in the final repo: \(repo.name):\(record.facts.tag) not found")
-        }
+        guard !isCheck else { throw Self.missing(record, in: repo) }
         let facts = try await timed(title) { try await repo.copy(record.facts, subject: title.description) }
         return record.copied(to: repo.name, as: facts)
+    }
+
+    /// The platforms' images are copied like any other, and get an index of the manifests that they have there.
+    private func placeIndex(
+        _ record: ImageRecord, in repo: FinalRepo, _ copied: Set<String>
+    ) async throws -> ImageRecord {
+        let index = RegistryIndex(images: repo.images, repo: repo.name, stages: try IndexedStages(record))
+        let isListed = copied.contains(record.facts.tag)
+        // werf copies the images of an index without their tags.
+        if isCheck, isListed, !record.platforms.allSatisfy({ copied.contains($0.facts.tag) }), let source = repo.source,
+            let facts = try await index.find(manifestsOf: source)
+        {
+            return ImageRecord(index: facts, repo: repo.name, of: record.platforms)
+        }
+        let platforms = try await mapBounded(record.platforms, atOnce: Self.platformsAtOnce) { [self] in
+            try await place($0, copied)
+        }
+        if isListed, let facts = try await index.find() {
+            report(.detail("the final image \(facts.name) already exists"))
+            return ImageRecord(index: facts, repo: repo.name, of: platforms)
+        }
+        guard !isCheck else { throw Self.missing(record, in: repo) }
+        let facts = try await timed(Self.title(record)) { try await index.write().facts }
+        return ImageRecord(index: facts, repo: repo.name, of: platforms)
+    }
+
+    private static func missing(_ record: ImageRecord, in repo: FinalRepo) -> PublishingError {
+        PublishingError("\(title(record)) is not in the final repo: \(repo.name):\(record.facts.tag) not found")
     }
 
     private func put(_ tag: String, _ record: ImageRecord) async throws {
@@ -79,6 +110,7 @@ package struct FinalImages: Sendable {
     }
 
     private static func title(_ record: ImageRecord) -> StageTitle {
-        StageTitle(image: record.name, name: record.stages.last?.name ?? "dockerfile", text: "", place: "")
+        guard record.platforms.isEmpty else { return StageTitle(indexOf: record.name) }
+        return StageTitle(image: record.label, name: record.stages.last?.name ?? "dockerfile", text: "", place: "")
     }
 }

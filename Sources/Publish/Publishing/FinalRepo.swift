@@ -20,6 +20,9 @@ package struct FinalRepo: Sendable {
         images = RegistryImages(client: export.client, repository: repository, store: export.store)
     }
 
+    /// The build's own repo; nil for `:local`.
+    var source: RegistryImages? { export.images as? RegistryImages }
+
     func tags() async throws -> Set<String> { Set(try await images.client.tagsOrNone(of: images.repository)) }
 
     /// What it has under the tag of `stage`; nil when that can't be used: it is copied anew. Throws when it is another

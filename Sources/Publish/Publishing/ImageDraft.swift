@@ -7,7 +7,7 @@ import Stages
 
 /// What a stage's image will be: its configuration, and its layers from the lowest to the highest.
 struct ImageDraft: Sendable {
-    let config: ImageConfig
+    var config: ImageConfig
     let layers: [DraftLayer]
 
     /// A layer that comes with a base or a published stage bears the descriptor under which that has it.
@@ -20,14 +20,15 @@ struct ImageDraft: Sendable {
     /// `created` (RFC 3339) stamps the history, and the image unless a change gives it another time.
     init(_ order: PublishOrder, root: BaseImage?, platform: Platform, created: String) {
         var config = root?.config ?? ImageConfig(platform: platform)
+        config.platform = order.platform ?? config.platform
         config.alignHistory()
         if !order.content.layers.isEmpty { EmptyLayer.removePlaceholder(from: &config) }
         let inherited = config.diffIDs
         config.created = created
         for change in order.content.changes { change.apply(to: &config, created: created) }
-        for (name, value) in order.labels { config.config.labels[name] = value }
         // A parent that came with the base is not this stage's.
-        if order.parent == nil { config.config.labels["werf.io/parent-stage-id"] = nil }
+        if order.parent == nil { config.config.labels[StageLabel.parentName] = nil }
+        for (name, value) in order.labels { config.config.labels[name] = value }
         var layers: [DraftLayer] = []
         if let root {
             for (descriptor, diffID) in zip(root.manifest.layers, inherited) {

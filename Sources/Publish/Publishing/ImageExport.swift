@@ -28,6 +28,16 @@ package struct ImageExport: Sendable {
         self.report = report
     }
 
+    /// The image of a record, or the images of its platforms, as they will be exported.
+    package func content(of record: ImageRecord, adding labels: [String: String]) async throws -> ExportedContent {
+        guard !record.platforms.isEmpty else { return .image(try await image(of: record.facts.id, adding: labels)) }
+        var images: [(platform: Platform, image: ExportedImage)] = []
+        for entry in try IndexedStages(record).entries {
+            images.append((entry.platform, try await image(of: entry.stage, adding: labels)))
+        }
+        return .index(images)
+    }
+
     /// The image of a stage as it will be exported.
     package func image(of stage: StageID, adding labels: [String: String]) async throws -> ExportedImage {
         let origin = try await images.image(of: stage)
@@ -48,20 +58,36 @@ package struct ImageExport: Sendable {
         return Descriptor(mediaType: type, digest: blob.digest, size: blob.byteCount)
     }
 
-    /// Pushes `image` and puts it under `target`: blobs that the registry has are mounted, not sent.
-    package func push(_ image: ExportedImage, to target: ImageReference, subject: String) async throws {
-        try await push(
-            PushedImage(image.config.encoded(), layers: image.layers), at: ManifestTarget(target), of: image.origin,
-            to: target.repository, subject)
+    /// Pushes `content` and puts it under `target`: blobs that the registry has are mounted, not sent. The images of an
+    /// index get no tags.
+    package func push(_ content: ExportedContent, to target: ImageReference, subject: String) async throws {
+        func put(_ image: ExportedImage, at name: ManifestTarget?) async throws -> Descriptor {
+            let pushed = PushedImage(image.config.encoded(), layers: image.layers)
+            return try await push(pushed, at: name, of: image.origin, to: target.repository, subject).manifest
+                .descriptor
+        }
+        switch content {
+        case .image(let image): _ = try await put(image, at: ManifestTarget(target))
+        case .index(let images):
+            var manifests: [(platform: Platform, manifest: Descriptor)] = []
+            for (platform, image) in images { manifests.append((platform, try await put(image, at: nil))) }
+            try await client.putIndex(ManifestIndex(manifests), at: ManifestTarget(target), of: target.repository)
+        }
     }
 
-    /// A manifest, after everything that it names. Gives the documents that the registry has stored.
+    /// A manifest, after everything that it names; without `target`, by its digest. Gives the documents that the registry
+    /// has stored.
     @discardableResult
     func push(
-        _ image: PushedImage, at target: ManifestTarget, of origin: BaseImage, to repository: RepositoryName,
+        _ image: PushedImage, at target: ManifestTarget?, of origin: BaseImage, to repository: RepositoryName,
         _ subject: String
     ) async throws -> (manifest: EncodedDocument, config: EncodedDocument) {
-        for layer in image.manifest.layers {
+        let diffIDs = origin.config.diffIDs
+        for (layer, diffID) in zip(image.manifest.layers, diffIDs) {
+            let upload = LayerUpload(
+                diffID, as: layer, above: diffIDs, to: repository, mountFrom: origin.reference.repository,
+                subject: subject)
+            if try await supply.uploads?.upload(upload, with: client, report: report) != nil { continue }
             try await push(layer, of: origin, to: repository, mountFrom: origin.reference.repository, subject)
         }
         let image = try await image.withLayer(in: repository, client, store)

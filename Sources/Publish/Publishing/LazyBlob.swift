@@ -1,4 +1,5 @@
 // A blob that is brought here only when somebody asks for its bytes.
+import BlobStore
 
 actor LazyBlob {
     private let open: @Sendable () async throws -> (file: OwnedBlob, isFetched: Bool)

@@ -10,11 +10,11 @@ package import Solver
 package import Stages
 
 package struct LocalRepo: AdoptingRepo {
-    private let store: Store
-    private let project: String
+    let store: Store
+    let project: String
     private let locks: any PublishLock
     private let supply: LayerSupply
-    private let images: LocalImages
+    let images: LocalImages
     private let report: @Sendable (BuildEvent) -> Void
     private let platform: Platform
     /// Unix milliseconds.
@@ -33,6 +33,8 @@ package struct LocalRepo: AdoptingRepo {
         self.now = now
         self.report = report
     }
+
+    package var importTags: (any ImportTags)? { nil }
 
     package func tags() async throws -> [String] { try store.tags.list(project) }
 
@@ -109,7 +111,8 @@ package struct LocalRepo: AdoptingRepo {
 
     /// Its layers come to this disk: a local image is whole.
     package func adopt(
-        _ id: StageID, from other: SecondaryRepo, selection: Selection, beside own: Set<String>
+        _ id: StageID, from other: SecondaryRepo, selection: Selection, isAncestor: @escaping AncestryCheck,
+        beside own: Set<String>
     ) async throws -> PublishedStage? {
         let image = try await other.image(of: id)
         _ = try await supply.layers(of: StageContent(root: .base(image)), report: report)
@@ -122,7 +125,7 @@ package struct LocalRepo: AdoptingRepo {
         let manifest = Manifest(config: config.descriptor, layers: layers)
         var summary = try keep(manifest, image.config, config).summary
         summary.boot = store.layers.boot
-        let adoption = Adoption(id: id, summary: summary, selection: selection, listed: own)
+        let adoption = Adoption(id: id, summary: summary, selection: selection, isAncestor: isAncestor, listed: own)
         return try await locks.holding(project: project, digest: id.digest) { _ in try await tag(adoption) }
     }
 

@@ -1,15 +1,15 @@
 // Tiny images of which only the tag and the labels say something, as werf writes them into a repo (Tags.md).
-import Digests
+package import Digests
 package import Images
 import Locks
 package import Registry
 
 package struct MarkerImages: Sendable {
-    let client: RegistryClient
-    let repository: RepositoryName
-    let project: String
+    package let client: RegistryClient
+    package let repository: RepositoryName
+    package let project: String
     let platform: Platform
-    let now: @Sendable () -> Int64
+    package let now: @Sendable () -> Int64
 
     /// - Parameter now: unix milliseconds.
     package init(
@@ -25,7 +25,7 @@ package struct MarkerImages: Sendable {
 
     /// One empty layer; the label `werf` is added. False when the tag is immutable and exists: it says the same by being there.
     @discardableResult
-    func put(_ tag: String, labels: [String: String]) async throws -> Bool {
+    package func put(_ tag: String, labels: [String: String]) async throws -> Bool {
         let layer = try EmptyLayer.make()
         try await client.push(layer.document, to: repository)
         var config = ImageConfig(platform: platform)
@@ -71,7 +71,7 @@ extension RegistryClient {
     }
 
     /// What the tag holds; nil when there is none.
-    func digest(at tag: String, of repository: RepositoryName) async throws -> BlobDigest? {
+    package func digest(at tag: String, of repository: RepositoryName) async throws -> BlobDigest? {
         do {
             return try await manifestDigest(.tag(tag), of: repository)
         } catch let error as RegistryError where error.isNotFound {
@@ -81,10 +81,19 @@ extension RegistryClient {
 
     /// The manifest that the tag holds; nil when there is none, or not one of an image.
     func imageManifest(at tag: String, of repository: RepositoryName) async throws -> Manifest? {
+        guard case .image(let image)? = try await decoded(at: .tag(tag), of: repository) else { return nil }
+        return image
+    }
+
+    /// Nil when `target` holds nothing, or no index.
+    func index(at target: ManifestTarget, of repository: RepositoryName) async throws -> ManifestIndex? {
+        guard case .index(let index)? = try await decoded(at: target, of: repository) else { return nil }
+        return index
+    }
+
+    private func decoded(at target: ManifestTarget, of repository: RepositoryName) async throws -> ManifestDocument? {
         do {
-            let held = try await manifest(.tag(tag), of: repository)
-            guard case .image(let image) = try held.decoded() else { return nil }
-            return image
+            return try await manifest(target, of: repository).decoded()
         } catch let error as RegistryError where error.isNotFound || error.isBroken {
             return nil
         } catch is ImageError { return nil }

@@ -1,4 +1,5 @@
 // A directory of images as the OCI image layout says (image-spec, image-layout.md): oci-layout, index.json, blobs.
+import BlobStore
 import Digests
 import Glibc
 import Images
@@ -10,12 +11,12 @@ package import SystemPackage
 package struct OCILayout: Sendable {
     /// An image and its name in the layout.
     package struct Entry: Sendable {
-        package let image: ExportedImage
+        package let content: ExportedContent
         /// `org.opencontainers.image.ref.name`
         package let name: String
 
-        package init(image: ExportedImage, name: String) {
-            self.image = image
+        package init(content: ExportedContent, name: String) {
+            self.content = content
             self.name = name
         }
     }
@@ -51,19 +52,35 @@ package struct OCILayout: Sendable {
     private var blobs: FilePath { directory.appending("blobs").appending("sha256") }
 
     private func write(_ entry: Entry) async throws -> Descriptor {
-        for layer in entry.image.layers where !exists(layer.digest) {
-            let blob = try await export.blob(layer, of: entry.image)
+        let (top, platform): (Descriptor, Platform?)
+        switch entry.content {
+        case .image(let image): (top, platform) = (try await write(image), image.config.platform)
+        case .index(let images):
+            var manifests: [(platform: Platform, manifest: Descriptor)] = []
+            for (platform, image) in images { manifests.append((platform, try await write(image))) }
+            (top, platform) = (try write(ManifestIndex(manifests).inOCIForm.encoded()), nil)
+        }
+        return Descriptor(
+            mediaType: top.mediaType, digest: top.digest, size: top.size, platform: platform,
+            annotations: [Self.nameKey: entry.name])
+    }
+
+    private func write(_ image: ExportedImage) async throws -> Descriptor {
+        for layer in image.layers where !exists(layer.digest) {
+            let blob = try await export.blob(layer, of: image)
             let output = try OutputFile(blobs.appending(layer.digest.hex))
             try PackedBlob.copy(layer, blob) { try output.append($0) }
             try output.finish()
         }
-        let (config, manifest) = entry.image.documents(.oci)
-        for document in [config, manifest] where !exists(document.digest) {
-            try write(document.bytes, to: blobs.appending(document.digest.hex))
-        }
-        return Descriptor(
-            mediaType: manifest.mediaType, digest: manifest.digest, size: Int64(manifest.bytes.count),
-            platform: entry.image.config.platform, annotations: [Self.nameKey: entry.name])
+        let (config, manifest) = image.documents(.oci)
+        try write(config)
+        return try write(manifest)
+    }
+
+    @discardableResult
+    private func write(_ document: EncodedDocument) throws -> Descriptor {
+        if !exists(document.digest) { try write(document.bytes, to: blobs.appending(document.digest.hex)) }
+        return document.descriptor
     }
 
     private func exists(_ digest: BlobDigest) -> Bool {

@@ -1,4 +1,5 @@
 // Layer blobs of the store: how they are packed, and their bytes with a check on the way.
+import BlobStore
 import Digests
 import Images
 

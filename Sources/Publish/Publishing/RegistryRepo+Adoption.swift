@@ -24,7 +24,8 @@ extension RegistryRepo: AdoptingRepo {
     }
 
     package func adopt(
-        _ id: StageID, from other: SecondaryRepo, selection: Selection, beside own: Set<String>
+        _ id: StageID, from other: SecondaryRepo, selection: Selection, isAncestor: @escaping AncestryCheck,
+        beside own: Set<String>
     ) async throws -> PublishedStage? {
         noteUnknownBuilders()
         let copied =
@@ -35,10 +36,10 @@ extension RegistryRepo: AdoptingRepo {
         guard let image = try await copied?.withLayer(in: repository, client, store) else { return nil }
         try await client.push(image.config, to: repository)
         let (manifest, summary) = (image.document, try image.keep(in: store).summary)
-        let adoption = Adoption(id: id, summary: summary, selection: selection, listed: own)
+        let adoption = Adoption(id: id, summary: summary, selection: selection, isAncestor: isAncestor, listed: own)
         guard let stage = try await agreement.adopt(adoption, manifest) else { return nil }
         supply.caches?.note(id)
-        await warnOfVariants(of: id, parent: selection.parent, title: nil)
+        await warnOfVariants(of: id, selection, isAncestor, title: nil)
         return stage
     }
 

@@ -14,29 +14,32 @@ extension RegistryRepo {
     func upload(
         _ layer: ImageDraft.DraftLayer, of root: BaseImage?, _ order: PublishOrder
     ) async throws -> (descriptor: Descriptor, isPulled: Bool) {
-        let subject = order.title.description
+        let (subject, built) = (order.title.description, order.content.layers.map(\.diffID))
         do {
-            return try await uploadOnce(layer, of: root, subject)
+            return try await uploadOnce(layer, of: root, built: built, subject)
         } catch StoreError.corrupt {
             // The blob had rotted on this disk and is gone: it is made or fetched once more.
-            return try await uploadOnce(layer, of: root, subject)
+            return try await uploadOnce(layer, of: root, built: built, subject)
         }
     }
 
     private func uploadOnce(
-        _ layer: ImageDraft.DraftLayer, of root: BaseImage?, _ subject: String
+        _ layer: ImageDraft.DraftLayer, of root: BaseImage?, built: [BlobDigest], _ subject: String
     ) async throws -> (descriptor: Descriptor, isPulled: Bool) {
         if let inherited = layer.inherited, let root {
+            guard root.reference.repository != repository else { return (inherited, false) }
+            let upload = LayerUpload(
+                layer.diffID, as: inherited, above: built, to: repository, mountFrom: root.reference.repository,
+                subject: subject)
+            if try await supply.uploads?.upload(upload, with: client, report: report) != nil {
+                return (inherited, false)
+            }
             return (inherited, try await copy(inherited, layer.diffID, of: root, subject))
         }
-        // Nodes may have the layer in different blobs: the manifest names the one that was found. That it holds the layer is
-        // the word of who worked for this build, as is what a step made; whoever unpacks it sees, and has the stage rejected
-        // otherwise. A layer that only others have is fetched, and seen.
-        if let blob = try await supply.blobElsewhere(of: layer.diffID),
-            try await client.blobExists(blob.digest, of: repository)
-        {
-            return (blob, false)
-        }
+        // Nodes may have the layer in different blobs: the manifest names the one that was uploaded.
+        let upload = LayerUpload(layer.diffID, to: repository, subject: subject)
+        if let blob = try await supply.uploads?.upload(upload, with: client, report: report) { return (blob, false) }
+        // This host built it, or only nodes have it whose word is not taken: then it is fetched, and checked.
         let name = LayerName(diffID: layer.diffID, byteCount: layer.byteCount ?? 0)
         try await supply.bring([name], report: report)
         let blob = try store.layers.compressed(layer.diffID, cores: Self.compressionCores) {

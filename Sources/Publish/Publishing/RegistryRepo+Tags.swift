@@ -14,7 +14,7 @@ extension RegistryRepo: StageTags {
     func listed() async throws -> TagListing { try await list().listing }
 
     func list() async throws -> (names: [String], listing: TagListing) {
-        let names = try await client.tagsOrNone(of: repository)
+        let names = try await withoutMarkedStages(try await client.tagsOrNone(of: repository))
         let listing = TagListing(names, now: now())
         await seen.set(listing)
         return (names, listing)

@@ -6,12 +6,16 @@ import Stages
 import Synchronization
 
 extension RegistryRepo {
-    /// werf reads no input records and takes the oldest tag of a digest. Of the last listing: a publication lists the repo
-    /// whenever the ledger or an earlier listing knows another stage of its digest.
-    func warnOfVariants(of id: StageID, parent: StageID?, title: StageTitle?) async {
-        let listed = await seen.listing?.candidates(of: id.digest, notBefore: parent?.timestamp ?? 0) ?? []
+    /// werf reads no input records and takes the oldest tag of a digest whose commits are ancestors. Of the last listing: a
+    /// publication lists the repo whenever the ledger or an earlier listing knows another stage of its digest.
+    func warnOfVariants(
+        of id: StageID, _ selection: Selection, _ isAncestor: @escaping AncestryCheck, title: StageTitle?
+    ) async {
+        let listed = await seen.listing?.candidates(of: id.digest, notBefore: selection.parent?.timestamp ?? 0) ?? []
         // A copied stage keeps its timestamp, and may become the first itself. One that is broken is no variant.
-        var search = StageSearch(Selection(), among: listed.filter { title == nil ? $0 != id : $0 < id })
+        var search = StageSearch(
+            Selection(commits: selection.commits), among: listed.filter { title == nil ? $0 != id : $0 < id },
+            isAncestor: isAncestor, isCurrent: { _ in false })
         guard let other = try? await search.next(reading: { [self] in try await inspect($0, in: 0) })?.id,
             imagesWithVariants.withLock({ $0.insert(title?.image).inserted })
         else { return }

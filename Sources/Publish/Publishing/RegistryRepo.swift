@@ -32,6 +32,15 @@ package final class RegistryRepo: RejectingRepo {
     let supply: LayerSupply
     let platform: Platform
     let cleanup: CleanupTags?
+    let markers: MarkerImages
+    let meta: MetaRepo
+    let pins: StagePins
+    /// Service tags that `keep` has made sure of.
+    let keptTags = Mutex<Set<String>>([])
+    /// The digests of stages that a cleanup has marked. A replacement must have another manifest.
+    let markedDigests = Mutex<Set<StageDigest>>([])
+    /// A cleanup took stages of this build, which starts over.
+    let hasLostStages = Atomic(false)
     let now: @Sendable () -> Int64
     /// Of the host's clock from those of nodes, in milliseconds.
     let nodesClockOffsets: @Sendable () -> [String: Int64]
@@ -72,7 +81,7 @@ package final class RegistryRepo: RejectingRepo {
 
     package init(
         _ place: Place, locks: any PublishLock, ledger: any Ledger, supply: LayerSupply, platform: Platform,
-        cleanup: CleanupTags?, now: @escaping @Sendable () -> Int64,
+        cleanup: CleanupTags?, meta: MetaRepo, now: @escaping @Sendable () -> Int64,
         nodesClockOffsets: @escaping @Sendable () -> [String: Int64],
         nonce: @escaping @Sendable () -> String, report: @escaping @Sendable (BuildEvent) -> Void
     ) {
@@ -90,6 +99,9 @@ package final class RegistryRepo: RejectingRepo {
         self.supply = supply
         self.platform = platform
         self.cleanup = cleanup
+        self.meta = meta
+        markers = MarkerImages(client: client, repository: repository, project: project, platform: platform, now: now)
+        pins = StagePins(markers, now: now, nonce: nonce, clock: ContinuousClock())
         self.now = now
         self.nodesClockOffsets = nodesClockOffsets
         self.report = report
@@ -97,6 +109,7 @@ package final class RegistryRepo: RejectingRepo {
 
     package func tags() async throws -> [String] {
         let (names, listing) = try await list()
+        try await verifyMetaRepo(among: names)
         if hasStrangers(listing) { noteOtherLocks() }
         return names
     }
@@ -156,7 +169,9 @@ package final class RegistryRepo: RejectingRepo {
         noteUnknownBuilders()
         let root = try await supply.image(of: order.content)
         let created = Timestamp.text(milliseconds: now())
-        let draft = ImageDraft(order, root: root, platform: platform, created: created)
+        var draft = ImageDraft(order, root: root, platform: platform, created: created)
+        // `imageSpec` inherits the time, and would give the very manifest that the cleanup deletes.
+        if markedDigests.withLock({ $0.contains(order.digest) }) { draft.config.created = created }
         let layers = try await mapBounded(draft.layers, atOnce: Self.layersAtOnce) { [self] in
             try await upload($0, of: root, order)
         }
@@ -173,7 +188,7 @@ package final class RegistryRepo: RejectingRepo {
             let image = Publication.Image(
                 manifestBytes: manifest.bytes, config: config.digest, diffIDs: diffIDs)
             let (published, isAdopted) = try await agreement.decide(order, manifest, image)
-            await warnOfVariants(of: published.id, parent: order.parent, title: order.title)
+            await warnOfVariants(of: published.id, order.selection, order.isAncestor, title: order.title)
             let isAsMade = try await isAdopted ? summary(published.id).diffIDs == image.diffIDs : true
             supply.note(order.content.layers, publishedIn: published.facts.id)
             let made = descriptors.suffix(order.content.layers.count).map(\.digest)
@@ -197,42 +212,6 @@ package final class RegistryRepo: RejectingRepo {
             return supply.note(error, in: order.content)
         }
     }
-
-    // MARK: Service tags
-
-    var markers: MarkerImages {
-        MarkerImages(client: client, repository: repository, project: project, platform: platform, now: now)
-    }
-
-    package func keep(_ images: [KeptImage]) async throws {
-        guard let cleanup else { return }
-        for image in images {
-            if image.isNew { try await putMissing(ServiceTags.managedImage(image.name), labels: [:]) }
-            guard let commit = cleanup.commit else { continue }
-            let tag = ServiceTags.metadata(image: image.name, commit: commit, stage: image.stage)
-            try await putMissing(tag, labels: ["commit": commit, "stage-id": image.stage.description])
-        }
-    }
-
-    /// A registry that does not let us write such a tag has the images all the same (Tags.md#service-tags).
-    private func putMissing(_ tag: String, labels: [String: String]) async throws {
-        guard await !seen.contains(tag) else { return }
-        do {
-            try await markers.put(tag, labels: labels)
-        } catch let error as RegistryError where error.isForbidden {
-            report(
-                .warning(
-                    "the tag \(tag) was not written, so werf's cleanup may delete the images it protects: \(error)"))
-        }
-    }
-}
-
-/// What is written for werf's cleanup; nothing at all where the project switched it off.
-package struct CleanupTags: Sendable {
-    /// For which the images were built; nil where cleanup does not look at git's history, or the files are no commit's.
-    package let commit: String?
-
-    package init(commit: String?) { self.commit = commit }
 }
 
 /// The last listing of the repo's tags.

@@ -4,6 +4,9 @@ package import Ledgers
 package import Solver
 
 package protocol RejectingRepo: StageRepo {
+    /// Nil for `:local`, which has no service tags.
+    var importTags: (any ImportTags)? { get }
+
     /// Marks the stage, so that nobody chooses it any more; `reason` is a sentence for people. One that was cleaned away may
     /// come back.
     func reject(_ id: StageID, reason: String) async throws

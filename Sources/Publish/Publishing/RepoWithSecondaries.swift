@@ -56,10 +56,12 @@ package final class RepoWithSecondaries: RejectingRepo {
         return try await unlessUnusable(id, of: other) { try await own.inspect(id, of: other) }
     }
 
-    package func adopt(_ id: StageID, from repo: Int, selection: Selection) async throws -> PublishedStage? {
+    package func adopt(_ id: StageID, from repo: Int, selection: Selection, isAncestor: @escaping AncestryCheck)
+        async throws -> PublishedStage?
+    {
         let (other, listed) = (others[repo - 1], listed.withLock { $0 })
         let stage = try await unlessUnusable(id, of: other) {
-            try await own.adopt(id, from: other, selection: selection, beside: listed)
+            try await own.adopt(id, from: other, selection: selection, isAncestor: isAncestor, beside: listed)
         }
         if stage != nil { report(.detail("copied the stage \(id) from the secondary repo \(other.name)")) }
         return stage
@@ -84,8 +86,10 @@ package final class RepoWithSecondaries: RejectingRepo {
         }
     }
 
+    package var importTags: (any ImportTags)? { own.importTags }
     package func publish(_ order: PublishOrder) async throws -> PublishOutcome { try await own.publish(order) }
     package func rejectBroken() async throws -> Bool { try await own.rejectBroken() }
+    package func index(_ request: IndexRequest) async throws -> IndexOutcome? { try await own.index(request) }
     package func keep(_ images: [KeptImage]) async throws { try await own.keep(images) }
     package func reject(_ id: StageID, reason: String) async throws { try await own.reject(id, reason: reason) }
     package func sweep(_ records: any ListedLedger, after last: StageID?) async throws -> StageID? {

@@ -1,5 +1,7 @@
 // Images of local repos, and what is remembered of registries, as those who clean the store see them.
 package import BlobStore
+import Digests
+import Images
 import Solver
 
 package struct TagClaims: StoreClaims {
@@ -15,16 +17,24 @@ package struct TagClaims: StoreClaims {
             let usable = tags.filter {
                 !$0.hasSuffix(TagListing.rejectedSuffix) && !all.contains($0 + TagListing.rejectedSuffix)
             }
-            return try usable.compactMap { try claim($0, project) }
+            let present = Set(usable)
+            return try usable.compactMap { try claim($0, project, among: present) }
         }
     }
 
-    private func claim(_ tag: String, _ project: String) throws -> StoreClaim? {
+    private func claim(_ tag: String, _ project: String, among usable: Set<String>) throws -> StoreClaim? {
         let seen: (contents: [UInt8], lastUse: Int64)?
         do {
             seen = try store.tags.look(at: tag, of: project)
         } catch StoreError.badName { return nil }
-        guard let seen, let summary = StageSummary(seen.contents) else { return nil }
+        guard let seen else { return nil }
+        if let stages = IndexedStages(stored: seen.contents)?.entries.map(\.stage.description) {
+            // An index keeps all of its images, and goes before any of them. One that lacks an image is garbage.
+            return StoreClaim(
+                project + "/" + tag, stages.allSatisfy(usable.contains) ? .image : .memory, lastUse: seen.lastUse,
+                needs: stages.map { ItemName(.image, project + "/" + $0) })
+        }
+        guard let summary = StageSummary(seen.contents) else { return nil }
         let documents = [summary.manifestDigest, summary.configDigest].map(ItemName.blob)
         // Layers of a registry's stage are the registry's to keep.
         let isMemory = project.hasPrefix(RegistryImages.cachePrefix) && summary.boot == nil

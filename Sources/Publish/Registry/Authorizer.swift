@@ -60,11 +60,21 @@ actor Authorizer {
                 }
                 let scopes = scope.texts + (extraScopes[key] ?? [])
                 let question = TokenQuestion(endpoint: endpoint, realm: realm, service: service, scopes: scopes)
-                let answer = try await token(question, scope, asked)
+                let answer = try await token(question, scope, asked).token
                 keep(Token(text: answer.text, end: timing.now() + answer.lifetime), key)
                 return "Bearer " + answer.text
             }
         }
+    }
+
+    /// A new token for `scope` alone, if it may go to another host. `now`: Unix seconds.
+    func sharedToken(_ endpoint: Endpoint, _ scope: Scope, now: Int64, _ asked: Asked) async throws -> SharedToken {
+        guard case .bearer(let realm, let service, _)? = challenges[endpoint.address.hostAndPort],
+            let path = scope.repository
+        else { return .withheld(reason: "the registry issues no tokens") }
+        let question = TokenQuestion(endpoint: endpoint, realm: realm, service: service, scopes: scope.texts)
+        let (answer, shown) = try await token(question, scope, asked)
+        return SharedToken(answer.text, expiresIn: answer.expiresIn, path: path, credentials: shown, now: now)
     }
 
     func usesTokens(_ endpoint: Endpoint) -> Bool {
@@ -74,17 +84,18 @@ actor Authorizer {
     /// An expired login in a file of podman, say, must not block what the primary config or anybody may read.
     private func token(
         _ question: TokenQuestion, _ scope: Scope, _ asked: Asked
-    ) async throws -> TokenService.Token {
+    ) async throws -> (token: TokenService.Token, shown: [Credential]) {
         let (host, path) = (question.endpoint.name, scope.repository)
         let first = try await lookUp(asked) { try await credentials.credential(for: host, repository: path) }
         do {
-            return try await tokens.token(question, as: first, asked)
+            return (try await tokens.token(question, as: first, asked), [first].compactMap(\.self))
         } catch let error as RegistryError where error.isDenied {
             guard let second = try await lookUp(asked, { try await credentials.fallback(for: host, repository: path) }),
                 second.credential != first
             else { throw error }
             do {
-                return try await tokens.token(question, as: second.credential, asked)
+                let token = try await tokens.token(question, as: second.credential, asked)
+                return (token, [first, second.credential].compactMap(\.self))
             } catch let other as RegistryError where other.isDenied { throw error }
         }
     }

@@ -8,6 +8,12 @@ package enum Credential: Equatable, Sendable, CustomStringConvertible, CustomDeb
     /// A bearer token that goes to the registry as it is.
     case registryToken(String)
 
+    /// Nil for a text that is not safe in a header.
+    package init?(registryToken text: String) {
+        guard TokenService.isToken(text) else { return nil }
+        self = .registryToken(text)
+    }
+
     package var description: String { "(credential)" }
     package var debugDescription: String { description }
     package var customMirror: Mirror { Mirror(self, children: []) }

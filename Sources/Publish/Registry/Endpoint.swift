@@ -52,6 +52,8 @@ actor EndpointFinder {
     private let exchange: HTTPExchange
     private let allowsPlainHTTP: Bool
     private let plainHTTPHosts: Set<String>
+    private let identity: RegistryIdentity?
+    private let credentials: any CredentialSource
     private var found: [Key: Endpoint] = [:]
     private let gate = KeyedFlights<Key>()
 
@@ -59,6 +61,7 @@ actor EndpointFinder {
         self.exchange = exchange
         allowsPlainHTTP = configuration.allowsPlainHTTP
         plainHTTPHosts = configuration.plainHTTPHosts
+        (identity, credentials) = (configuration.identity, configuration.credentials)
     }
 
     func endpoint(_ name: String, _ security: RegistryMirror.Security, _ asked: Asked) async throws -> Endpoint {
@@ -77,6 +80,7 @@ actor EndpointFinder {
             throw RegistryError(.unusable, asked, reason: "\(PrintableText.quoted(name)) isn't a host")
         }
         if security == .plainHTTP { return plain }
+        await identity?.prepare(for: safe, credentials: credentials)
         safe.verifiesTLS = security == .standard
         guard name != RepositoryName.dockerHub,
             security == .insecure || allowsPlainHTTP || plainHTTPHosts.contains(name) || safe.address.isLoopback

@@ -46,6 +46,7 @@ struct Answer: Sendable {
 final class HTTPExchange: Sendable {
     private let routes: HTTPRoutes
     private let timeouts: RegistryTimeouts
+    private let followsRedirects: Bool
     private let redirectsMax: Int
     private let bytesPerSecondMin: Int64
     private let userAgent: String
@@ -56,6 +57,7 @@ final class HTTPExchange: Sendable {
     init(_ configuration: RegistryConfiguration) {
         routes = HTTPRoutes(configuration)
         timeouts = configuration.timeouts
+        followsRedirects = configuration.followsRedirects
         redirectsMax = configuration.bounds.redirectsMax
         bytesPerSecondMin = configuration.bounds.bytesPerSecondMin
         userAgent = configuration.userAgent
@@ -74,6 +76,13 @@ final class HTTPExchange: Sendable {
         for _ in 0...redirectsMax {
             let answer = try await sendOnce(request, asked)
             guard request.followsRedirects else { return answer }
+            guard followsRedirects else {
+                guard (300..<400).contains(answer.status), request.method != .get, request.method != .head else {
+                    return answer
+                }
+                await discard(answer)
+                throw RegistryError.redirectedPush(asked, status: answer.status)
+            }
             guard let next = try Redirect(of: request, answered: answer, asked)?.request else { return answer }
             await discard(answer)
             request = next

@@ -34,7 +34,7 @@ struct HTTPRoutes: Sendable {
     }
 }
 
-/// Origins share one set of CAs, but for those that have more in Docker's certs.d.
+/// Origins share one set of CAs, but for nodes of the mesh and those that have more in Docker's certs.d.
 private final class OriginTLS: Sendable {
     private struct Known {
         var shared: ClientTLS?
@@ -49,9 +49,11 @@ private final class OriginTLS: Sendable {
     func of(_ origin: String) -> ClientTLS {
         known.withLock { known in
             if let tls = known.origins[origin] { return tls }
-            let own = WebAddress(origin).map { configuration.certificates.ofDocker($0, configuration.logger) } ?? []
-            let tls = (own.isEmpty ? known.shared : nil) ?? configuration.tls(adding: own)
-            if own.isEmpty { known.shared = tls }
+            let address = WebAddress(origin)
+            let own = address.map { configuration.certificates.ofDocker($0, configuration.logger) } ?? []
+            let isShared = own.isEmpty && configuration.identity?.names(address) != true
+            let tls = (isShared ? known.shared : nil) ?? configuration.tls(at: address, adding: own)
+            if isShared { known.shared = tls }
             known.origins[origin] = tls
             return tls
         }

@@ -7,6 +7,14 @@ extension RegistryClient {
     /// Says that this client will push to `repository`, so that reading may ask for the permission to push.
     package func expectPush(to repository: RepositoryName) { pushTargets.withLock { _ = $0.insert(repository) } }
 
+    /// A token with which another host can push to `repository`. The registry must have challenged this client before.
+    package func sharedToken(for repository: RepositoryName) async throws -> SharedToken {
+        let asked = Asked(what: "get a token for \(repository)", host: repository.registry)
+        return try await authorizer.sharedToken(
+            try await endpoint(repository.registry, asked), Scope(repository.path, .push),
+            now: configuration.now() / 1_000, asked)
+    }
+
     func isPushTarget(_ repository: RepositoryName) -> Bool { pushTargets.withLock { $0.contains(repository) } }
 
     /// One sending of `request`, repeated only to authorize it.

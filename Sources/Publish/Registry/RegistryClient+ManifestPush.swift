@@ -104,20 +104,34 @@ extension RegistryClient {
 
     /// Puts an image's manifest, in OCI's form if the registry rejects Docker's with 415, as zot does. Gives what was stored:
     /// the other form has another digest. `push` is as for `putManifest`.
+    ///
+    /// - Parameter target: nil for the digest of what is stored.
     @discardableResult
     package func putImage(
-        _ document: EncodedDocument, at target: ManifestTarget, of repository: RepositoryName,
+        _ document: EncodedDocument, at target: ManifestTarget?, of repository: RepositoryName,
         pushingAgain push: (Descriptor) async throws -> Void = { _ in }
     ) async throws -> EncodedDocument {
         let first = knownForm(of: document, in: repository)
         do {
-            try await putManifest(first, at: target, of: repository, pushingAgain: push)
+            try await putManifest(first, at: target ?? .digest(first.digest), of: repository, pushingAgain: push)
             return first
         } catch let error as RegistryError where error.isForMediaType {
             let second = knownForm(of: document, in: repository)
             guard second != first else { throw error }
-            try await putManifest(second, at: target, of: repository, pushingAgain: push)
+            try await putManifest(second, at: target ?? .digest(second.digest), of: repository, pushingAgain: push)
             return second
+        }
+    }
+
+    /// Puts an index whose manifests the repository has, in OCI's form if the registry rejects Docker's with 415.
+    @discardableResult
+    package func putIndex(
+        _ index: ManifestIndex, at target: ManifestTarget, of repository: RepositoryName
+    ) async throws -> BlobDigest {
+        do {
+            return try await putManifest(index.encoded(), at: target, of: repository)
+        } catch let error as RegistryError where error.isForMediaType && index.mediaType != .ociIndex {
+            return try await putManifest(index.inOCIForm.encoded(), at: target, of: repository)
         }
     }
 

@@ -128,9 +128,21 @@ extension RegistryClient {
 
     /// Deletes by digest, and so every tag of it. Registries may refuse: Docker's does unless it is configured.
     package func deleteManifest(_ digest: BlobDigest, of repository: RepositoryName) async throws {
-        let asked = Asked(what: "delete the manifest \(digest) of \(repository)", host: repository.registry)
+        try await delete(.digest(digest), of: repository)
+    }
+
+    /// Deletes the tag alone, which the distribution specification leaves optional.
+    package func deleteTag(_ tag: String, of repository: RepositoryName) async throws {
+        try await delete(.tag(tag), of: repository)
+    }
+
+    private func delete(_ target: ManifestTarget, of repository: RepositoryName) async throws {
+        let asked = Asked(
+            what: "delete the \(target.isTag ? "tag" : "manifest") \(target) of \(repository)",
+            host: repository.registry)
+        try check(target, asked)
         let endpoint = try await endpoint(repository.registry, asked)
-        let request = Request(.delete, endpoint.api("\(repository.path)/manifests/\(digest)"))
+        let request = Request(.delete, endpoint.api("\(repository.path)/manifests/\(target)"))
         await exchange.discard(
             try await perform(request, endpoint, Scope(repository.path, .delete), asked))
     }

@@ -69,11 +69,14 @@ extension RegistryClient {
     /// same registry, the registry is asked to copy first. `progress` gets the offset up to which bytes were sent,
     /// which goes back when a part is repeated. Errors of `source` are thrown as they are.
     ///
-    /// - Parameter asksFirst: false where the registry's word that it has the blob turned out to be wrong.
+    /// - Parameters:
+    ///   - asksFirst: false where the registry's word that it has the blob turned out to be wrong.
+    ///   - delegate: called before any byte is sent; true when it has had another host upload the blob.
     @discardableResult
     package func pushBlob(
         _ digest: BlobDigest, size: Int64, to repository: RepositoryName, mountFrom other: RepositoryName? = nil,
-        asksFirst: Bool = true, progress: @escaping @Sendable (Int64) -> Void = { _ in }, source: @escaping BlobSource
+        asksFirst: Bool = true, progress: @escaping @Sendable (Int64) -> Void = { _ in },
+        delegate: () async throws -> Bool = { false }, source: @escaping BlobSource
     ) async throws -> BlobPush {
         let asked = Asked(what: "push the blob \(digest) to \(repository)", host: repository.registry)
         guard (0...Descriptor.sizeMax).contains(size) else {
@@ -89,12 +92,19 @@ extension RegistryClient {
         // pushes here what another task is pushing.
         return try await pushes.run(PushedBlob(digest: digest, repository: repository)) {
             if asksFirst, try await hasBlob(digest, repository, endpoint, upload.scope, asked) { return .existed }
-            return try await send(upload, mounting: origin)
+            var session: UploadSession?
+            if let origin {
+                session = try await mount(upload, from: origin)
+                if session == nil { return .mounted }
+            }
+            if try await delegate() { return .uploaded }
+            if let session { return try await send(upload, in: session) }
+            return try await send(upload, in: try await begin(upload))
         }
     }
 
-    private func send(_ upload: BlobUpload, mounting origin: String?) async throws -> BlobPush {
-        guard var session = try await open(upload, mounting: origin) else { return .mounted }
+    private func send(_ upload: BlobUpload, in opened: UploadSession) async throws -> BlobPush {
+        var session = opened
         var plan = LossPlan(configuration.bounds)
         while true {
             let failure: RegistryError
@@ -141,8 +151,7 @@ extension RegistryClient {
     }
 
     /// Nil when the blob was mounted.
-    private func open(_ upload: BlobUpload, mounting origin: String?) async throws -> UploadSession? {
-        guard let origin else { return try await begin(upload) }
+    private func mount(_ upload: BlobUpload, from origin: String) async throws -> UploadSession? {
         let address = uploads(upload).adding("mount", upload.digest.description).adding("from", origin)
         let scope = Scope(upload.repository.path, .push, reading: origin)
         do {
@@ -227,6 +236,9 @@ extension RegistryClient {
         else {
             throw RegistryError(
                 .unusable, upload.asked, status: answer.status, reason: "the response has no upload location")
+        }
+        guard configuration.followsRedirects || location.isSameOrigin(as: upload.endpoint.address) else {
+            throw RegistryError.redirectedPush(upload.asked, status: answer.status)
         }
         return location
     }

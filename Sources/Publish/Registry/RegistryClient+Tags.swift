@@ -3,6 +3,14 @@ import FoundationEssentials
 import HTTPTypes
 package import Images
 
+package struct TagPages: Sendable {
+    package let names: [String]
+    /// The responses that had new tags. With more than one, the listing is not of a single moment.
+    package let pageCount: Int
+
+    package init(names: [String], pageCount: Int) { (self.names, self.pageCount) = (names, pageCount) }
+}
+
 extension RegistryClient {
     /// Strings of a page that are no tags: names of members, and the repository's.
     private static let otherStringsMax = 16
@@ -10,11 +18,15 @@ extension RegistryClient {
     /// Every tag of `repository`, in the registry's order; what isn't a tag by the grammar is left out.
     /// A repository that was never pushed to is an error that `isNotFound`; a listing that breaks off never is.
     package func tags(of repository: RepositoryName) async throws -> [String] {
+        try await tagPages(of: repository).names
+    }
+
+    package func tagPages(of repository: RepositoryName) async throws -> TagPages {
         let asked = Asked(what: "list the tags of \(repository)", host: repository.registry)
         let endpoint = try await endpoint(repository.registry, asked)
         var pager = TagPager(endpoint.api("\(repository.path)/tags/list"))
         var address = pager.firstPage
-        var pageCount = 0
+        var (pageCount, filledCount) = (0, 0)
         while true {
             pageCount += 1
             var event: TagPager.Event
@@ -23,10 +35,12 @@ extension RegistryClient {
             } catch let error as RegistryError where pageCount > 1 && Self.rejectsPage(error) {
                 event = .rejected(reason: error.reason + (error.status.map { " (HTTP \($0))" } ?? ""))
             }
+            let knownCount = pager.names.count
             let effect = pager.step(event)
+            if pager.names.count > knownCount { filledCount += 1 }
             guard pager.names.count <= configuration.bounds.tagsMax else { throw tooMany(asked, pageCount) }
             switch effect {
-            case .done: return pager.names.filter { ImageReference.isTag($0) }
+            case .done: return TagPages(names: pager.names.filter { ImageReference.isTag($0) }, pageCount: filledCount)
             case .fail(let reason):
                 throw RegistryError(
                     .unusable, asked, reason: reason,

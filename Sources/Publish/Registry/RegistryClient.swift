@@ -26,6 +26,15 @@ package final class RegistryClient: Sendable {
         rests = MirrorRests(configuration.timing)
     }
 
+    /// The same connections with other credentials, and tokens of its own. Only `other` is shut down.
+    package init(sharing other: RegistryClient, as credentials: any CredentialSource) {
+        var configuration = other.configuration
+        configuration.credentials = credentials
+        self.configuration = configuration
+        (exchange, outages, finder, rests) = (other.exchange, other.outages, other.finder, other.rests)
+        authorizer = Authorizer(exchange, configuration)
+    }
+
     /// Closes the idle connections and fails the requests that run.
     package func shutdown() async throws { await exchange.shutdown() }
 

@@ -8,6 +8,8 @@ package struct RegistryConfiguration: Sendable {
     package var plainHTTPHosts: Set<String> = []
     /// Accept any certificate (`--skip-tls-verify-registry`).
     package var skipsTLSVerification = false
+    /// False: no redirect is followed, and an upload session must stay on the registry's origin.
+    package var followsRedirects = true
     /// Shown to registries that ask for a certificate.
     package var identity: RegistryIdentity?
     package var credentials: any CredentialSource = NoCredentials()

@@ -42,6 +42,8 @@ package struct RegistryError: Error, Sendable, CustomStringConvertible {
     /// Of a rejected manifest: the other one that its tag points to.
     package internal(set) var existingManifest: BlobDigest?
     var isTLSFailure = false
+    /// The registry sent a push elsewhere, and the client follows no redirects.
+    package private(set) var isRedirectedPush = false
 
     /// Most error codes kept from one answer.
     static let codesMax = 8
@@ -58,6 +60,12 @@ package struct RegistryError: Error, Sendable, CustomStringConvertible {
         self.unknownBlobs = unknownBlobs
         self.reason = reason
         self.advice = advice
+    }
+
+    static func redirectedPush(_ asked: Asked, status: Int) -> RegistryError {
+        var error = RegistryError(.unusable, asked, status: status, reason: "the registry redirects the push")
+        error.isRedirectedPush = true
+        return error
     }
 
     /// The image, tag or repository isn't there (werf's "not found").

@@ -24,6 +24,8 @@ struct TokenService: Sendable {
     struct Token {
         let text: String
         let lifetime: Duration
+        /// Seconds, if the response names them.
+        var expiresIn: Int64?
     }
 
     private let exchange: HTTPExchange
@@ -136,7 +138,7 @@ struct TokenService: Sendable {
         }
         let named = Duration.seconds(min(max(written?.expiresIn ?? 0, 0), 1 << 32))
         let lifetime = min(max(named, lifetimeUsual), lifetimeMax)
-        return Token(text: text, lifetime: lifetime - margin)
+        return Token(text: text, lifetime: lifetime - margin, expiresIn: written?.expiresIn)
     }
 }
 
@@ -155,6 +157,6 @@ private struct WrittenToken: Decodable {
 enum BasicHeader {
     /// RFC 7617.
     static func value(user: String, password: String) -> String {
-        "Basic " + Data("\(user):\(password)".utf8).base64EncodedString()
+        "Basic " + AuthConfig.encoded(user: user, password: password)
     }
 }

@@ -15,9 +15,14 @@ package enum BackendNetwork: String, CaseIterable {
     }
 
     /// It goes before the image's own `network` (Dockerfiles.md): names of steps, nodes and this host go by that.
-    package func given(to image: DockerfileImage) -> DockerfileImage {
-        var image = image
-        image.network = rawValue
-        return image
+    package func given(to image: ProjectImage) -> ProjectImage {
+        switch image {
+        case .dockerfile(var image):
+            image.network = rawValue
+            return .dockerfile(image)
+        case .stapel(var image):
+            image.network = rawValue
+            return .stapel(image)
+        }
     }
 }

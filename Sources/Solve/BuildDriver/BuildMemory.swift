@@ -30,6 +30,8 @@ package struct ImageMemory: Codable, Equatable {
     package let image: String
     package let commit: String
     package let stages: [Stage]
+    /// `SolvedImage.commitLabels`; nil without git mappings.
+    package var commitLabels: [String: String]?
 
     static let currentVersion = 1
 
@@ -49,6 +51,8 @@ package struct ImageMemory: Codable, Equatable {
             stages.append(known)
         }
         self.init(image: image, commit: commit, stages: stages)
+        let labels = solved.commitLabels
+        commitLabels = labels.isEmpty ? nil : labels
     }
 
     /// Whether single instructions are known, and not only the whole.
@@ -65,7 +69,7 @@ package struct ImageMemory: Codable, Equatable {
     /// Whether it says at least as much: a build that finds a whole image does not look at its steps.
     func covers(_ other: ImageMemory) -> Bool {
         func key(_ stage: Stage) -> [String] { [stage.stage, stage.text, stage.digest, stage.record ?? ""] }
-        return Set(stages.map(key)).isSuperset(of: other.stages.map(key))
+        return commitLabels == other.commitLabels && Set(stages.map(key)).isSuperset(of: other.stages.map(key))
     }
 }
 

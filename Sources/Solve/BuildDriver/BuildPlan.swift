@@ -7,27 +7,31 @@ import Solver
 
 struct BuildPlan {
     let project: Project
-    /// By the image's name, of those that are staged or share their Dockerfile: others stand alone in their place. None
-    /// where the Dockerfile can't be read, which the build will say.
-    private let outlines: [String: ImageOutline]
+    /// By the image's name, one for each platform. Those that are staged or share their Dockerfile have an outline, unless
+    /// the Dockerfile can't be read, which the build will say. Others stand alone in their place.
+    private let targets: [String: [(target: BuildTarget, outline: ImageOutline?)]]
 
     init(_ project: Project, _ images: [ImageRequest], _ source: ProjectSource) {
         self.project = project
-        var outlines: [String: ImageOutline] = [:]
-        let sharing = Dictionary(grouping: images.map(\.image), by: Self.file).mapValues(\.count)
-        for (number, request) in images.enumerated()
-        where request.image.staged || sharing[Self.file(request.image), default: 0] > 1 {
-            outlines[request.image.name] = try? source.outline(image: number)
+        var targets: [String: [(target: BuildTarget, outline: ImageOutline?)]] = [:]
+        let sharing = Dictionary(grouping: images.compactMap(\.image.dockerfile), by: Self.file)
+            .mapValues { files in files.contains { $0.name != files[0].name } }
+        for (number, request) in images.enumerated() {
+            var outline: ImageOutline?
+            if let image = request.image.dockerfile, image.staged || sharing[Self.file(image)] == true {
+                outline = try? source.outline(image: number)
+            }
+            targets[request.image.name, default: []].append((request.target, outline))
         }
-        self.outlines = outlines
+        self.targets = targets
     }
 
     private static func file(_ image: DockerfileImage) -> [String] { [image.context, image.dockerfile] }
 
     func sets(_ names: [String]) -> [[PlannedImage]] {
-        let images = names.compactMap { project.image(named: $0) }
+        let images = names.compactMap { project.image(named: $0)?.dockerfile }
         return project.sets(of: names, later: later(images)).flatMap { set in
-            merged(set.compactMap { project.image(named: $0) }.map(levels))
+            merged(set.flatMap { targets[$0] ?? [] }.map(levels))
         }
     }
 
@@ -37,22 +41,28 @@ struct BuildPlan {
         var later: [String: Set<String>] = [:]
         for (_, images) in Dictionary(grouping: images, by: Self.file) where images.count > 1 {
             for image in images where !image.staged {
-                guard let own = outlines[image.name] else { continue }
+                guard let own = outline(of: image) else { continue }
                 let needed = Set(own.parts.map(\.index)).subtracting([own.target])
-                let others = images.filter { outlines[$0.name].map { needed.contains($0.target) } ?? false }
+                let others = images.filter { outline(of: $0).map { needed.contains($0.target) } ?? false }
                 later[image.name] = Set(others.map(\.name))
             }
         }
         return later
     }
 
+    private func outline(of image: DockerfileImage) -> ImageOutline? { targets[image.name]?.first?.outline }
+
     /// The deepest first; the image itself is the last.
-    private func levels(_ image: DockerfileImage) -> [[PlannedImage]] {
-        let own = PlannedImage(name: image.name, isFinal: image.final)
-        guard image.staged, let parts = outlines[image.name]?.parts else { return [[own]] }
+    private func levels(_ target: BuildTarget, _ outline: ImageOutline?) -> [[PlannedImage]] {
+        let own = PlannedImage(name: target.label, isFinal: target.isFinal)
+        guard target.configType == .staged, let parts = outline?.parts else { return [[own]] }
         let depth = parts.map(\.level).max() ?? 0
         return (0...depth).reversed().map { level in
-            level == 0 ? [own] : parts.filter { $0.level == level }.map { PlannedImage(name: $0.name, isFinal: false) }
+            level == 0
+                ? [own]
+                : parts.filter { $0.level == level }.map {
+                    PlannedImage(name: target.label(of: $0.name), isFinal: false)
+                }
         }
     }
 

@@ -2,6 +2,7 @@
 import CommandSupport
 package import Digests
 import DockerfileFrontend
+import Images
 package import Projects
 package import Solver
 import Stages
@@ -15,7 +16,11 @@ package struct PreviewedImage: Sendable {
         case missing
     }
 
-    package let image: DockerfileImage
+    package let image: ProjectImage
+    /// Nil where the build has one platform.
+    package let platform: String?
+    /// For `BuildMemory.read`.
+    package let memoryName: String
     package let solved: SolvedImage
     package let state: State
     package let fates: [StageFate]
@@ -56,7 +61,9 @@ extension BuildSession {
                 if !sources.isEmpty { missingSources[number] = sources }
             }
             return PreviewedImage(
-                image: request.image, solved: solved, state: state, fates: fates, titles: solved.titles,
+                image: request.image,
+                platform: request.target.showsPlatform ? request.target.platform.description : nil,
+                memoryName: request.memoryName, solved: solved, state: state, fates: fates, titles: solved.titles,
                 otherVariants: solved.otherVariants, sameAs: sameAs,
                 missingSources: missingSources,
                 ignoredSourceHint: reading.table.ignoredSourceHint(
@@ -67,7 +74,7 @@ extension BuildSession {
 
 extension StageFate {
     /// A stage without a digest waits for a new tag, so no repo has it.
-    fileprivate var isBuilt: Bool {
+    var isBuilt: Bool {
         switch self {
         case .run, .same, .unnamed: true
         case .base, .reused, .remembered, .config, .unneeded: false

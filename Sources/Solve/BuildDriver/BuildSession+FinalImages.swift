@@ -41,8 +41,12 @@ extension BuildSession {
         // Wrong flags are refused before anything is built.
         _ = try finalImages(patterns, finalRepo, customTags, parts.supply(opened.project))
         let delivered = Mutex<(value: Value, records: [ImageRecord])?>(nil)
-        let outcome = try await build(patterns) { records, supply in
+        let outcome = try await build(patterns) { records, supply, repo in
             let copied = try await finalImages(patterns, finalRepo, customTags, supply)?.deliver(records)
+            // Copying takes long enough for a cleanup to begin.
+            if finalRepo != nil, !flags.checkBuiltImages {
+                try await repo.keep(records.map { KeptImage($0, isNew: false) })
+            }
             let value = try await use(records, supply)
             delivered.withLock { $0 = (value, copied ?? records) }
         }
@@ -80,11 +84,9 @@ extension BuildSession {
             tags = try CustomTags(templates, of: names)
         } catch { throw UsageError("--add-custom-tag: \(error)") }
         let repository = try parts.repository()
-        let markers = MarkerImages(
-            client: parts.client, repository: repository, project: opened.project.name, platform: NodeParts.platform,
-            now: Clock.milliseconds)
+        let meta = MetaRepo(parts.others.meta, of: try parts.markers(of: opened.project))
         let own = RegistryImages(client: parts.client, repository: repository, store: parts.store)
-        return CustomTagger(tags, images: repo?.images ?? own, markers: markers)
+        return CustomTagger(tags, images: repo?.images ?? own, meta: meta)
     }
 }
 

@@ -8,14 +8,11 @@ import Fetching
 import FoundationEssentials
 import Git
 import ImageSpecFrontend
-import Images
-import MeshAccess
-import NodeState
+package import Images
 import Projects
 import Publishing
 import Reports
 import Scheduling
-import Settings
 package import Solver
 import Stages
 import Tasks
@@ -26,40 +23,33 @@ package struct BuildSession {
     package let flags: BuildOptions
     /// Make every stage that is made a second time, and compare the files.
     var verifies = false
-
-    /// Publications and pulls at once.
-    private static let transfersMax = 8
+    /// Of the images' platforms, the one to build; nil for all.
+    private let onlyPlatform: Platform?
 
     /// Uses the images of a build that succeeded; `supply` reads their layers.
-    typealias Delivery = @Sendable ([ImageRecord], _ supply: LayerSupply) async throws -> Void
+    typealias Delivery = @Sendable ([ImageRecord], _ supply: LayerSupply, any StageRepo) async throws -> Void
 
     /// What a build was asked for, read and not yet acted on.
     struct Reading: Sendable {
         let images: [ImageRequest]
         let table: ImageTable
-        fileprivate let specs: ImageSpecs
+        let specs: ImageSpecs
         fileprivate let sets: [[PlannedImage]]
     }
 
-    /// What the solver runs on.
-    private struct Backend {
-        let supply: LayerSupply
-        let repo: any RejectingRepo
-        let nodes: Coordinator.Nodes
-        let isVerified: Bool
-        /// Hears which nodes have a layer.
-        var note: @Sendable ([BlobDigest: [Scheduler.NodeID]]) -> Void = { _ in }
-    }
-
-    package init(opened: OpenedProject, parts: NodeParts, flags: BuildOptions, verifies: Bool = false) {
+    package init(
+        opened: OpenedProject, parts: NodeParts, flags: BuildOptions, verifies: Bool = false,
+        only platform: Platform? = nil
+    ) {
         self.opened = opened
         self.parts = parts
         self.flags = flags
         self.verifies = verifies
+        onlyPlatform = platform
     }
 
     /// Builds the images that `patterns` select and everything that they need.
-    package func build(_ patterns: [String]) async throws -> BuildOutcome { try await build(patterns) { _, _ in } }
+    package func build(_ patterns: [String]) async throws -> BuildOutcome { try await build(patterns) { _, _, _ in } }
 
     func build(_ patterns: [String], delivering deliver: @escaping Delivery) async throws -> BuildOutcome {
         let reading = try read(patterns)
@@ -67,8 +57,10 @@ package struct BuildSession {
         try reading.table.checkSecrets()
         try reading.table.checkNoCache()
         if !parts.isLocal { try waitOutOutages(of: parts.repository()) }
+        if let meta = parts.others.meta { try waitOutOutages(of: meta) }
+        let sshWarnings = flags.checkBuiltImages ? [] : reading.table.prepareSSH()
         parts.report(.planned(sets: reading.sets, limit: limit))
-        for warning in reading.table.warnings + reading.specs.warnings { parts.report(.warning(warning)) }
+        for warning in reading.table.warnings + sshWarnings + reading.specs.warnings { parts.report(.warning(warning)) }
         let mode: BuildRequest.Mode = flags.checkBuiltImages ? .check : .build
         let outcome = try await withBackend(reading, mode) { try await build(reading, mode, on: $0, deliver) }
         await parts.fillCaches()
@@ -85,20 +77,33 @@ package struct BuildSession {
     func plan(_ patterns: [String], expandsAll: Bool) async throws -> (Reading, BuildOutcome) {
         let (reading, mode) = (try read(patterns), BuildRequest.Mode.plan(expandsAll: expandsAll))
         let outcome = try await withBackend(reading, mode) { backend in
-            await (try coordinator(reading, mode, on: backend, durations: []) { _, _ in }).run()
+            await (try coordinator(reading, mode, on: backend, durations: [], report: parts.report) { _, _, _ in })
+                .run()
         }
         return (reading, outcome)
+    }
+
+    /// Reports nothing, and leaves the nodes' changes for the build that follows.
+    func dryRun(_ reading: Reading, on backend: Backend) async throws -> BuildOutcome {
+        var backend = backend
+        backend.nodes = Coordinator.Nodes(backend.nodes.first)
+        let plan = try coordinator(reading, .plan(expandsAll: false), on: backend, durations: [], report: { _ in }) {
+            _, _, _ in
+        }
+        parts.signals.call { plan.stop(.user) }
+        return await plan.run()
     }
 
     private func read(_ patterns: [String]) throws -> Reading {
         let reading = try opened.changes.reading {
             let selection = try opened.project.select(patterns, finalOnly: flags.finalImagesOnly)
-            let images = try opened.requests(selection.needed)
+            let images = try opened.requests(selection.needed, only: onlyPlatform)
             let table = try parts.table(opened, images.map(\.image), noCache: flags.noCache)
-            let source = try parts.source(opened, table)
+            let source = try parts.source(opened, table, platforms: images.platforms(builtOn: NodeParts.platform))
             let sets = BuildPlan(opened.project, images, source).sets(selection.needed)
             // git needs one of the processors only: the other would be idle.
-            for (number, request) in images.enumerated() where request.target.needs.isEmpty && !request.image.staged {
+            for (number, request) in images.enumerated() where request.target.configType == .dockerfile {
+                guard request.target.needs.isEmpty else { continue }
                 guard opened.changes.isLooking else { break }
                 source.nameAhead(image: number)
             }
@@ -109,57 +114,16 @@ package struct BuildSession {
         return reading
     }
 
-    /// This host alone, or with the nodes of its mesh.
-    private func withBackend(
-        _ reading: Reading, _ mode: BuildRequest.Mode,
-        _ body: @escaping @Sendable (Backend) async throws -> BuildOutcome
-    ) async throws -> BuildOutcome {
-        let client = try MeshClient.open(parts.flags.mesh, parts.logger) { [report = parts.report] in
-            report(.warning($0))
-        }
-        if let client { return try await client.run { try await withMesh(client, reading.table, mode, body) } }
-        let supply = try parts.supply(opened.project)
-        let here = NodeArrival(
-            id: BuildMachine.ownNode, name: "", capacity: .init(run: limit ?? Self.slots, transfer: Self.transfersMax),
-            worker: Worker(runner: parts.runner(reading.table, supply)))
-        return try await body(
-            Backend(
-                supply: supply, repo: try parts.repo(opened, supply), nodes: Coordinator.Nodes([here]),
-                isVerified: verifies))
-    }
-
-    private func withMesh(
-        _ client: MeshClient, _ table: ImageTable, _ mode: BuildRequest.Mode,
-        _ body: @escaping @Sendable (Backend) async throws -> BuildOutcome
-    ) async throws -> BuildOutcome {
-        let mesh = MeshBuild(client, parts, parts.logger)
-        let supply = try parts.supply(opened.project, elsewhere: mesh.layers)
-        let nodes = try await mesh.join(
-            Worker(runner: parts.runner(table, supply)), slots: limit ?? Self.slots, transfers: Self.transfersMax,
-            supply, table, isDryRun: mode.isPlan)
-        let ledger = parts.isLocal || mode.isPlan ? nil : try await mesh.ledger(of: parts.repository())
-        let patience = try flags.publishPatience()
-        let repo = MeshRepo(
-            repo: try parts.repo(
-                opened, supply, ledger: ledger.map { mesh.patient($0, limit: patience) },
-                clockOffsets: mesh.clockOffsets, lockServers: mesh.lockServers),
-            note: mesh.note)
-        let backend = Backend(
-            supply: supply, repo: repo, nodes: nodes, isVerified: verifies || client.settings.verifies, note: mesh.note)
-        if parts.lockPlace.isMesh, mode == .build { try await mesh.requireLocks() }
-        async let _: Void = mesh.look(at: mode == .build ? ledger : nil)
-        return try await mesh.nodes.watched {
-            let outcome = try await body(backend)
-            if ledger != nil, mode == .build, outcome.failure == nil { await mesh.sweep(repo) }
-            return outcome
-        }
-    }
-
     private func build(
         _ reading: Reading, _ mode: BuildRequest.Mode, on backend: Backend, _ deliver: @escaping Delivery
     ) async throws -> BuildOutcome {
+        if mode == .build {
+            try await refuseHostPaths(of: reading, on: backend)
+            try await requireHosts(for: reading, on: backend)
+        }
         let learned = LearnedDurations(root: parts.store.root, project: opened.project.name, report: parts.report)
-        let coordinator = try coordinator(reading, mode, on: backend, durations: learned.read(), deliver)
+        let coordinator = try coordinator(
+            reading, mode, on: backend, durations: learned.read(), report: parts.report, deliver)
         parts.signals.call { coordinator.stop(.user) }
         var outcome = await coordinator.run()
         outcome.addIgnoredSourceHint(reading.table)
@@ -175,6 +139,7 @@ package struct BuildSession {
 
     private func coordinator(
         _ reading: Reading, _ mode: BuildRequest.Mode, on backend: Backend, durations: [UInt8],
+        report: @escaping @Sendable (BuildEvent) -> Void,
         _ deliver: @escaping Delivery
     ) throws -> Coordinator {
         let request = BuildRequest(
@@ -184,13 +149,10 @@ package struct BuildSession {
             beganAt: Clock.milliseconds())
         let clock = ContinuousClock()
         let start = clock.now
-        let frontend = SpecAppender(
-            try parts.source(opened, reading.table, isDryRun: mode.isPlan), specs: reading.specs,
-            configs: mode == .build ? .read { [supply = backend.supply] in try await supply.config(of: $0) } : .dryRun)
         let world = Coordinator.World(
-            frontend: frontend, repo: backend.repo, nodes: backend.nodes,
-            report: parts.report, now: { Scheduler.Moment(nanoseconds: start.duration(to: clock.now).nanoseconds) },
-            deliver: { [supply = backend.supply] in try await deliver($0, supply) })
+            frontend: try frontend(reading, mode, on: backend), repo: backend.repo, nodes: backend.nodes,
+            report: report, now: { Scheduler.Moment(nanoseconds: start.duration(to: clock.now).nanoseconds) },
+            deliver: { [supply = backend.supply, repo = backend.repo] in try await deliver($0, supply, repo) })
         return Coordinator(request, world: world, isVerified: backend.isVerified)
     }
 
@@ -210,22 +172,22 @@ package struct BuildSession {
     }
 
     /// A manifest digest exists in a registry only.
-    private func refuseDigestsOfLocalImages(_ images: [DockerfileImage]) throws {
+    private func refuseDigestsOfLocalImages(_ images: [ProjectImage]) throws {
         guard parts.isLocal else { return }
         for image in images {
-            for item in image.dependencies.flatMap(\.imports) where item.type == .imageDigest {
+            let arguments = image.dockerfile?.dependencies.flatMap(\.imports).map { ($0.type, $0.targetBuildArg) }
+            let variables = image.stapel?.dependencies.flatMap(\.imports).map { ($0.type, $0.targetEnv) }
+            for (type, target) in arguments ?? variables ?? [] where type == .imageDigest {
                 throw UsageError(
-                    "\(image.location): \(item.targetBuildArg) of image \(image.displayName) is an ImageDigest, which "
+                    "\(image.location): \(target) of image \(image.displayName) is an ImageDigest, which "
                         + "requires a registry: use --repo, or another type")
             }
         }
     }
 
     /// Stages at once: werf's limit, one with --no-parallel, as many as make sense without a limit.
-    private var limit: Int? {
+    var limit: Int? {
         guard flags.parallel else { return 1 }
         return flags.parallelTasksLimit > 0 ? flags.parallelTasksLimit : nil
     }
-
-    private static var slots: Int { max(4, ProcessInfo.processInfo.activeProcessorCount * 2) }
 }

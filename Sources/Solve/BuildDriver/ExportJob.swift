@@ -1,21 +1,21 @@
 // The copying of one `weft export`: everything is built, and every name is known.
-package import Digests
 import Images
 package import Publishing
+package import Reports
 
 package struct ExportJob: Sendable {
     package struct Item: Sendable {
-        /// As people see it.
-        package let image: String
-        package let stage: StageID
+        let record: ImageRecord
         /// At the target.
         package let name: String
 
-        package init(image: String, stage: StageID, name: String) {
-            self.image = image
-            self.stage = stage
+        package init(_ record: ImageRecord, name: String) {
+            self.record = record
             self.name = name
         }
+
+        /// As people see it.
+        var image: String { record.name.isEmpty ? "~" : record.name }
     }
 
     package let export: ImageExport
@@ -32,8 +32,8 @@ package struct ExportJob: Sendable {
 
     /// Cancelled it removes half a file, and a push leaves no tag.
     package func run(in session: BuildSession) async throws {
-        var images: [(item: Item, image: ExportedImage)] = []
-        for item in items { images.append((item, try await export.image(of: item.stage, adding: labels))) }
+        var images: [(item: Item, image: ExportedContent)] = []
+        for item in items { images.append((item, try await export.content(of: item.record, adding: labels))) }
         switch target {
         case .registry:
             for (item, image) in images {
@@ -42,11 +42,14 @@ package struct ExportJob: Sendable {
                 try await export.push(image, to: reference, subject: item.image)
             }
         case .layout(let path, _):
-            let entries = images.map { OCILayout.Entry(image: $0.image, name: $0.item.name) }
+            let entries = images.map { OCILayout.Entry(content: $0.image, name: $0.item.name) }
             try await OCILayout(export, at: path).write(entries)
         case .archive(let path, _):
-            let entries = try images.map {
-                DockerArchive.Entry(image: $0.image, name: try target.reference($0.item.name))
+            let entries = try images.map { item, content in
+                guard case .image(let image) = content else {
+                    throw ExportTarget.noIndexInArchive(item.image, platforms: item.record.platforms.map(\.platform))
+                }
+                return DockerArchive.Entry(image: image, name: try target.reference(item.name))
             }
             try await DockerArchive(export).write(entries, to: path)
         }

@@ -1,6 +1,7 @@
 // Where `weft export` puts images, and what it calls them there.
 import CommandSupport
 import Images
+package import Projects
 package import Solver
 package import SystemPackage
 
@@ -84,6 +85,18 @@ package enum ExportTarget {
             throw UsageError("invalid image name \"\(text)\": it must not contain a digest")
         }
         return reference
+    }
+
+    /// Before anything is built: the target's format can hold the platforms of every image.
+    package func checkPlatforms(of images: [ProjectImage]) throws {
+        guard case .archive = self, let image = images.first(where: { $0.platforms.count > 1 }) else { return }
+        throw Self.noIndexInArchive(image.displayName, platforms: image.platforms.map(\.description))
+    }
+
+    static func noIndexInArchive(_ image: String, platforms: [String]) -> UsageError {
+        UsageError(
+            "the image \(image) is built for \(platforms.joined(separator: ", ")), and a docker-archive holds one "
+                + "platform for each name: choose one with --platform, or use --output oci:DIR")
     }
 
     /// Before anything is built: every image gets a good name of its own.

@@ -30,9 +30,9 @@ struct LockPlace {
             (configured == nil ? "--synchronization=" : "`locks` in the mesh config: ") + Self.shown(written ?? "")
         let environment = ProcessInfo.processInfo.environment
         home = FilePath(NodeParts.homeDirectory(flags.homeDir, environment))
-        configs = Self.configs(flags, environment)
+        configs = KubernetesConfigs(flags, environment)
         do {
-            address = try SynchronizationAddress(written ?? ":local", isFile: Self.isFile)
+            address = try SynchronizationAddress(written ?? ":local", isFile: configs.isFile)
         } catch { throw UsageError("\(origin): \(error)") }
         guard address == .local || !isLocal else {
             throw UsageError(
@@ -91,26 +91,5 @@ struct LockPlace {
                     report: news)
             } catch { throw UsageError("\(origin): \(error)") }
         }
-    }
-
-    private static func configs(_ flags: RepoOptions, _ environment: [String: String]) -> KubernetesConfigs {
-        KubernetesConfigs(
-            base64: flags.kubeConfigBase64, paths: flags.kubeConfig, context: flags.kubeContext,
-            usual: (environment["HOME"] ?? "/root") + "/.kube/config", environment: environment, read: read,
-            isFile: isFile)
-    }
-
-    private static let fileBytesMax = 1 << 20
-
-    @Sendable private static func isFile(_ path: String) -> Bool { FileManager.default.fileExists(atPath: path) }
-
-    @Sendable private static func read(_ path: String) throws -> [UInt8] {
-        guard let file = try? FileDescriptor.open(FilePath(path), .readOnly, options: .closeOnExec) else {
-            throw LockError("cannot read \(path)")
-        }
-        defer { try? file.close() }
-        let bytes = try file.read(upTo: fileBytesMax + 1)
-        guard bytes.count <= fileBytesMax else { throw LockError("\(path) is larger than \(fileBytesMax) bytes") }
-        return bytes
     }
 }

@@ -4,6 +4,7 @@ import BlobStore
 import CommandSupport
 import Digests
 import DockerfileFrontend
+import Executor
 import Fetching
 import FoundationEssentials
 import Images
@@ -19,6 +20,7 @@ import Publishing
 import Registry
 import RemoteExecution
 import Reports
+import Sandbox
 import Scheduling
 import Settings
 import Solver
@@ -30,53 +32,67 @@ struct MeshBuild {
     let client: MeshClient
     let nodes: MeshNodes
     let layers: PeerLayers
+    let uploads: MeshUploads
     let parts: NodeParts
+    /// Of the build, as nodes know it.
+    let name = UUID().uuidString.lowercased()
 
     init(_ client: MeshClient, _ parts: NodeParts, _ logger: Logger) {
         self.client = client
         self.parts = parts
         let nodes = MeshNodes(
-            client.links, join: client.join, buildClass: client.settings.buildClass
+            client.links, join: client.join, buildClass: client.settings.buildClass,
+            allowsEmulation: client.settings.emulates
         ) { try await Task.sleep(for: $0) }
         self.nodes = nodes
         layers = PeerLayers(
             store: parts.store, links: client.links, threads: parts.threads, nodes: { nodes.holders },
             beliefs: AskedBeliefs(client.links) { nodes.holders }, distrust: Distrust(logger: logger), logger: logger)
+        uploads = MeshUploads(
+            layers, buildClass: client.settings.buildClass, tokenRegistries: client.settings.tokenRegistries)
     }
 
     /// The nodes of a build: this process, which publishes and, where the config says so or nobody else is there, builds
     /// too; and those of the mesh that answer.
     func join(
         _ own: any WorkerLink, slots: Int, transfers: Int, _ supply: LayerSupply, _ table: ImageTable,
-        isDryRun: Bool
+        hasStapel: Bool, isDryRun: Bool
     ) async throws -> Coordinator.Nodes {
-        let (nodes, name) = (nodes, UUID().uuidString.lowercased())
-        let build = RemoteWorker.Build(
-            name: name, links: client.links, supply: supply, shipment: { try await table.shipment(for: $0) },
-            store: parts.store, threads: parts.threads,
-            nodeName: { nodes.name(of: $0) }, newName: { UUID().uuidString.lowercased() },
-            buildClass: client.settings.buildClass, verdicts: client.verdicts)
-        let (work, ownSlots) = (client.settings.workHere, min(slots, client.settings.slots))
-        func here(_ run: Int) -> NodeArrival {
-            NodeArrival(
-                id: BuildMachine.ownNode, name: "", capacity: .init(run: run, transfer: transfers),
-                worker: NotingWorker(worker: own, note: note))
+        let nodes = nodes
+        let build = remoteBuild(supply, table)
+        let (work, ownSlots) =
+            parts.obstacle == nil ? (workHere, min(slots, client.settings.slots)) : (.never, 0)
+        let capabilities = hasStapel ? Capabilities.ofHost.union(.client) : .client
+        let platforms = HostPlatforms.detect()
+        let here = NodeArrival(
+            id: BuildMachine.ownNode, name: "",
+            capacity: .init(run: ownSlots, transfer: transfers, capabilities: capabilities.rawValue),
+            worker: NotingWorker(worker: own, note: note),
+            platforms: client.settings.emulates ? platforms : platforms.withoutEmulation)
+        // Beside nodes it keeps its slots only for Stapel stages that cannot run on one.
+        var standby = here
+        if hasStapel {
+            standby.capacity.versions = Scheduler.NodeCapacity.noVersions
+            standby.capacity.fallbackCapabilities = Capabilities.client.rawValue
+        } else {
+            standby.capacity.run = 0
         }
-        nodes.whenAlone(work == .auto ? (alone: here(ownSlots), withOthers: here(0)) : nil)
+        nodes.whenAlone(work == .auto ? (alone: here, withOthers: standby) : nil)
         let arrivals = await nodes.start { [note = self.note] in
             NotingWorker(worker: RemoteWorker(build, at: $0), note: note)
         }
-        let isAlone = !arrivals.contains { $0.capacity.run > 0 }
-        let nobody = "no mesh node " + (arrivals.isEmpty ? "is reachable" : "accepts work")
-        guard !isAlone || work != .never || isDryRun else {
-            throw UsageError("\(nobody), and the config disables local builds" + troubles)
-        }
-        if isAlone {
-            let consequence = isDryRun ? "the plan may miss steps that nodes have cached" : "building locally"
-            parts.report(.warning("\(nobody): \(consequence)" + troubles))
-        }
-        let first = nodes.own ?? here(work == .always ? ownSlots : 0)
+        try checkOutage(isDryRun: isDryRun)
+        let first = nodes.own ?? (work == .always ? here : standby)
         return Coordinator.Nodes([first] + arrivals, changes: nodes.changes) { try await Task.sleep(for: $0) }
+    }
+
+    func remoteBuild(_ supply: LayerSupply, _ table: ImageTable) -> RemoteWorker.Build {
+        RemoteWorker.Build(
+            name: name, links: client.links, supply: supply, shipment: { try await table.shipment(for: $0) },
+            store: parts.store, threads: parts.threads,
+            nodeName: { [nodes] in nodes.name(of: $0) }, newName: { UUID().uuidString.lowercased() },
+            buildClass: client.settings.buildClass, verdicts: client.verdicts,
+            sshExchange: { try table.sshExchange($0) })
     }
 
     /// What this host remembers of the mesh's ledger.
@@ -161,8 +177,6 @@ struct MeshBuild {
         return addresses.map { "http://" + $0 }
     }
 
-    private var troubles: String { nodes.troubles.map { "\n  " + $0 }.joined() }
-
     /// Where layers are that this process may have to fetch.
     @Sendable func note(_ holders: [BlobDigest: [Scheduler.NodeID]]) {
         for (diffID, numbers) in holders { layers.note(numbers.compactMap { nodes.name(of: $0.raw) }, have: diffID) }
@@ -178,6 +192,8 @@ private struct NotingWorker: WorkerLink {
         try await worker.remembered(steps)
     }
 
+    func warmCaches(_ uses: [CacheUse]) async throws -> [CacheUse: CacheWarmth] { try await worker.warmCaches(uses) }
+
     func perform(
         _ shard: [StageOrder], report: @escaping @Sendable (BuildEvent) -> Void,
         progress: @escaping @Sendable (StageProgress) -> Void
@@ -192,14 +208,18 @@ struct MeshRepo: RejectingRepo {
     let repo: any RejectingRepo
     let note: @Sendable ([BlobDigest: [Scheduler.NodeID]]) -> Void
 
+    var importTags: (any ImportTags)? { repo.importTags }
     func tags() async throws -> [String] { try await repo.tags() }
     func describe(_ id: StageID) async throws -> PublishedStage? { try await repo.describe(id) }
     func secondaryTags() async throws -> [[String]] { try await repo.secondaryTags() }
     func inspect(_ id: StageID, in place: Int) async throws -> PublishedStage? { try await repo.inspect(id, in: place) }
-    func adopt(_ id: StageID, from place: Int, selection: Selection) async throws -> PublishedStage? {
-        try await repo.adopt(id, from: place, selection: selection)
+    func adopt(_ id: StageID, from place: Int, selection: Selection, isAncestor: @escaping AncestryCheck) async throws
+        -> PublishedStage?
+    {
+        try await repo.adopt(id, from: place, selection: selection, isAncestor: isAncestor)
     }
     func rejectBroken() async throws -> Bool { try await repo.rejectBroken() }
+    func index(_ request: IndexRequest) async throws -> IndexOutcome? { try await repo.index(request) }
     func keep(_ images: [KeptImage]) async throws { try await repo.keep(images) }
     func reject(_ id: StageID, reason: String) async throws { try await repo.reject(id, reason: reason) }
     func sweep(_ records: any ListedLedger, after last: StageID?) async throws -> StageID? {

@@ -9,6 +9,7 @@ package import Executor
 package import Fetching
 import FileTrees
 import FoundationEssentials
+import Git
 import Images
 import Ledgers
 package import Linux
@@ -20,6 +21,7 @@ package import Reports
 import Sandbox
 import Scheduling
 import Settings
+import Stages
 import SystemPackage
 
 /// Everything that a build on this node needs beside the project.
@@ -31,8 +33,10 @@ package struct NodeParts {
     package let threads: BlockingThreads
     package let signals: StopSignals
     package let logger: Logger
+    /// Why this host cannot run steps; nil when it can.
+    let obstacle: String?
     private let hasFromStage: Bool
-    private let others: OtherRepos
+    let others: OtherRepos
     let lockPlace: LockPlace
     private let networks: BuildNetworks
     /// Nil: each image's own.
@@ -62,9 +66,8 @@ package struct NodeParts {
         var logger = Logger(label: "mesh")
         logger.logLevel = .error
         self.logger = logger
-        try Store.makeRootIgnoredByGit(FilePath(flags.backendStoragePath))
-        store = try Store(root: FilePath(flags.backendStoragePath)) { report(.detail($0)) }
-        try RuntimeState.makeDirectory()
+        (store, obstacle) = try Self.openStore(flags, report)
+        if obstacle == nil { try RuntimeState.makeDirectory() }
         try RuntimeState.reapDead(of: store, report)
         // What may throw comes first: a client must be closed.
         var configuration = RegistryConfiguration.ofCommand(
@@ -72,11 +75,18 @@ package struct NodeParts {
             skipsTLSVerification: flags.skipTlsVerifyRegistry
         ) { report(.warning($0)) }
         configuration.dockerHubMirrors = flags.containerRegistryMirror
+        for mirror in flags.containerRegistryMirror where mirror.hasPrefix("http://") {
+            report(
+                .warning(
+                    "--container-registry-mirror=\(mirror) is not used: the flag takes HTTPS mirrors only. Put it into "
+                        + "`registry-mirrors` of /etc/docker/daemon.json"))
+        }
         others = try OtherRepos(flags, configuration, report: report)
         configuration.warn = { report(.warning($0)) }
-        client = RegistryClient(configuration)
+        client = RegistryClient(configuration.withIdentity(ofMesh: flags.mesh))
         if !isReadOnly {
             if let repository = try? RepositoryName(flags.repo) { client.expectPush(to: repository) }
+            if let repository = others.meta { client.expectPush(to: repository) }
             for repository in others.caches?.answering ?? [] { others.caches?.client.expectPush(to: repository) }
         }
         remotes = RemoteFiles(store: store, sharing: client)
@@ -96,6 +106,12 @@ package struct NodeParts {
         } catch {
             throw UsageError("--repo=\(flags.repo): \(error)")
         }
+    }
+
+    func markers(of project: Project) throws -> MarkerImages {
+        MarkerImages(
+            client: client, repository: try repository(), project: project.name, platform: Self.platform,
+            now: Clock.milliseconds)
     }
 
     /// As in werf, WERF_HOME goes before --home-dir (Commands.md#files).
@@ -119,10 +135,12 @@ package struct NodeParts {
             : RegistryImages(client: client, repository: try repository(), store: store)
     }
 
-    func supply(_ project: Project, elsewhere: (any LayersElsewhere)? = nil) throws -> LayerSupply {
+    func supply(
+        _ project: Project, elsewhere: (any LayersElsewhere)? = nil, uploads: (any LayerUploads)? = nil
+    ) throws -> LayerSupply {
         LayerSupply(
             store: store, registry: client, published: try ownStages(project), elsewhere: elsewhere,
-            caches: others.caches)
+            caches: others.caches, uploads: uploads)
     }
 
     /// Copies images out of the repo.
@@ -171,22 +189,23 @@ package struct NodeParts {
             isSharedUnknown: !lockPlace.isNamed && ledger == nil, isLockNamed: lockPlace.isNamed,
             isOfThisHost: Endpoint(registry: repository.registry)?.isLoopback == true)
         let meta = opened.project.meta
+        let commits = [opened.commit, try opened.mappingCommit().merge?.from].compactMap { $0 }
         let keepsCommits = !opened.isDevelopment && !meta.gitHistoryBasedCleanupDisabled && !opened.commit.isEmpty
-        let markers = MarkerImages(
-            client: client, repository: place.repository, project: place.project, platform: Self.platform,
-            now: Clock.milliseconds
-        )
+        let markers = try markers(of: opened.project)
         return RegistryRepo(
             place, locks: try lockPlace.locks(markers, voters: lockServers, ledger: ledger, report: report),
             ledger: try ledger ?? FileLedger(root: store.root, repo: RepoID(name: place.repository.description)),
             supply: supply, platform: Self.platform,
-            cleanup: meta.cleanupDisabled ? nil : CleanupTags(commit: keepsCommits ? opened.commit : nil),
+            cleanup: meta.cleanupDisabled ? nil : CleanupTags(commits: keepsCommits ? commits : []),
+            meta: MetaRepo(others.meta, of: markers),
             now: Clock.milliseconds, nodesClockOffsets: clockOffsets, nonce: { UUID().uuidString.lowercased() },
             report: report)
     }
 
     /// Everything that reads the project for a build of `images`.
-    package func source(_ opened: OpenedProject, _ table: ImageTable, isDryRun: Bool = false) throws -> ProjectSource {
+    func source(_ opened: OpenedProject, _ table: ImageTable, platforms: [ImagePlatforms], isDryRun: Bool = false)
+        throws -> ProjectSource
+    {
         var own: any OwnStages = try ownStages(opened.project)
         if isDryRun {
             let local = LocalImages(store: store, project: opened.project.name)
@@ -194,7 +213,7 @@ package struct NodeParts {
                 own, named: repoName(opened.project), in: try isLocal ? local.repository() : repository(),
                 others.secondaries(of: opened.project.name, self))
         }
-        let bases = BaseImages(registry: client, own: own, platform: Self.platform)
+        let bases = BaseImages(registry: client, own: own)
         let publisher = PublisherInfo(
             project: opened.project.name, builder: "weft-" + Program.version, commit: opened.commit,
             repo: repoName(opened.project))
@@ -203,14 +222,14 @@ package struct NodeParts {
             stored: StoredKeys(path: Self.hashesFolder(store.root).appending("current-stages")),
             network: backendNetwork?.rawValue)
         return ProjectSource(
-            images: table, bases: bases, platform: Self.platform, hasFromStage: hasFromStage, publisher: publisher,
+            images: table, bases: bases, platforms: platforms, hasFromStage: hasFromStage, publisher: publisher,
             recordless: recordless)
     }
 
     /// Where names of contents that were computed before are kept.
     static func hashesFolder(_ store: FilePath) -> FilePath { store.appending("hashes") }
 
-    package func table(_ opened: OpenedProject, _ images: [DockerfileImage], noCache: NoCache = .nothing) throws
+    package func table(_ opened: OpenedProject, _ images: [ProjectImage], noCache: NoCache = .nothing) throws
         -> ImageTable
     {
         let folder = Self.hashesFolder(store.root)
@@ -218,10 +237,15 @@ package struct NodeParts {
         let hashes = try BlobHashes(cacheDirectory: folder)
         let hasher = TreeHasher(
             threadCount: ProcessInfo.processInfo.activeProcessorCount, index: FileIndex(cacheDirectory: folder))
+        let environment = ProcessInfo.processInfo.environment
+        let results = StoredTexts(path: folder.appending("mappings"))
+        let mappings = try opened.mappingSources(on: threads, environment: environment, results: results) { [report] in
+            report(.warning($0))
+        }
         return ImageTable(
             images: images.map { backendNetwork?.given(to: $0) ?? $0 }, tree: opened.tree, files: opened.files,
-            hashes: hashes, hasher: hasher, environment: ProcessInfo.processInfo.environment, remotes: remotes,
-            noCache: noCache)
+            hashes: hashes, hasher: hasher, environment: environment, remotes: remotes, mappings: mappings,
+            noCache: noCache, sshAgents: opened.repository.sshAgents)
     }
 
     package func runner(_ table: ImageTable, _ supply: LayerSupply) -> NodeRunner {

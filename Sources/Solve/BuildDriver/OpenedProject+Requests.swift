@@ -1,29 +1,56 @@
-// The images of a build in the order of their dependencies.
+// The images of a build in the order of their dependencies, each once for every platform.
 import CommandSupport
 import Images
 import Projects
 import Reports
 import Solver
+import Stages
 
-/// An image of werf.yaml, and what the solver is told of it.
+/// An image of werf.yaml for one platform, and what the solver is told of it.
 struct ImageRequest: Sendable {
-    let image: DockerfileImage
+    let image: ProjectImage
     let target: BuildTarget
+
+    /// Its name in `BuildMemory`, whatever other platforms are built with it.
+    var memoryName: String {
+        target.platform == NodeParts.platform
+            ? image.name : ImageRecord.label(image.name, platform: target.platform.description)
+    }
+}
+
+extension [ImageRequest] {
+    func platforms(builtOn build: Platform) -> [ImagePlatforms] {
+        map { ImagePlatforms(target: $0.target.platform, build: build, isExplicit: $0.target.isPlatformExplicit) }
+    }
 }
 
 extension OpenedProject {
-    /// Dependencies before those that need them.
-    func requests(_ names: [String]) throws -> [ImageRequest] {
-        let sorted = project.sets(of: names).flatMap { $0 }
-        let places = Dictionary(sorted.enumerated().map { ($1, $0) }, uniquingKeysWith: { first, _ in first })
-        return try sorted.map { name in
+    /// Dependencies before those that need them; the platforms of an image follow each other.
+    ///
+    /// - Parameter only: the one platform to build; its stages are those of a build of all platforms.
+    func requests(_ names: [String], only: Platform?) throws -> [ImageRequest] {
+        let images = try project.sets(of: names).joined().map { name in
             guard let image = project.image(named: name) else {
                 throw UsageError("no image \"\(name)\" in \(project.configPath)")
             }
-            let target = BuildTarget(
-                name: name, platform: NodeParts.platform.description,
-                needs: image.dependencies.compactMap { places[$0.image] }, isFinal: image.final,
-                configType: image.staged ? .staged : .dockerfile)
+            if let platform = image.platforms.first(where: { $0.os != "linux" }) {
+                throw UsageError(
+                    "\(image.location): image \(image.displayName) cannot be built for \(platform): weft builds for "
+                        + "Linux only. Choose its platforms with --platform")
+            }
+            return image
+        }
+        let chains = images.flatMap { image in image.platforms.map { (image: image, platform: $0) } }
+            .filter { only == nil || $0.platform == only }
+        var places: [Platform: [String: Int]] = [:]
+        for (place, chain) in chains.enumerated() { places[chain.platform, default: [:]][chain.image.name] = place }
+        return chains.map { image, platform in
+            var target = BuildTarget(
+                name: image.name, platform: platform, needs: image.needs.compactMap { places[platform]?[$0] },
+                isFinal: image.final,
+                configType: image.stapel != nil ? .stapel : image.isStaged ? .staged : .dockerfile)
+            target.isPlatformExplicit = image.platforms != [NodeParts.platform]
+            target.showsPlatform = places.count > 1
             return ImageRequest(image: image, target: target)
         }
     }

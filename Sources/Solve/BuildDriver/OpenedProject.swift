@@ -7,10 +7,13 @@ import FileTrees
 import FoundationEssentials
 package import Git
 import Images
+import Includes
 package import Projects
 import Reports
-import Synchronization
+import SSH
+import Sandbox
 import SystemPackage
+import Tasks
 import TemplateRuntime
 
 package struct OpenedProject {
@@ -22,17 +25,17 @@ package struct OpenedProject {
     package let changes: SeenChanges
     /// The commit that contexts come from.
     package let commit: String
+    let committed: CommitFiles
+    let isVirtualMerge: Bool
     let isDevelopment: Bool
+    /// Uncommitted changes in what images take are errors.
+    let isChecked: Bool
     let history: ProjectHistory
     private let outputs: OutputFiles
 
-    static let hostPlatform: Platform = {
-        #if arch(arm64)
-            Platform(os: "linux", architecture: "arm64")
-        #else
-            Platform(os: "linux", architecture: "amd64")
-        #endif
-    }()
+    package var commitFacts: CommitFacts { CommitFacts(committed.commit) }
+
+    static let hostPlatform = HostPlatforms.host
 
     /// `store`: where a command that has one keeps what it read.
     package static func open(_ flags: ProjectOpening, store: RepoOptions? = nil) throws -> OpenedProject {
@@ -49,9 +52,7 @@ package struct OpenedProject {
     /// The project, while git may still be looking for what is not committed: the caller settles `changes` before it acts.
     package static func read(_ flags: ProjectOpening, store: RepoOptions?) throws -> OpenedProject {
         let environment = ProcessInfo.processInfo.environment
-        let directory = FilePath(flags.dir ?? FileManager.default.currentDirectoryPath)
-        let repository = try Repository.discover(
-            from: directory, workTree: flags.gitWorkTree.map { FilePath($0) })
+        let repository = try repository(flags, store: store)
         let current = FilePath(FileManager.default.currentDirectoryPath)
         // werf or an older weft may have left the report, and recorded nothing.
         let written = flags.outputs + [flags.configRenderPath ?? "", BuildReportPath.standard]
@@ -69,10 +70,9 @@ package struct OpenedProject {
         let cache = store.map { TreeCache(folder: NodeParts.hashesFolder(FilePath($0.backendStoragePath))) }
         let committed = try repository.files(of: commit.id, cache: cache) { Failure.note("Warning: \($0)") }
         let options = try options(flags, repository, environment)
-        let facts = CommitFacts(
-            hash: commit.id.hex, humanDate: commit.time.human, unixDate: Int(commit.time.seconds))
+        let facts = CommitFacts(commit)
         let (files, project) = try changes.reading { () throws -> (ProjectFileSet, Project) in
-            let files = try Self.files(flags, options, repository, committed, changes)
+            let files = try Self.files(flags, options, repository, committed, changes, environment)
             let project = try ProjectReader.read(options, files: files, environment: environment, commit: facts)
             return (files, project)
         }
@@ -82,10 +82,23 @@ package struct OpenedProject {
             options: options, environment: environment, cache: cache)
         return OpenedProject(
             project: project, repository: repository, files: files, tree: tree, changes: changes,
-            commit: commit.id.hex, isDevelopment: flags.dev, history: history, outputs: outputs)
+            commit: commit.id.hex, committed: committed, isVirtualMerge: flags.virtualMerge, isDevelopment: flags.dev,
+            isChecked: isChecked, history: history, outputs: outputs)
     }
 
-    private static func options(
+    static func repository(_ flags: ProjectOpening, store: RepoOptions? = nil) throws -> Repository {
+        let directory = FilePath(flags.dir ?? FileManager.default.currentDirectoryPath)
+        let host = SSHHost(environment: ProcessInfo.processInfo.environment, prompt: SSHHost.terminalPrompt) {
+            Failure.note("Warning: \($0)")
+        }
+        let sshAgents = SSHAgents(
+            keys: flags.sshKeys, host: host, projectDirectory: directory,
+            secretFile: store.map { FilePath($0.backendStoragePath).appending("ssh-id") })
+        return try Repository.discover(
+            from: directory, workTree: flags.gitWorkTree.map { FilePath($0) }, git: GitProgram(sshAgents: sshAgents))
+    }
+
+    static func options(
         _ flags: ProjectOpening, _ repository: Repository, _ environment: [String: String]
     ) throws -> ProjectOptions {
         var options = ProjectOptions(hostPlatform: hostPlatform)
@@ -98,6 +111,7 @@ package struct OpenedProject {
         }
         options.giterminismPath = flags.giterminismConfig
         options.looseGiterminism = flags.looseGiterminism
+        options.usesLatestIncludes = flags.allowIncludesUpdate
         options.projectName = flags.projectName
         options.environmentName = flags.env
         options.platforms = flags.platform
@@ -109,33 +123,52 @@ package struct OpenedProject {
         options.projectDirectory = repository.projectDirectory.string
         options.pathInRepository = repository.projectPath
         options.limits = flags.configLimits
-        options.acceptsUnsupported = flags.acceptsUnsupported
         // A file is read more than once.
-        let printed = Mutex<Set<String>>([])
-        options.warn = { text in
-            if printed.withLock({ $0.insert(text).inserted }) { Failure.note("Warning: \(text)") }
-        }
+        options.warn = DistinctWarnings { Failure.note("Warning: \($0)") }.warn
         if flags.debugTemplates { options.debug = { Failure.note($0) } }
         return options
     }
 
+    /// The project's files and those of its includes.
+    static func files(
+        _ flags: ProjectOpening, _ options: ProjectOptions, _ repository: Repository, _ committed: CommitFiles,
+        _ changes: SeenChanges, _ environment: [String: String]
+    ) throws -> ProjectFileSet {
+        let files = try ownFiles(flags, options, repository, committed, changes)
+        guard
+            let resolver = try IncludeResolver(
+                files.others, options: options, remotes: repository.remotes,
+                secret: { [environment] in try $0.bytes(environment: environment) })
+        else { return files }
+        let lock = try IncludesLock.required(in: files.others, options: options)
+        // No remote is asked for a file that is not committed.
+        try changes.settle()
+        return files.including(try resolver.files(at: lock ?? resolver.latest()))
+    }
+
     /// What giterminism allows is itself read from the commit.
-    private static func files(
+    private static func ownFiles(
         _ flags: ProjectOpening, _ options: ProjectOptions, _ repository: Repository, _ committed: CommitFiles,
         _ changes: SeenChanges
     ) throws -> ProjectFileSet {
         if flags.looseGiterminism {
             return ProjectFileSet(all: GitProjectFiles(committed, in: repository, giterminism: .loose))
         }
-        func files(allowing allows: (@Sendable (String) -> Bool)?) -> GitProjectFiles {
+        func files(allowing allows: (@Sendable (String) -> Bool)?, below roots: [String]? = nil) -> GitProjectFiles {
             GitProjectFiles(
                 committed, in: repository, giterminism: .strict(allowsUncommitted: allows, isDevelopment: flags.dev),
-                changes: changes)
+                changes: changes, uncommittedRoots: roots)
         }
         let rules = try ProjectReader.readGiterminism(options, files(allowing: nil))
-        return ProjectFileSet(under: rules) { files(allowing: $0) }
+        return ProjectFileSet(under: rules) { files(allowing: $0, below: rules.uncommittedRoots) }
     }
 }
 
 /// The same questions under the same rules: nothing to translate.
 extension GitProjectFiles: ProjectFiles {}
+
+extension CommitFacts {
+    fileprivate init(_ commit: Commit) {
+        self.init(hash: commit.id.hex, humanDate: commit.time.human, unixDate: Int(commit.time.seconds))
+    }
+}

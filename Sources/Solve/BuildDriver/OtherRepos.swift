@@ -11,11 +11,12 @@ import Settings
 import Stages
 import TLS
 
-/// Of the flags --secondary-repo and --cache-repo, checked.
+/// Of the flags --secondary-repo, --cache-repo and --meta-repo, checked.
 struct OtherRepos {
     private let secondaries: [RepositoryName]
     /// Nil without any.
     let caches: CacheRepos?
+    let meta: RepositoryName?
 
     /// werf accepts it as a secondary repo, though it is the first one of every build with a registry.
     private static let local = ":local"
@@ -26,6 +27,7 @@ struct OtherRepos {
         if flags.repo == Self.local, flags.secondaryRepo.contains(Self.local) {
             report(.warning("--secondary-repo=\(Self.local) is the same as --repo and has no effect"))
         }
+        meta = try flags.metaRepository { report(.warning($0)) }
         secondaries = try Self.names(
             flags.secondaryRepo.filter { $0 != Self.local }, "--secondary-repo", besides: flags.repo, report)
         let names = try Self.names(flags.cacheRepo, "--cache-repo", besides: flags.repo, report)

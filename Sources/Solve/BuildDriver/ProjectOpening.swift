@@ -18,8 +18,10 @@ package struct ProjectOpening: Sendable {
     package var projectName: String?
     package var skipImageSpecStage: Bool
     package var configLimits: ConfigLimits
-    /// For `config render`, which builds nothing.
-    package var acceptsUnsupported = false
+    package var allowIncludesUpdate = false
+    package var virtualMerge = false
+    /// The values of `--ssh-key`, which may hold passphrases.
+    package var sshKeys: [String] = []
     /// Files and directories that the command writes, which are no changes of the project.
     package var outputs: [String] = []
 

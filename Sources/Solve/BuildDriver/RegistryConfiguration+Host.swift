@@ -3,9 +3,11 @@ import BlobExchange
 import CommandSupport
 import FoundationEssentials
 import Logging
+import MeshAccess
 package import Registry
 package import Settings
 import SystemPackage
+import TLS
 
 extension RegistryConfiguration {
     /// With all of the user's credentials, and the host's mirrors.
@@ -21,6 +23,20 @@ extension RegistryConfiguration {
         configuration.mirrors = RegistryMirrors(environment: environment, warn: warn)
         configuration.allowsPlainHTTP = allowsPlainHTTP
         configuration.skipsTLSVerification = skipsTLSVerification
+        return configuration
+    }
+
+    /// The client's certificate and the mesh's CA count for the registries of the nodes in `join`. A mesh config that can't
+    /// be used changes nothing here: whoever opens the mesh reports it.
+    ///
+    /// - Parameter option: --mesh.
+    package func withIdentity(ofMesh option: String?) -> RegistryConfiguration {
+        guard let mesh = try? SettingsFile.client(option: option), let read = try? MeshFiles(mesh.tls).read(for: mesh)
+        else { return self }
+        var configuration = self
+        configuration.identity = try? RegistryIdentity(
+            certificates: read.identity.certificates, key: read.identity.key, authorities: read.authority,
+            hosts: mesh.join.map(\.host))
         return configuration
     }
 

@@ -2,6 +2,7 @@
 
 package struct RepoOptions: Sendable {
     package var repo: String
+    package var metaRepo: String?
     package var secondaryRepo: [String]
     package var cacheRepo: [String]
     package var insecureRegistry: Bool
@@ -15,13 +16,16 @@ package struct RepoOptions: Sendable {
     package var kubeConfigBase64: String?
     package var kubeContext: String?
     package var mesh: String?
+    package var requireMesh = false
 
     package init(
         repo: String, secondaryRepo: [String], cacheRepo: [String], insecureRegistry: Bool, skipTlsVerifyRegistry: Bool,
         containerRegistryMirror: [String], dockerConfig: String?, homeDir: String?, backendStoragePath: String,
-        synchronization: String?, kubeConfig: String?, kubeConfigBase64: String?, kubeContext: String?, mesh: String?
+        synchronization: String?, kubeConfig: String?, kubeConfigBase64: String?, kubeContext: String?, mesh: String?,
+        metaRepo: String? = nil
     ) {
         self.repo = repo
+        self.metaRepo = metaRepo
         self.secondaryRepo = secondaryRepo
         self.cacheRepo = cacheRepo
         self.insecureRegistry = insecureRegistry

@@ -1,16 +1,18 @@
 // The OCI runtimes' state on this host: where it is, and the removal of what a killed weft left.
 package import BlobStore
 import FoundationEssentials
+import Linux
 package import Reports
 import Sandbox
 package import SystemPackage
 
 package enum RuntimeState {
     /// Where OCI runtimes keep their state: memory, gone with the host's.
-    package static let directory = "/run/weft"
+    package static var directory: String { Rootless.current?.stateDirectory ?? "/run/weft" }
 
     /// Only root can list it, and what is in it is private to root. Steps with users of their own begin below it.
     package static func makeDirectory() throws {
+        if let rootless = Rootless.current { return try rootless.makeStateDirectory() }
         let mode: [FileAttributeKey: Any] = [.posixPermissions: 0o711]
         try FileManager.default.createDirectory(
             atPath: directory, withIntermediateDirectories: true, attributes: mode)

@@ -22,6 +22,7 @@ package enum BuildEvent: Sendable {
     case stageStopped(StageTitle)
     /// Bytes moved of one transfer so far; `total` nil when unknown.
     case transferred(Transfer, byteCount: Int64, total: Int64?)
+    /// Once for each platform of an image.
     case imageFinished(ImageRecord)
     /// The stage was made a second time to compare its files. `differences` in words; empty when there are none.
     case verified(StageTitle, on: String, differences: [String])
@@ -118,6 +119,13 @@ package struct StageFacts: Hashable, Sendable {
         self.commit = commit
     }
 
+    /// Of the index of an image's platforms. As in werf its digest is its image id, and it has no size and no commit.
+    package init(index id: StageID, repo: String, digest: BlobDigest, isRemote: Bool) {
+        self.init(
+            id: id, name: "\(repo):\(id)", imageID: digest, manifestDigest: isRemote ? digest : nil, createdAt: 0,
+            byteCount: 0, addedByteCount: nil, commit: "")
+    }
+
     package var tag: String { id.description }
 
     /// The same image under another `REPO:TAG`.
@@ -126,4 +134,9 @@ package struct StageFacts: Hashable, Sendable {
             id: id, name: name, imageID: imageID, manifestDigest: manifestDigest, createdAt: createdAt,
             byteCount: byteCount, addedByteCount: addedByteCount, commit: commit)
     }
+}
+
+extension StageTitle {
+    /// Logs show the index of an image's platforms as one more stage of the image.
+    package init(indexOf image: String) { self.init(image: image, name: "index", text: "", place: "") }
 }

@@ -15,7 +15,7 @@ package enum BuildReport {
         let report = GoJSON.object([
             ("Runtime", runtime),
             ("Images", .object(byName(records).map { ($0.name, image($0)) })),
-            ("ImagesByPlatform", .object(isByPlatform ? byName(records).map { ($0.name, platforms($0)) } : [])),
+            ("ImagesByPlatform", .object(isByPlatform ? byPlatform(records) : [])),
         ])
         var text = ""
         report.write(to: &text)
@@ -59,13 +59,26 @@ package enum BuildReport {
         return prefix + "_"
     }
 
-    /// In the order of a Go map's keys in JSON, which is that of bytes.
+    /// An image inside a staged one has no index: with several platforms no single record stands for it.
     private static func byName(_ records: [ImageRecord]) -> [ImageRecord] {
-        let last = Dictionary(records.map { (Array($0.name.utf8), $0) }) { $1 }
-        return last.values.sorted { $0.name.utf8.lexicographicallyPrecedes($1.name.utf8) }
+        groups(records, by: \.name).compactMap { group in
+            guard let last = group.last else { return nil }
+            let isAmbiguous = last.configType == .unknown && group.contains { $0.platform != last.platform }
+            return isAmbiguous ? nil : last
+        }
     }
 
-    private static func platforms(_ record: ImageRecord) -> GoJSON { .object([(record.platform, image(record))]) }
+    private static func byPlatform(_ records: [ImageRecord]) -> [(key: String, value: GoJSON)] {
+        groups(records.flatMap { $0.platforms.isEmpty ? [$0] : $0.platforms }, by: \.name).map { group in
+            (group[0].name, .object(groups(group, by: \.platform).compactMap(\.last).map { ($0.platform, image($0)) }))
+        }
+    }
+
+    /// In the order of a Go map's keys in JSON, which is that of bytes.
+    private static func groups(_ records: [ImageRecord], by key: (ImageRecord) -> String) -> [[ImageRecord]] {
+        Dictionary(grouping: records) { Array(key($0).utf8) }
+            .sorted { $0.key.lexicographicallyPrecedes($1.key) }.map(\.value)
+    }
 
     private static func image(_ record: ImageRecord) -> GoJSON {
         .object([

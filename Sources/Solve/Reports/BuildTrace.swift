@@ -49,7 +49,7 @@ package struct BuildTrace: Sendable {
         case .planned: plan(at: time)
         case .imageStarted(let image): startImage(image, at: time)
         case .imageFinished(let record):
-            endImage(record.name, at: time, [("publication", .text(record.facts.name))])
+            endImage(record.label, at: time, [("publication", .text(record.facts.name))])
         case .stageReused(let title, let facts): found(title, facts, at: time)
         case .stepRemembered(let title):
             end(title, "cached", at: time)

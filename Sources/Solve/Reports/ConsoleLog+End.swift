@@ -3,7 +3,7 @@
 extension ConsoleLog {
     mutating func finished(_ record: ImageRecord) {
         records.append(record)
-        say(.normal, [label(record.name) + " " + LogStyle.seconds(record.duration)])
+        say(.normal, [label(record.label) + " " + LogStyle.seconds(record.duration)])
     }
 
     mutating func end(failure: String?, at time: Duration) -> [Line] {
@@ -23,11 +23,11 @@ extension ConsoleLog {
         guard !records.isEmpty else { return }
         var endings: [String: String] = [:]
         for record in records {
-            endings[record.name] =
+            endings[record.label] =
                 " \(LogStyle.seconds(record.duration)) \(record.isRebuilt ? "rebuilt" : "reused")"
         }
         var rows = plan.rows(style) { endings[$0] ?? "" }
-        rows += records.filter { !plan.contains($0.name) }.map { "- " + label($0.name) + (endings[$0.name] ?? "") }
+        rows += records.filter { !plan.contains($0.label) }.map { "- " + label($0.label) + (endings[$0.label] ?? "") }
         say(.normal, [""] + style.block("Build summary", rows))
         say(.normal, work.rows)
     }

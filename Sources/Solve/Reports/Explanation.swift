@@ -14,9 +14,13 @@ package struct ExplainedImage: Encodable, Hashable, Sendable {
 
     /// As people see it: "~" for the nameless image.
     package var image: String
+    /// Nil where the build has one platform; otherwise an image is explained once for each of its own.
+    package var platform: String?
     package var dockerfile: String
     package var target: String?
     package var isStaged: Bool
+    /// Nil for a Dockerfile image. `dockerfile` is empty otherwise.
+    package var isStapel: Bool?
     package var dependsOn: [String]
     package var state: State
     /// Images that must be built before more can be said.
@@ -37,6 +41,8 @@ package struct ExplainedImage: Encodable, Hashable, Sendable {
         self.dependsOn = dependsOn
         self.state = state
     }
+
+    var label: String { platform.map { ImageRecord.label(image, platform: $0) } ?? image }
 }
 
 package struct ExplainedStage: Encodable, Hashable, Sendable {
@@ -70,6 +76,9 @@ package struct ExplainedStage: Encodable, Hashable, Sendable {
     package var inputs: [ExplainedInput]?
     /// Sources that the build context lacks: the stage would fail.
     package var missingSources: [String]?
+    package var changedFiles: [ExplainedFiles]?
+    /// The repo has its digest from these commits only, and none is an ancestor.
+    package var otherCommits: [String]?
 
     package init(
         number: Int, stage: String, text: String, place: String, work: Work, parent: Int?, sources: [Int]
@@ -81,6 +90,26 @@ package struct ExplainedStage: Encodable, Hashable, Sendable {
         self.work = work
         self.parent = parent
         self.sources = sources
+    }
+}
+
+/// The files of one git mapping that a Stapel stage finds changed.
+package struct ExplainedFiles: Encodable, Hashable, Sendable {
+    package enum Baseline: String, Encodable, Sendable {
+        case lastBuild, stageBelow
+    }
+
+    /// The mapping's `to`.
+    package var to: String
+    package var since: Baseline
+    package var commit: String
+    package var paths: [String]
+
+    package init(to: String, since: Baseline, commit: String, paths: [String]) {
+        self.to = to
+        self.since = since
+        self.commit = commit
+        self.paths = paths
     }
 }
 
@@ -135,6 +164,8 @@ package struct ExplainedRebuild: Encodable, Hashable, Sendable {
     }
 
     package var stage: String
+    /// Nil where the build has one platform.
+    package var platform: String?
     package var text: String
     package var place: String
     /// What would become of it: a JSON value that keeps its spelling.
@@ -153,10 +184,13 @@ package struct ExplainedRebuild: Encodable, Hashable, Sendable {
     package var below: [ExplainedRebuild]
     /// Sources that the build context lacks for the stage, or for the steps of a `dockerfile` stage.
     package var missingSources: [String]?
+    /// As in `ExplainedStage`.
+    package var changedFiles: [ExplainedFiles]?
+    package var otherCommits: [String]?
 
     private enum CodingKeys: String, CodingKey {
-        case stage, text, place, outcome, comparison, digest, oldDigest, oldStage, oldCommit, changes, below
-        case missingSources
+        case stage, platform, text, place, outcome, comparison, digest, oldDigest, oldStage, oldCommit, changes, below
+        case missingSources, changedFiles, otherCommits
     }
 
     package init(stage: String, text: String, place: String, outcome: String, comparison: Comparison) {

@@ -17,13 +17,14 @@ package struct ExplanationText: Sendable {
 
     package func graph(_ images: [ExplainedImage]) -> [String] {
         images.flatMap { image in
-            [head(image)] + dependencies(image) + waiting(image) + (image.stages ?? []).map { graphLine($0) }
+            [head(image)] + dependencies(image) + waiting(image) + (image.stages ?? []).map { graphLine($0, of: image) }
         }
     }
 
     private func head(_ image: ExplainedImage) -> String {
+        guard image.isStapel != true else { return "\(image.label)  (Stapel)" }
         let target = image.target.map { ", target \($0)" } ?? ""
-        return "\(image.image)  (\(image.isStaged ? "staged " : "")\(image.dockerfile)\(target))"
+        return "\(image.label)  (\(image.isStaged ? "staged " : "")\(image.dockerfile)\(target))"
     }
 
     private func dependencies(_ image: ExplainedImage) -> [String] {
@@ -35,8 +36,10 @@ package struct ExplanationText: Sendable {
         return ["  waits for " + names.joined(separator: ", ")]
     }
 
-    private func graphLine(_ stage: ExplainedStage) -> String {
-        let parent = stage.parent.map { "on \($0)" } ?? (stage.work == .base ? "" : "on scratch")
+    private func graphLine(_ stage: ExplainedStage, of image: ExplainedImage) -> String {
+        // The text of a Stapel image's first stage names its base.
+        let namesBase = stage.work == .base || image.isStapel == true
+        let parent = stage.parent.map { "on \($0)" } ?? (namesBase ? "" : "on scratch")
         let sources =
             stage.sources.isEmpty ? "" : "reads " + stage.sources.map(String.init).joined(separator: ", ")
         let edges = [parent, sources].filter { !$0.isEmpty }.joined(separator: ", ")
@@ -48,7 +51,7 @@ package struct ExplanationText: Sendable {
 
     package func digests(_ images: [ExplainedImage]) -> [String] {
         images.flatMap { image -> [String] in
-            guard let stages = image.stages else { return [image.image] + waiting(image) }
+            guard let stages = image.stages else { return [image.label] + waiting(image) }
             return stages.filter { $0.work != .base }.flatMap(digestLines)
         }
     }
@@ -75,13 +78,32 @@ package struct ExplanationText: Sendable {
         for (number, set) in sets.enumerated() {
             lines.append("set \(number + 1)")
             for image in set {
-                lines.append("  " + joined([padded(image.image, 24), state(image)]))
+                lines.append("  " + joined([padded(image.label, 24), state(image)]))
                 guard image.state == .build else { continue }
                 lines += (image.stages ?? []).filter { $0.number > 0 && $0.work != .base && $0.fate != .unneeded }
-                    .map { "    " + joined([padded(own($0.stage), 22), fate($0), short($0.text)]) }
+                    .flatMap(planLines)
             }
         }
         return lines + ["", summary(sets.flatMap { $0 })]
+    }
+
+    private func planLines(_ stage: ExplainedStage) -> [String] {
+        var lines = ["    " + joined([padded(own(stage.stage), 22), fate(stage), short(stage.text)])]
+        if let commits = stage.otherCommits { lines.append("      " + Self.noAncestor(commits)) }
+        if let paths = stage.changedFiles?.flatMap(\.paths) {
+            lines.append("      changed: " + Self.listed(paths.map(short), atMost: 3).joined(separator: ", "))
+        }
+        return lines
+    }
+
+    /// Why the stages of these commits are not reused.
+    package static func noAncestor(_ commits: [String]) -> String {
+        let ids = listed(commits.map { String($0.prefix(12)) }, atMost: 3).joined(separator: ", ")
+        return "the repo has its digest only from commits that are not ancestors of this one, or are gone: \(ids)"
+    }
+
+    private static func listed(_ items: [String], atMost count: Int) -> [String] {
+        items.prefix(count) + (items.count > count ? ["and \(items.count - count) more"] : [])
     }
 
     private func state(_ image: ExplainedImage) -> String {
@@ -124,7 +146,8 @@ package struct ExplanationText: Sendable {
     // MARK: One stage
 
     package func rebuild(_ stage: ExplainedRebuild) -> [String] {
-        var lines = [joined([stage.stage, short(stage.text), stage.place.isEmpty ? "" : "(\(stage.place))"])]
+        let name = stage.platform.map { ImageRecord.label(stage.stage, platform: $0) } ?? stage.stage
+        var lines = [joined([name, short(stage.text), stage.place.isEmpty ? "" : "(\(stage.place))"])]
         lines.append("  " + (stage.outcomeText ?? stage.outcome))
         let since = stage.oldCommit.map { "since the build of commit \($0.prefix(12))" } ?? "since the last build"
         let formerly = stage.oldStage.map { ", where it was \($0)" } ?? ""
@@ -138,6 +161,12 @@ package struct ExplanationText: Sendable {
         lines += stage.changes.flatMap(change)
         if let commit = stage.oldCommit, stage.changes.contains(where: \.isOfFiles) {
             lines.append("    which files: git diff --stat \(commit.prefix(12))")
+        }
+        for files in stage.changedFiles ?? [] {
+            let baseline = files.since == .lastBuild ? "the last build" : "the stage below"
+            lines.append(
+                "  files for \(short(files.to)) that differ from \(baseline) (commit \(files.commit.prefix(12))):")
+            lines += Self.listed(files.paths.map(short), atMost: 20).map { "    " + $0 }
         }
         for cause in stage.below { lines += ["", "because of"] + rebuild(cause) }
         return lines

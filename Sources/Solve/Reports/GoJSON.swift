@@ -1,4 +1,5 @@
 // JSON as Go's encoding/json writes it with a tab as indent: werf's report files, to the byte.
+import GoCompat
 
 indirect enum GoJSON {
     case object([(key: String, value: GoJSON)])
@@ -41,24 +42,5 @@ indirect enum GoJSON {
         output += (items.isEmpty ? "" : "\n" + indent) + brackets.1
     }
 
-    /// `<`, `>`, `&` and the line separators are escaped so that the text can stand in HTML and JavaScript.
-    static func write(_ text: String, to output: inout String) {
-        output += "\""
-        for scalar in text.unicodeScalars {
-            switch scalar {
-            case "\"": output += "\\\""
-            case "\\": output += "\\\\"
-            case "\n": output += "\\n"
-            case "\r": output += "\\r"
-            case "\t": output += "\\t"
-            case "\u{8}": output += "\\b"
-            case "\u{C}": output += "\\f"
-            case "<", ">", "&", "\u{2028}", "\u{2029}", "\u{0}"..<"\u{20}":
-                let hex = String(scalar.value, radix: 16)
-                output += "\\u" + String(repeating: "0", count: 4 - hex.utf8.count) + hex
-            default: output.unicodeScalars.append(scalar)
-            }
-        }
-        output += "\""
-    }
+    static func write(_ text: String, to output: inout String) { output += GoJSONString.quoted(text) }
 }

@@ -33,10 +33,9 @@ struct LogStyle: Sendable {
         if let added = facts.addedByteCount {
             size += added < 0 ? " (\(ReadableNumber.bytes(added)))" : " (+\(ReadableNumber.bytes(added)))"
         }
-        var rows = [
-            "     name: \(HarmlessText.title(facts.name))", "       id: \(facts.imageID.short)",
-            "  created: \(ReadableNumber.date(unixNanoseconds: facts.createdAt))", "     size: \(size)",
-        ]
+        var rows = ["     name: \(HarmlessText.title(facts.name))", "       id: \(facts.imageID.short)"]
+        guard !facts.id.isIndex else { return rows }
+        rows += ["  created: \(ReadableNumber.date(unixNanoseconds: facts.createdAt))", "     size: \(size)"]
         if !facts.commit.isEmpty { rows.append("   commit: \(HarmlessText.title(facts.commit))") }
         return rows
     }

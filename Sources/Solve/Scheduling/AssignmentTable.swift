@@ -24,6 +24,8 @@ struct Assignment: Sendable {
     /// What it is built on is on its way to the node.
     var awaitsSupply = false
     var recalled = false
+    /// Recalled from a native node because emulation is faster than the wait there.
+    var isRecalledToEmulate = false
     /// Told to stop; its slot is taken until it says that it did.
     var stopping = false
     /// Its build ends only after it. Not so for a copy that was overtaken: it was copied for being slow.

@@ -8,15 +8,17 @@ struct ShardOffer: Sendable {
     /// Nanoseconds.
     var cost: Int64 = 0
     var isMovable = true
-    /// The newest that one of its stages needs.
-    var version: UInt32 = 0
+    /// Of all its stages together.
+    var requirements = Scheduler.Requirements(version: 0, capabilities: 0)
 }
 
 extension BuildGraph {
     /// The shard that begins with a ready stage. Mutating only so that no copy of the graph is made for it.
-    mutating func offer(from head: Int) -> ShardOffer {
+    ///
+    /// - Parameter common: platforms that all nodes run natively.
+    mutating func offer(from head: Int, common: UInt32) -> ShardOffer {
         guard stages[head].leadsChain else { return offer(Scheduler.Shard(Scheduler.StageIndex(Int32(head)))) }
-        return offer(chain(from: head))
+        return offer(chain(from: head, platforms: works[head].platforms | common))
     }
 
     mutating func offer(_ shard: Scheduler.Shard) -> ShardOffer {
@@ -27,18 +29,20 @@ extension BuildGraph {
             let stage = Int(shard[position].raw)
             offer.cost = offer.cost.clampedSum(stages[stage].cost)
             if stages[head].slot == .run { offer.memory = max(offer.memory, works[stage].memory) }
-            offer.version = max(offer.version, works[stage].version)
+            offer.requirements.version = max(offer.requirements.version, works[stage].version)
+            offer.requirements.capabilities |= works[stage].capabilities
+            offer.requirements.platforms |= works[stage].platforms
             if !works[stage].movable { offer.isMovable = false }
         }
         return offer
     }
 
     /// The longest way down from a ready stage through children that have no other parent.
-    private func chain(from head: Int) -> Scheduler.Shard {
+    private func chain(from head: Int, platforms: UInt32) -> Scheduler.Shard {
         var shard = Scheduler.Shard(Scheduler.StageIndex(Int32(head)))
         var last = head
         while stages[last].leadsChain, shard.count < Scheduler.Shard.stagesMax,
-            let next = follower(of: last, head: head)
+            let next = follower(of: last, head: head, platforms: platforms)
         {
             shard.append(Scheduler.StageIndex(Int32(next)))
             last = next
@@ -47,7 +51,7 @@ extension BuildGraph {
     }
 
     // Of several children the most urgent; the others become ready when their parent is done.
-    private func follower(of stage: Int, head: Int) -> Int? {
+    private func follower(of stage: Int, head: Int, platforms: UInt32) -> Int? {
         var best: Int?
         var edge = stages[stage].firstEdge
         while edge >= 0 {
@@ -55,7 +59,9 @@ extension BuildGraph {
             edge = edges[Int(edge)].next
             let record = stages[child]
             guard record.phase == .waiting, record.pending == 1, record.slot == stages[head].slot,
-                works[child].chainable, works[child].version <= works[head].version, parentRange(of: child).count == 1,
+                works[child].chainable, works[child].version <= works[head].version,
+                works[child].capabilities & ~works[head].capabilities == 0, works[child].platforms & ~platforms == 0,
+                parentRange(of: child).count == 1,
                 record.bound < 0 || record.bound == stages[head].bound || record.followsParent
             else { continue }
             if let known = best, (stages[known].rank, -known) >= (record.rank, -child) { continue }

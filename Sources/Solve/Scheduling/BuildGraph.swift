@@ -50,6 +50,8 @@ struct BuildGraph: Sendable {
     private(set) var works: [Scheduler.StageWork] = []
     /// By stage, of its `bytes` those that nodes had before. Few stages have an entry.
     private(set) var held: [Int32: [Scheduler.NodeID: Int64]] = [:]
+    /// Of the stages whose cache mounts are warm somewhere.
+    private(set) var benefits: [Int32: Scheduler.CacheBenefit] = [:]
     private(set) var counts = Scheduler.Progress()
     /// Edge `e` goes from `parents[e]` to `edges[e].child`; the edges of one parent are linked through `next`.
     private(set) var parents: [Scheduler.StageIndex] = []
@@ -96,6 +98,7 @@ struct BuildGraph: Sendable {
         }
         if first > 0 { parents += batch.parents }
         if !batch.held.isEmpty { held.merge(batch.held) { $1 } }
+        if !batch.benefits.isEmpty { benefits.merge(batch.benefits) { $1 } }
         counts.waiting += batch.count
     }
 

@@ -10,8 +10,13 @@ struct BuildState: Sendable {
     var boundQueues: [ReadyHeap] = []
     /// Nodes with a bound queue that isn't empty, by class.
     var boundNodes = [NodeBits(), NodeBits()]
-    /// By version, ready stages that none of the free nodes may run: out of the queue, so that they hold up no others.
-    var parked: [UInt32: [Int]] = [:]
+    /// By requirements, ready stages that none of the free nodes may run: out of the queue, so that they hold up no others.
+    var parked: [ParkedStages] = []
+    /// Since when parked stages that could be emulated wait for a native node.
+    var nativeWaits: [Int: Scheduler.Moment] = [:]
+    var cacheWaiters: [CacheWaiter] = []
+    /// Since when stages wait for a node with warm caches.
+    var cacheWaitStarts: [Int: Scheduler.Moment] = [:]
     /// Shards of class `run` by node, and the nodes where they reached `limits.tasksPerNode`.
     var runsOnNode: [Int] = []
     var fullNodes = NodeBits()

@@ -18,6 +18,22 @@ struct NodeBits: Sendable {
         count += member ? 1 : -1
     }
 
+    /// Members in ascending order.
+    var members: some Sequence<Int> {
+        sequence(state: 0) { start in
+            let node = first(from: start, notIn: NodeBits())
+            start = (node ?? 0) + 1
+            return node
+        }
+    }
+
+    func union(_ other: NodeBits) -> NodeBits {
+        guard !other.isEmpty else { return self }
+        var both = self
+        for node in other.members { both.set(node, to: true) }
+        return both
+    }
+
     /// The first member at or after `start` that `other` doesn't hold, and that `within` holds if it is given.
     func first(from start: Int, notIn other: NodeBits, within: NodeBits? = nil) -> Int? {
         var word = start >> 6

@@ -15,7 +15,7 @@ struct PlacementCost: Comparable, Sendable {
 
     /// Nanoseconds that a stage takes when it must fetch its bytes: how ranks count it.
     static func time(of work: Scheduler.StageWork) -> Int64 {
-        let own = work.expected > 0 ? work.expected : unknownStage
+        let own = work.expected > 0 ? work.expected : work.expectedEmulated > 0 ? work.expectedEmulated : unknownStage
         return work.bytes == 0 ? own : own.clampedSum(time(toFetch: work.bytes))
     }
 

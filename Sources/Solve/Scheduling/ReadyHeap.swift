@@ -18,6 +18,9 @@ struct ReadyHeap: Sendable {
     /// The stage that `popFirst` would answer.
     var first: Int? { words.first.map(ReadyHeap.stage(of:)) }
 
+    /// All entries, in the order in which `popFirst` would answer them.
+    var sorted: [Int] { words.sorted(by: >).map(ReadyHeap.stage(of:)) }
+
     /// - Parameter rank: nanoseconds.
     mutating func push(_ stage: Int, rank: Int64) {
         let above = min(UInt64(max(rank, 0) >> ReadyHeap.rankShift), ReadyHeap.rankMax)

@@ -80,7 +80,7 @@ extension Scheduler {
     private mutating func stop(_ build: Int, _ reason: StopReason, _ effects: inout [Effect]) {
         builds[build].stopping = reason
         builds[build].queues = [ReadyHeap(), ReadyHeap()]
-        builds[build].parked = [:]
+        builds[build].parked = []
         builds[build].boundQueues = []
         builds[build].boundNodes = [NodeBits(), NodeBits()]
         for node in nodes.indices where nodes[node].reserved?.build == build { releaseReservation(node) }

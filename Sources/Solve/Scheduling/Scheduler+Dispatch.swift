@@ -3,8 +3,8 @@
 extension Scheduler {
     /// Assigns until no free slot has work that may take it.
     mutating func dispatch(_ effects: inout [Effect]) {
-        for build in activeBuilds where !builds[build].parked.isEmpty { unpark(build) }
         if !reservedNodes.isEmpty { assignReserved(&effects) }
+        if hasCacheWaiters { wakeCacheWaiters(all: false) }
         for slot in SlotClass.allCases where !openNodes[slot.index].isEmpty {
             round += 1
             while !openNodes[slot.index].isEmpty, let build = neediestBuild(slot) {
@@ -15,7 +15,7 @@ extension Scheduler {
 
     // The build with the fewest slots for its weight; among equals the one that was served longest ago. A build that
     // holds nothing goes before all that hold something, so none starves.
-    private func neediestBuild(_ slot: SlotClass) -> Int? {
+    private mutating func neediestBuild(_ slot: SlotClass) -> Int? {
         var best: Int?
         for build in activeBuilds where builds[build].blockedInRound[slot.index] != round {
             guard builds[build].hasQueued(slot) else { continue }
@@ -45,24 +45,30 @@ extension Scheduler {
             }
             start = node + 1
         }
+        if slot == .run, !builds[build].parked.isEmpty { unpark(build) }
         guard open.first(from: 0, notIn: full) != nil, let stage = builds[build].nextReady(slot) else { return false }
         builds[build].dropNext(slot)
-        let offer = builds[build].graph.offer(from: stage)
-        if let node = place(offer, of: build) {
+        let offer = builds[build].graph.offer(from: stage, common: commonPlatforms)
+        let closed = closedNodes(to: offer.requirements, slot, of: build)
+        if var node = place(offer, of: build, notOn: closed) {
+            if !builds[build].graph.benefits.isEmpty {
+                guard let warm = placeByCaches(offer, of: build, usual: node, notOn: closed) else { return true }
+                node = warm
+            }
             assign(offer, of: build, to: node, &effects)
-        } else if let node = roomiestNode(for: offer.version, of: build) {
+        } else if let node = roomiestNode(notIn: closed) {
             reserve(node, for: stage, of: build)
         } else {
-            builds[build].parked[offer.version, default: []].append(stage)
+            builds[build].park(stage)
         }
         return true
     }
 
     private mutating func assignOrReserve(_ stage: Int, of build: Int, to node: Int, _ effects: inout [Effect]) {
         builds[build].dropNext(builds[build].graph.stages[stage].slot, boundTo: node)
-        let offer = builds[build].graph.offer(from: stage)
-        if builds[build].graph.stages[stage].slot == .run, !nodes[node].capacity.versions.contains(offer.version) {
-            // The version goes before the wish for a place.
+        let offer = offer(from: stage, of: build, to: node)
+        if builds[build].graph.stages[stage].slot == .run, !mayRun(stage, of: build, on: node) {
+            // The requirements go before the wish for a place.
             builds[build].graph.bind(stage, to: -1)
             builds[build].push(stage)
         } else if nodes[node].fits(offer.memory) {
@@ -83,6 +89,10 @@ extension Scheduler {
             memory: offer.memory, cost: offer.cost, movable: offer.isMovable,
             expected: builds[build].graph.works[head].expected > 0 ? offer.cost : 0, since: now)
         assignment.twin = copied
+        if !nodes[node].capacity.isNative(for: offer.requirements) {
+            assignment.expected = builds[build].graph.expectedEmulated(offer.shard)
+        }
+        if !builds[build].nativeWaits.isEmpty { builds[build].nativeWaits[head] = nil }
         let row = shards.insert(assignment)
         if copied >= 0 {
             shards.rows[copied].twin = row
@@ -101,8 +111,9 @@ extension Scheduler {
 }
 
 extension BuildState {
-    func hasQueued(_ slot: Scheduler.SlotClass) -> Bool {
-        !queues[slot.index].isEmpty || !boundNodes[slot.index].isEmpty
+    /// Mutating only so that no copy of the state is made for it.
+    mutating func hasQueued(_ slot: Scheduler.SlotClass) -> Bool {
+        !queues[slot.index].isEmpty || !boundNodes[slot.index].isEmpty || slot == .run && !parked.isEmpty
     }
 
     /// Takes out what `nextReady` showed.

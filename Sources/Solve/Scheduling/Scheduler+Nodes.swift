@@ -14,6 +14,7 @@ extension Scheduler {
         let hasOtherVersions = nodes[node].capacity.versions != capacity.versions
         nodes[node].capacity = capacity
         if hasOtherVersions { countVersions() }
+        countPlatforms()
         nodes[node].runByOthers = capacity.busy > 0 ? max(capacity.busy - ownRuns(at: node), 0) : 0
         nodes[node].presence = .present
         presentNodes.set(node, to: true)
@@ -51,6 +52,7 @@ extension Scheduler {
     private mutating func leave(_ node: Int, as presence: NodeLoad.Presence) {
         nodes[node].presence = presence
         presentNodes.set(node, to: false)
+        platformHosts = []
         releaseReservation(node)
         refresh(node)
         for build in activeBuilds { builds[build].unbind(from: node, nodes: presentNodes) }

@@ -2,11 +2,10 @@
 
 extension Scheduler {
     /// The cheapest of the open nodes that were looked at; nil when the memory fits on none of all open ones.
-    mutating func place(_ offer: ShardOffer, of build: Int) -> Int? {
+    mutating func place(_ offer: ShardOffer, of build: Int, notOn full: NodeBits) -> Int? {
         let (stage, memory) = (Int(offer.shard[0].raw), offer.memory)
         let work = builds[build].graph.works[stage]
         let index = work.slot.index
-        let full = closedNodes(to: offer.version, work.slot, of: build)
         let parentNode = Int(builds[build].graph.stages[stage].parentNode)
         let home = work.home.flatMap { nodeSlots[$0] } ?? -1
         let avoided = builds[build].setbacks.isEmpty ? -1 : builds[build].setbacks[Int32(stage)]?.node ?? -1
@@ -46,7 +45,7 @@ extension Scheduler {
     }
 
     /// - Parameter fetchTime: nanoseconds until the node has what the stage is built on.
-    private func cost(
+    func cost(
         of slot: SlotClass, after fetchTime: Int64, on node: Int, home: Int, avoided: Int
     ) -> PlacementCost {
         let load = nodes[node]
@@ -65,8 +64,7 @@ extension Scheduler {
     // MARK: Memory
 
     /// The open node with the most memory, for a stage that fits on none now.
-    func roomiestNode(for version: UInt32, of build: Int) -> Int? {
-        let closed = closedNodes(to: version, .run, of: build)
+    func roomiestNode(notIn closed: NodeBits) -> Int? {
         var best: Int?
         var next = openNodes[SlotClass.run.index].first(from: 0, notIn: closed)
         while let node = next {
@@ -89,12 +87,12 @@ extension Scheduler {
             next = reservedNodes.first(from: node + 1, notIn: NodeBits())
             guard let reserved = nodes[node].reserved else { continue }
             guard builds[reserved.build].graph.stages[reserved.stage].phase == .ready,
-                nodes[node].capacity.versions.contains(builds[reserved.build].graph.works[reserved.stage].version)
+                mayRun(reserved.stage, of: reserved.build, on: node)
             else {
                 releaseReservation(node)
                 continue
             }
-            let offer = builds[reserved.build].graph.offer(from: reserved.stage)
+            let offer = offer(from: reserved.stage, of: reserved.build, to: node)
             guard nodes[node].fits(offer.memory), nodes[node].hasRoom(.run) else { continue }
             nodes[node].reserved = nil
             assign(offer, of: reserved.build, to: node, &effects)

@@ -18,9 +18,11 @@ extension Scheduler {
         for row in rowsByUrgency(where: { isWaitingTooLong($0) }) {
             guard let assignment = shards.held(row), let build = build(of: row) else { continue }
             let index = assignment.slot.index
-            guard idle[index] > nodes[assignment.node].idleSlots(assignment.slot),
-                hasOpenNode(beside: assignment, build)
-            else { continue }
+            guard idle[index] > nodes[assignment.node].idleSlots(assignment.slot) else { continue }
+            if !hasOpenNode(beside: assignment, build) {
+                guard isEmulationFaster(than: assignment, of: build) else { continue }
+                shards.rows[row].isRecalledToEmulate = true
+            }
             idle[index] -= 1
             recall(row, &effects)
         }
@@ -49,7 +51,8 @@ extension Scheduler {
         for stage in remaining.dropFirst() { shard.append(stage) }
         let offer = builds[build].graph.offer(shard)
         builds[build].avoid(assignment.node, for: head)
-        guard let node = place(offer, of: build), node != assignment.node else { return }
+        let closed = closedNodes(to: offer.requirements, assignment.slot, of: build)
+        guard let node = place(offer, of: build, notOn: closed), node != assignment.node else { return }
         assign(offer, of: build, to: node, copied: row, &effects)
     }
 
@@ -68,7 +71,7 @@ extension Scheduler {
 
     private func waitMax(of assignment: Assignment) -> Int64 {
         let recalls = builds[assignment.buildSlot].setbacks[assignment.shard[0].raw]?.recalls ?? 0
-        return Scheduler.waitMax << Int64(min(recalls, Scheduler.waitDoublingsMax))
+        return max(Scheduler.waitMax << Int64(min(recalls, Scheduler.waitDoublingsMax)), cacheAdvantage(of: assignment))
     }
 
     private func isOverdue(_ assignment: Assignment) -> Bool {
@@ -91,11 +94,16 @@ extension Scheduler {
         return found.sorted { $0.rank != $1.rank ? $0.rank > $1.rank : $0.row < $1.row }.map(\.row)
     }
 
-    private func hasOpenNode(beside assignment: Assignment, _ build: Int) -> Bool {
+    private mutating func hasOpenNode(beside assignment: Assignment, _ build: Int) -> Bool {
         var others = openNodes[assignment.slot.index]
         others.set(assignment.node, to: false)
-        let version = builds[build].graph.works[Int(assignment.shard[0].raw)].version
-        return others.first(from: 0, notIn: closedNodes(to: version, assignment.slot, of: build)) != nil
+        let needs = builds[build].graph.works[Int(assignment.shard[0].raw)].requirements
+        let closed = closedNodes(to: needs, assignment.slot, of: build)
+        guard dependsOnPlatform(needs) || !commonVersions.contains(UInt64(needs.version)) else {
+            return others.first(from: 0, notIn: closed) != nil
+        }
+        // The idle slots that the caller counted may all be on nodes that do not take it.
+        return others.members.contains { !closed.contains($0) && nodes[$0].idleSlots(assignment.slot) > 0 }
     }
 }
 

@@ -54,6 +54,7 @@ extension Scheduler {
         }
         // A refusal that nobody asked for counts as a try, or a node that refuses all would be asked for ever.
         abandon(row, from: 0, setback: !assignment.recalled, &effects)
+        if let build, assignment.isRecalledToEmulate { emulate(Int(assignment.shard[0].raw), of: build, &effects) }
         if let build { endIfOver(build, &effects) }
     }
 

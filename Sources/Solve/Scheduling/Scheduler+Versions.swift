@@ -1,12 +1,32 @@
-// Keeps work from nodes that do not take its version.
+// Keeps work from nodes that do not take its version or lack a capability.
 
 extension Scheduler {
-    /// The nodes that take no shard of this version from the build now, whatever room they have.
-    func closedNodes(to version: UInt32, _ slot: SlotClass, of build: Int) -> NodeBits {
+    package struct Requirements: Sendable, Hashable, Comparable {
+        package var version: UInt32
+        package var capabilities: UInt32
+        package var platforms: UInt32
+
+        package init(version: UInt32, capabilities: UInt32, platforms: UInt32 = 0) {
+            self.version = version
+            self.capabilities = capabilities
+            self.platforms = platforms
+        }
+
+        package static func < (left: Self, right: Self) -> Bool {
+            (left.version, left.capabilities, left.platforms) < (right.version, right.capabilities, right.platforms)
+        }
+    }
+
+    /// The nodes that take no such shard from the build now, whatever room they have.
+    mutating func closedNodes(to needs: Requirements, _ slot: SlotClass, of build: Int) -> NodeBits {
         guard slot == .run else { return NodeBits() }
         var closed = builds[build].fullNodes
-        guard !commonVersions.contains(UInt64(version)) else { return closed }
-        for node in nodes.indices where !nodes[node].capacity.versions.contains(version) { closed.set(node, to: true) }
+        if dependsOnPlatform(needs) {
+            let hosts = indexOfHosts(for: needs)
+            return platformHosts[hosts].closed.union(closed)
+        }
+        guard needs.capabilities != 0 || !commonVersions.contains(UInt64(needs.version)) else { return closed }
+        for node in nodes.indices where !nodes[node].capacity.meets(needs) { closed.set(node, to: true) }
         return closed
     }
 
@@ -16,26 +36,18 @@ extension Scheduler {
             return common.clamped(to: UInt64(versions.lowerBound)..<UInt64(versions.upperBound) + 1)
         }
     }
+}
 
-    /// Queues the parked stages again for which a node is free.
-    mutating func unpark(_ build: Int) {
-        for (version, stages) in builds[build].parked.sorted(by: { $0.key < $1.key }) {
-            let closed = closedNodes(to: version, .run, of: build)
-            guard openNodes[SlotClass.run.index].first(from: 0, notIn: closed) != nil else { continue }
-            builds[build].parked[version] = nil
-            for stage in stages where builds[build].graph.stages[stage].phase == .ready { builds[build].push(stage) }
-        }
+extension Scheduler.NodeCapacity {
+    /// False without slots, and for a client that stands by for what no node can run.
+    package var sharesWork: Bool { run > 0 && versions != Self.noVersions }
+
+    package func meets(_ needs: Scheduler.Requirements) -> Bool {
+        isEquipped(for: needs) && (versions.contains(needs.version) || needs.capabilities & fallbackCapabilities != 0)
     }
 
-    /// The first ready stage of the build that waits because no node that is there takes its version.
-    package func unsupportedStage(of id: BuildID) -> (stage: StageIndex, version: UInt32)? {
-        guard let build = buildSlots[id] else { return nil }
-        let workers = nodes.filter { $0.presence == .present && $0.capacity.run > 0 }
-        for (version, stages) in builds[build].parked.sorted(by: { $0.key < $1.key })
-        where !workers.isEmpty && !workers.contains(where: { $0.capacity.versions.contains(version) }) {
-            guard let stage = stages.first(where: { builds[build].graph.stages[$0].phase == .ready }) else { continue }
-            return (StageIndex(Int32(stage)), version)
-        }
-        return nil
+    /// It has the capabilities and runs the platform, natively or not.
+    func isEquipped(for needs: Scheduler.Requirements) -> Bool {
+        needs.capabilities & ~capabilities == 0 && needs.platforms & ~(nativePlatforms | emulatedPlatforms) == 0
     }
 }

@@ -5,7 +5,9 @@
 /// A stage is assigned exactly once, after all its parents are done, unless its node fails it, leaves, or a copy is asked
 /// for; a node never holds more shards than its capacity, nor more of a build than the build's limit. Between builds
 /// slots are shared by weight; within a build the stage with the longest way to the end goes first. Work is never held
-/// back while a slot that may take it is free. The same events give the same effects, on any machine.
+/// back while a slot that may take it is free, but for a node where its caches are warm; while a node is there that runs
+/// a stage's platform natively, one that emulates it may take the stage only if waiting is slower. The same events give
+/// the same effects, on any machine.
 ///
 /// A build of V stages and E edges costs O(V + E) steps and O(log V) for each place in a queue; one assignment looks at
 /// `PlacementCost.candidatesMax` nodes, at those that have some of its bytes, and at every build that wants a slot.
@@ -32,6 +34,13 @@ package struct Scheduler: Sendable {
     var reservedNodes = NodeBits()
     /// Versions of work that all nodes take.
     var commonVersions: Range<UInt64> = 0..<UInt64.max
+    /// Platforms that all nodes with slots run natively: work for these needs no look at platforms.
+    var commonPlatforms = UInt32.max
+    /// Cache of `hosts(for:)`, emptied when a node changes.
+    var platformHosts: [PlatformHosts] = []
+
+    /// Some build may have `cacheWaiters`.
+    var hasCacheWaiters = false
 
     var shards = AssignmentTable()
     /// The latest moment heard of: a clock that steps back doesn't make time go back.
@@ -56,6 +65,7 @@ package struct Scheduler: Sendable {
         case .nodeJoined(let node, let capacity): join(node, capacity)
         case .nodeLeft(let node, .draining): drain(node, &effects)
         case .nodeLeft(let node, .lost): lose(node, &effects)
+        case .platformsAdded(let bits, let native, let emulated): return addPlatforms(bits, native, emulated)
         case .buildAdded(let build, let limits): addBuild(build, limits)
         case .stagesAdded(let build, let batch): addStages(build, batch, &effects)
         case .sealed(let build): seal(build, &effects)
@@ -70,10 +80,13 @@ package struct Scheduler: Sendable {
             forget(build, stages)
             if let node { lose(node, &effects) }
         case .replaced(let build, let stage): replace(build, stage, &effects)
-        case .tick: break
+        case .tick: if hasCacheWaiters { wakeCacheWaiters(all: true) }
         }
         dispatch(&effects)
-        if case .tick = event { rebalance(&effects) }
+        if case .tick = event {
+            emulateParked(&effects)
+            rebalance(&effects)
+        }
     }
 
     /// How far a build is; nil when it is not known or over.

@@ -5,6 +5,8 @@ extension Scheduler {
         /// A node takes work from now on; said again, its capacity changes, or what others have it do.
         case nodeJoined(NodeID, NodeCapacity)
         case nodeLeft(NodeID, Departure)
+        /// Bits of `StageWork.platforms` that no stage has had yet, and the known nodes that have them.
+        case platformsAdded(UInt32, native: [NodeID], emulated: [NodeID])
 
         case buildAdded(BuildID, BuildLimits)
         /// More stages of a running build. May be repeated until `sealed`.
@@ -60,10 +62,22 @@ extension Scheduler {
         package var busy: Int
         /// Of the work of class `run` that it takes.
         package var versions: ClosedRange<UInt32>
+        /// Bits, whose meaning is the caller's: it takes no work that needs another one.
+        package var capabilities: UInt32
+        /// It takes work that needs one of these bits whatever its version.
+        package var fallbackCapabilities: UInt32 = 0
+        /// Bits, whose meaning is the caller's, of the platforms that its processor runs and of those that it emulates.
+        package var nativePlatforms: UInt32 = .max
+        package var emulatedPlatforms: UInt32 = 0
+        /// Whatever the version, it takes work for a platform that no other node can take it for.
+        package var isPlatformFallback = false
+
+        /// `versions` of a node that takes work for its `fallbackCapabilities` only.
+        package static let noVersions: ClosedRange<UInt32> = 0...0
 
         package init(
             run: Int, transfer: Int, queued: Int = 0, memory: Int64? = nil, busy: Int = 0,
-            versions: ClosedRange<UInt32> = 1...UInt32.max
+            versions: ClosedRange<UInt32> = 1...UInt32.max, capabilities: UInt32 = .max
         ) {
             self.run = run
             self.transfer = transfer
@@ -71,6 +85,7 @@ extension Scheduler {
             self.memory = memory
             self.busy = busy
             self.versions = versions
+            self.capabilities = capabilities
         }
     }
 

@@ -5,6 +5,8 @@ extension Scheduler {
     package struct StageWork: Sendable, Hashable {
         /// Nanoseconds, learned from earlier builds; 0: unknown.
         package var expected: Int64
+        /// The same on a node that emulates its platform.
+        package var expectedEmulated: Int64 = 0
         /// Nanoseconds that are likely to pass after it until the build's end, in stages that the scheduler will only hear
         /// of later; 0: unknown. Counts for its rank, as if such a stage waited for it already.
         package var after: Int64
@@ -22,11 +24,22 @@ extension Scheduler {
         package var movable: Bool
         /// Only nodes whose `versions` hold it may run it.
         package var version: UInt32
+        /// Bits that a node's `capabilities` must have.
+        package var capabilities: UInt32
+        /// Bits that a node's `nativePlatforms` or `emulatedPlatforms` must have.
+        package var platforms: UInt32 = 0
+
+        var requirements: Requirements {
+            Requirements(version: version, capabilities: capabilities, platforms: platforms)
+        }
+
+        /// Nanoseconds that emulation adds; nil unless both durations were learned.
+        var emulationCost: Int64? { expected > 0 && expectedEmulated > 0 ? max(expectedEmulated - expected, 0) : nil }
 
         package init(
             slot: SlotClass = .run, expected: Int64 = 0, after: Int64 = 0, bytes: Int64 = 0, memory: Int64 = 0,
             place: Place = .anywhere, home: NodeID? = nil, chainable: Bool = false, movable: Bool = true,
-            version: UInt32 = 1
+            version: UInt32 = 1, capabilities: UInt32 = 0
         ) {
             self.expected = expected
             self.after = after
@@ -38,6 +51,7 @@ extension Scheduler {
             self.chainable = chainable
             self.movable = movable
             self.version = version
+            self.capabilities = capabilities
         }
     }
 
@@ -59,6 +73,7 @@ extension Scheduler {
         private(set) var ends: [Int32] = []
         /// By stage, of its `bytes` those that nodes had before.
         private(set) var held: [Int32: [NodeID: Int64]] = [:]
+        private(set) var benefits: [Int32: CacheBenefit] = [:]
 
         package init(first: StageIndex = StageIndex(0)) { self.first = first }
 
@@ -69,6 +84,11 @@ extension Scheduler {
             works.reserveCapacity(stages)
             ends.reserveCapacity(stages)
             parents.reserveCapacity(count)
+        }
+
+        /// For a stage of class `run` in this batch.
+        package mutating func setBenefit(_ benefit: CacheBenefit, of stage: StageIndex) {
+            benefits[stage.raw] = benefit
         }
 
         /// Adds a stage and answers its index. Parents are stages with lower indices, finished or not, each named once.

@@ -39,7 +39,7 @@ extension BuildMachine {
         // made sure of as soon as anything was built.
         phase = .keeping
         let isNew = images.contains(where: \.isNew)
-        return [.keep(records.map { KeptImage(name: $0.name, stage: $0.facts.id, isNew: isNew) })]
+        return [.keep(records.map { KeptImage($0, isNew: isNew) })]
     }
 
     mutating func closingStep(_ event: Event) -> [Effect] {
@@ -76,11 +76,6 @@ extension BuildMachine {
         }
     }
 
-    /// Of the images that are done, each after those inside it.
-    private var records: [ImageRecord] {
-        images.indices.flatMap { image in images[image].record.map { internalRecords(image) + [$0] } ?? [] }
-    }
-
     /// What has come of the build so far.
     func outcome() -> BuildOutcome {
         BuildOutcome(
@@ -91,7 +86,8 @@ extension BuildMachine {
 
 /// What a build came to.
 package struct BuildOutcome: Sendable {
-    /// Of the images that are done, in the request's order, each after the images inside it.
+    /// Of the images that are done, in the request's order, each after the images inside it. An image with several
+    /// platforms has one record, that of its index; those inside it have one for each platform.
     package let records: [ImageRecord]
     /// Stages that a check did not find.
     package let missing: [MissingStage]

@@ -10,10 +10,12 @@ extension BuildMachine {
         case expanded(image: Int, Expansion)
         /// The step cache of each node that was asked.
         case remembered(image: Int, [NodeMemory])
+        case cachesFound(image: Int, [Scheduler.NodeID: [CacheUse: CacheWarmth]])
         /// Answers `describe` and `inspect`. Nil: the publication can't be used.
         case described(StageID, PublishedStage?)
         case adopted(StageID, PublishedStage?)
         case verified(VerdictKey, isCurrent: Bool)
+        case ancestryChecked(AncestryQuestion, isAncestor: Bool)
         case ran(Job, StageResult)
         case published(Job, PublishOutcome)
         /// The worker began with it; before that it waits at its node.
@@ -23,9 +25,13 @@ extension BuildMachine {
         case jobFailed(Job, message: String, JobEnd)
         case nodeJoined(NodeArrival)
         case nodeLeft(Scheduler.NodeID, Scheduler.Departure, reason: String)
+        case handedOver(Scheduler.NodeID, to: Scheduler.NodeID)
         /// Time passed: what waits or takes too long is looked at.
         case tick
         case imageFailed(image: Int, message: String)
+        /// Nil: a check did not find the index.
+        case indexed(image: Int, IndexOutcome?)
+        case indexFailed(image: Int, message: String)
         case cancelled(Scheduler.StopReason)
         case kept
         case delivered
@@ -37,10 +43,13 @@ extension BuildMachine {
         /// Each question gets exactly one.
         var isAnswer: Bool {
             switch self {
-            case .listed, .expanded, .remembered, .described, .adopted, .verified, .imageFailed, .kept, .delivered,
+            case .listed, .expanded, .remembered, .cachesFound, .described, .adopted, .verified, .ancestryChecked,
+                .imageFailed,
+                .indexed, .indexFailed, .kept, .delivered,
                 .rejected, .rejectionFailed, .failed:
                 true
-            case .ran, .published, .began, .supply, .jobFailed, .nodeJoined, .nodeLeft, .tick, .cancelled: false
+            case .ran, .published, .began, .supply, .jobFailed, .nodeJoined, .nodeLeft, .handedOver, .tick, .cancelled:
+                false
             }
         }
     }
@@ -49,12 +58,15 @@ extension BuildMachine {
         case list
         case expand(ExpansionRequest)
         case remember(image: Int, [StageDigest])
+        /// Ask each node which of these cache mounts are warm there.
+        case findCaches(image: Int, [CacheUse])
         case describe(StageID)
         /// Like `describe`, of any repo and without changing it.
         case inspect(StageID, repo: Int)
         /// Copy a stage of a secondary repo.
         case adopt(StageID, from: Int, Selection)
         case verify(VerdictKey, CommitCheck)
+        case checkAncestry(AncestryQuestion)
         /// The orders of one shard: its node goes from one to the next, and each job has an end of its own.
         case run([Job], [StageOrder])
         case publish(Job, PublishOrder)
@@ -62,6 +74,8 @@ extension BuildMachine {
         /// Take the job back from its node if it did not begin.
         case recall(Job)
         case report(BuildEvent)
+        /// `image` is the first of the targets that share the index.
+        case index(image: Int, IndexRequest)
         case keep([KeptImage])
         /// Hand over the images: whoever reads their layers may find a stage broken.
         case deliver([ImageRecord])
@@ -70,7 +84,11 @@ extension BuildMachine {
 
         var isQuestion: Bool {
             switch self {
-            case .list, .expand, .remember, .describe, .inspect, .adopt, .verify, .keep, .deliver, .rejectBroken: true
+            case .list, .expand, .remember, .findCaches, .describe, .inspect, .adopt, .verify, .checkAncestry, .index,
+                .keep,
+                .deliver,
+                .rejectBroken:
+                true
             case .run, .publish, .stop, .recall, .report, .end: false
             }
         }

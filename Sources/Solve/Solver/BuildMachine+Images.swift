@@ -1,5 +1,6 @@
 // Images: opened in the order of their dependencies, expanded by their frontend, done.
 import Digests
+import Images
 import Reports
 import Scheduling
 import Stages
@@ -30,10 +31,11 @@ extension BuildMachine {
         images[image].pending += 1
         var chosen: [Int: PublishedStage] = [:]
         for (number, state) in images[image].states.enumerated() { chosen[number] = state.published }
-        return .expand(
-            ExpansionRequest(
-                image: image, dependencies: dependencies(of: image), stages: images[image].stages, chosen: chosen,
-                deferred: deferred))
+        var request = ExpansionRequest(
+            image: image, dependencies: dependencies(of: image), stages: images[image].stages, chosen: chosen,
+            deferred: deferred)
+        request.dependencyStages = images[image].target.needs.map { images[$0].publishedStages }
+        return .expand(request)
     }
 
     /// A deferred stage is the image's last.
@@ -67,6 +69,11 @@ extension BuildMachine {
             if phase == .building, stages.allSatisfy({ images[image].states[$0.number].published != nil }) {
                 return effects + [expand(image, deferred: nil)]
             }
+        case .after(let stage):
+            let state = images[image].states[stage.number]
+            if phase == .building, state.published != nil || (request.mode.isPlan && state.isSettled) {
+                return effects + [expand(image, deferred: nil)]
+            }
         case nil: break
         }
         // A dry run publishes nothing, so it gets no further.
@@ -82,11 +89,18 @@ extension BuildMachine {
         let nanoseconds = now.nanoseconds - images[image].startedAt.nanoseconds
         let record = ImageRecord(
             name: target.name, configType: target.configType, repo: request.repo, facts: published.facts,
-            platform: target.platform, isFinal: target.isFinal, isRebuilt: stages.contains(where: \.isRebuilt),
-            duration: .nanoseconds(nanoseconds), stages: stages)
+            platform: target.platform.description, isFinal: target.isFinal,
+            isRebuilt: stages.contains(where: \.isRebuilt),
+            duration: .nanoseconds(nanoseconds), stages: stages, showsPlatform: target.showsPlatform)
         (images[image].published, images[image].record) = (published, record)
-        if record.isRebuilt { measured[DurationKey.image(record.name)] = nanoseconds }
-        return (inner + [record]).map { .report(.imageFinished($0)) } + close(image)
+        if !images[image].dependents.isEmpty {
+            let named = zip(images[image].stages, images[image].states).compactMap { stage, state in
+                state.published.map { (stage.title.name, $0) }
+            }
+            images[image].publishedStages = Dictionary(named) { _, last in last }
+        }
+        if record.isRebuilt { measured[DurationKey.image(target.label)] = nanoseconds }
+        return (inner + [record]).map { .report(.imageFinished($0)) } + requestIndex(after: image) + close(image)
     }
 
     /// The images inside an image, which werf keeps and reports like any other.
@@ -96,14 +110,16 @@ extension BuildMachine {
             guard let facts = images[image].states[inner.last.number].record?.facts else { return nil }
             return ImageRecord(
                 name: inner.name, configType: .unknown, repo: request.repo, facts: facts,
-                platform: images[image].target.platform, isFinal: false,
+                platform: images[image].target.platform.description, isFinal: false,
                 isRebuilt: stages.contains(where: \.isRebuilt),
-                duration: stages.reduce(.zero) { $0 + $1.duration }, stages: stages)
+                duration: stages.reduce(.zero) { $0 + $1.duration }, stages: stages,
+                showsPlatform: images[image].target.showsPlatform)
         }
     }
 
     private func records(_ image: Int, of name: String) -> [StageRecord] {
-        zip(images[image].stages, images[image].states).compactMap { $0.title.image == name ? $1.record : nil }
+        let label = images[image].target.label(of: name)
+        return zip(images[image].stages, images[image].states).compactMap { $0.title.image == label ? $1.record : nil }
     }
 
     mutating func miss(_ image: Int, _ title: StageTitle, _ digest: StageDigest) -> [Effect] {
@@ -126,7 +142,7 @@ extension BuildMachine {
         return effects + endIfOver()
     }
 
-    private mutating func endIfOver() -> [Effect] {
+    mutating func endIfOver() -> [Effect] {
         guard openCount == 0 else { return [] }
         let waiting = images.filter { $0.phase == .waiting }.map(\.target.displayName)
         guard !waiting.isEmpty, !request.mode.isPlan else { return schedule(.sealed(Self.build)) }

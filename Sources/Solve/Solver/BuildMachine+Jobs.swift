@@ -68,6 +68,7 @@ extension BuildMachine {
                 ?? StepOrigins(platform: stage.rule.platform, below: [], sources: [:]),
             holders: places.holders(of: [parent] + sources.values), awaited: awaited)
         order.ignoresCache = stage.ignoresCache
+        order.existingDirectories = stage.work.temporaryDirectories.filter { temporaryHosts[$0] != nil }
         return order
     }
 
@@ -80,7 +81,8 @@ extension BuildMachine {
         var labels = stage.labels.compactMapValues { label -> String? in
             switch label {
             case .text(let text): text
-            case .contentDigest: DigestFormat.content(of: digest, rule: stage.rule).hex
+            case .contentDigest:
+                DigestFormat.content(of: digest, rule: stage.rule, commits: stage.commits(chosen: nil)).hex
             case .parentID: selection.parent?.description
             }
         }
@@ -91,6 +93,8 @@ extension BuildMachine {
             sources: publications(behind: stage.sources, of: index.image, but: selection.parent),
             holders: places.holders(of: [content]))
         order.selection = selection
+        let target = images[index.image].target
+        if target.isPlatformExplicit { order.platform = target.platform }
         return order
     }
 
@@ -107,6 +111,7 @@ extension BuildMachine {
         }
         let next = follower.map(begun) ?? []
         let stage = images[index.image].stages[index.number]
+        pin(stage.work, to: job.node)
         images[index.image].states[index.number].result = result
         images[index.image].states[index.number].node = result.isCached ? "" : nodeNames[job.node] ?? ""
         let report = Effect.report(
@@ -122,7 +127,10 @@ extension BuildMachine {
             layers[key] = .some(result.layer)
         }
         images[index.image].underWay -= 1
-        if !result.isCached { measured[runKey(index)] = result.duration.wholeNanoseconds }
+        if !result.isCached {
+            let key = isEmulated(index, on: job.node) ? DurationKey.emulated(runKey(index)) : runKey(index)
+            measured[key] = result.duration.wholeNanoseconds
+        }
         if hasOtherNodes { measured[DurationKey.bytes(runKey(index))] = result.layer?.byteCount ?? 0 }
         return [report] + next + finished(job, .done) + closeIfFailed(index.image)
     }
@@ -205,6 +213,7 @@ extension StageAssignment.Kind {
             switch work {
             case .run: .run
             case .copy: .copy
+            case .stapel(let stapel): stapel.commands == nil ? .copy : .run
             case .makeDirectory: .makeDirectory
             case .config, .base, .collect: .config
             }

@@ -16,12 +16,14 @@ struct RepoKnowledge: Sendable {
         case description(StageID)
         case copy(StageID)
         case verdict(VerdictKey)
+        case ancestry(AncestryQuestion)
     }
 
     /// The own repo first, then the secondary ones.
     var listings: [TagListing] = []
     var descriptions: [StageID: Description] = [:]
     var verdicts: [VerdictKey: Bool] = [:]
+    var ancestry: [AncestryQuestion: Bool] = [:]
     /// Open questions, with the stages that wait for them. An entry is void once its stage has begun another lookup.
     var waiters: [Question: [(stage: StageIndex, lookup: Int)]] = [:]
     var lookupCount = 0
@@ -97,12 +99,13 @@ extension BuildMachine {
         {
             return .miss
         }
-        let choice = selection.choose(among: repos.candidates(of: key.digest)) { [repos] in
-            repos.verdicts[VerdictKey(image: index.image, stage: key, commit: $0)]
-        }
+        let choice = selection.choose(
+            among: repos.candidates(of: key.digest), isAncestor: { repos.ancestry[$0] },
+            isCurrent: { repos.verdicts[VerdictKey(image: index.image, stage: key, commit: $0)] })
         switch choice {
         case .none: return .miss
         case .read(let ids): return .pending(likely: ids[0], questions: ids.map { .description($0) })
+        case .ancestry(let id, let questions): return .pending(likely: id, questions: questions.map { .ancestry($0) })
         case .verify(let id, let commit):
             return .pending(
                 likely: id, questions: [.verdict(VerdictKey(image: index.image, stage: key, commit: commit))])
@@ -132,6 +135,7 @@ extension BuildMachine {
             return repo == 0 && !request.mode.isPlan ? .describe(id) : .inspect(id, repo: repo)
         case .copy(let id): return .adopt(id, from: repos.repo(of: id), selection(of: index))
         case .verdict(let key): return .verify(key, commitCheck(of: index))
+        case .ancestry(let question): return .checkAncestry(question)
         }
     }
 
@@ -155,6 +159,11 @@ extension BuildMachine {
     mutating func verified(_ key: VerdictKey, _ isCurrent: Bool) -> [Effect] {
         repos.verdicts[key] = isCurrent
         return resume(after: .verdict(key))
+    }
+
+    mutating func ancestryChecked(_ question: AncestryQuestion, _ isAncestor: Bool) -> [Effect] {
+        repos.ancestry[question] = isAncestor
+        return resume(after: .ancestry(question))
     }
 
     private mutating func resume(after question: RepoKnowledge.Question) -> [Effect] {

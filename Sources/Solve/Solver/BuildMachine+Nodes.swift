@@ -8,9 +8,20 @@ extension BuildMachine {
     mutating func join(_ node: NodeArrival) -> [Effect] {
         let isNew = nodeNames.updateValue(node.name, forKey: node.id) == nil && node.capacity.run > 0
         homes.note(node)
-        if node.capacity.run > 0 { newestVersion = max(newestVersion, node.capacity.versions.upperBound) }
-        let effects = schedule(.nodeJoined(node.id, node.capacity))
+        if node.capacity.sharesWork {
+            newestVersion = max(newestVersion, node.capacity.versions.upperBound)
+            seenCapabilities.insert(Capabilities(rawValue: node.capacity.capabilities))
+        }
+        let capacity = platforms.note(node)
+        let effects = schedule(.nodeJoined(node.id, capacity))
         return isNew && !node.name.isEmpty ? [.report(.detail("node \(node.name) accepts work"))] + effects : effects
+    }
+
+    /// A layer that the successor lacks after all is missed, and then built again.
+    mutating func handOver(_ node: Scheduler.NodeID, to successor: Scheduler.NodeID) -> [Effect] {
+        guard let name = nodeNames[node], let other = nodeNames[successor] else { return [] }
+        places.copy(from: node, to: successor)
+        return [.report(.detail("node \(name) handed its results over to \(other)"))]
     }
 
     /// A node that is lost takes with it what it ran, and the layers that nobody else has.
@@ -126,17 +137,7 @@ extension BuildMachine {
         }
         let since = idleSince ?? now
         idleSince = since
-        let waited = now.nanoseconds - since.nanoseconds
-        if let (vertex, version) = scheduler.unsupportedStage(of: Self.build),
-            waited > (version > newestVersion ? Self.versionWaitMax : Self.workWaitMax)
-        {
-            return effects
-                + fail(
-                    "\(title(of: vertex)) needs version \(version) of the mesh protocol, which no node that accepts work "
-                        + "supports: upgrade a node (see `weft mesh status`), or allow local builds with `work.here`")
-        }
-        guard waited > Self.workWaitMax else { return effects }
-        return effects + fail("no node accepts the build's stages: see `weft mesh status`")
+        return effects + (placementFailure(after: now.nanoseconds - since.nanoseconds).map { fail($0) } ?? [])
     }
 
     /// A layer that nobody gives although somebody should have it is lost after some tries, and made again.

@@ -45,9 +45,10 @@ extension BuildMachine {
     }
 
     private mutating func startOver() -> [Effect] {
-        var next = BuildMachine(request, nodes: arrivals.values.sorted { $0.id.raw < $1.id.raw }, now: now)
+        var next = BuildMachine(
+            request, nodes: arrivals.values.sorted { $0.id.raw < $1.id.raw }, hasFixedNodes: hasFixedNodes, now: now)
         (next.round, next.startedAt, next.superseded, next.measured) = (round + 1, startedAt, superseded, measured)
-        next.openQuestions = 0
+        (next.openQuestions, next.temporaryHosts) = (0, temporaryHosts)
         self = next
         return [.report(.warning("retrying the build without the rejected or lost stages")), .list]
     }

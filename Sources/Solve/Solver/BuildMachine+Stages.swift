@@ -67,9 +67,11 @@ extension BuildMachine {
             follow(maker, index)
             return []
         }
-        if stage.collectsSteps, images[index.image].cachedSteps == nil {
+        var questions = askWarmCaches(index.image)
+        if stage.collectsSteps, images[index.image].cachedSteps == nil { questions += askStepCaches(index.image) }
+        guard questions.isEmpty else {
             images[index.image].postponed.append(index.number)
-            return askStepCaches(index.image)
+            return questions
         }
         makers[key] = index
         return build(index)
@@ -103,7 +105,8 @@ extension BuildMachine {
     mutating func addRun(
         _ index: StageIndex, after parents: [Scheduler.StageIndex], _ batch: inout Scheduler.StageBatch
     ) -> Scheduler.StageIndex {
-        batch.append(runWork(index), parents: parents, held: ground(below: index).held)
+        let vertex = batch.append(runWork(index), parents: parents, held: ground(below: index).held)
+        if let benefit = cacheBenefit(of: index) { batch.setBenefit(benefit, of: vertex) }
         images[index.image].underWay += 1
         return vertices.append(.run(index))
     }

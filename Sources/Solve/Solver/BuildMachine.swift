@@ -58,6 +58,15 @@ package struct BuildMachine: Sendable {
     var troubles: [Scheduler.StageIndex: String] = [:]
     /// Of the mesh protocol, among the nodes that have taken work.
     var newestVersion: UInt32 = 0
+    /// Of each of those nodes.
+    var seenCapabilities: Set<Capabilities> = []
+    var platforms: PlatformTable
+    /// No node can come or go, so no time is told, and a stage that no host can run fails at once.
+    let hasFixedNodes: Bool
+    /// Why a stage that was just planned will never run.
+    var platformFailure: String?
+    /// By the id of a `tmp_dir`, the node that has it. It is kept when the build starts over.
+    var temporaryHosts: [String: (node: Scheduler.NodeID, name: String)] = [:]
     /// Since when stages are ready and no node takes them; nil while one does.
     var idleSince: Scheduler.Moment?
     /// Times that a layer could not be had although nodes should have it.
@@ -73,7 +82,7 @@ package struct BuildMachine: Sendable {
     var expectedAfterImages: [Int64] = []
     /// Nanoseconds that work of this build took, by `DurationKey`.
     var measured: [String: Int64] = [:]
-    /// Images that are being opened or built.
+    /// Images that are being opened or built, and indexes that are under way.
     var openCount = 0
     var now: Scheduler.Moment
     var failure: String?
@@ -95,8 +104,10 @@ package struct BuildMachine: Sendable {
     /// The node of the coordinator's own process, where stages are published.
     package static let ownNode = Scheduler.NodeID(0)
 
-    package init(_ request: BuildRequest, nodes: [NodeArrival], now: Scheduler.Moment) {
+    package init(_ request: BuildRequest, nodes: [NodeArrival], hasFixedNodes: Bool = false, now: Scheduler.Moment) {
         self.request = request
+        self.hasFixedNodes = hasFixedNodes
+        platforms = PlatformTable(client: nodes.clientPlatform)
         (self.now, startedAt) = (now, now)
         durations = ExpectedDurations(request.durations)
         images = request.targets.enumerated().map { ImageState(number: $0, target: $1) }
@@ -117,7 +128,8 @@ package struct BuildMachine: Sendable {
         noteNodes(event)
         if event.isAnswer { openQuestions -= 1 }
         if case .cancelled = event { isCancelled = true }
-        let effects = decide(event)
+        var effects = decide(event)
+        if let platformFailure, phase == .building { effects += fail(platformFailure) }
         openQuestions += effects.count(where: \.isQuestion)
         return effects
     }
@@ -134,6 +146,7 @@ package struct BuildMachine: Sendable {
         case (_, .supply(let job, let isUnderWay)): return supply(job, isUnderWay)
         case (_, .nodeJoined(let node)): return join(node)
         case (_, .nodeLeft(let node, let departure, let reason)): return leave(node, departure, reason)
+        case (_, .handedOver(let node, let successor)): return handOver(node, to: successor)
         case (_, .tick): return tick()
         // Also of a build that waits to be planned again.
         case (_, .cancelled(let reason)): return stop(reason)
@@ -152,12 +165,17 @@ package struct BuildMachine: Sendable {
             return warnings() + openFirst()
         case .expanded(let image, let expansion): return expanded(image, expansion)
         case .remembered(let image, let steps): return remembered(image, steps)
+        case .cachesFound(let image, let caches): return cachesFound(image, caches)
         case .described(let id, let published): return described(id, published)
         case .adopted(let id, let published): return adopted(id, published)
         case .verified(let key, let isCurrent): return verified(key, isCurrent)
+        case .ancestryChecked(let question, let isAncestor): return ancestryChecked(question, isAncestor)
         case .imageFailed(let image, let message): return imageFailed(image, message)
+        case .indexed(let image, let outcome): return indexed(image, outcome)
+        case .indexFailed(let image, let message): return indexFailed(image, message)
         case .failed(let message): return fail(message)
-        case .ran, .published, .began, .supply, .jobFailed, .nodeJoined, .nodeLeft, .tick, .cancelled, .kept,
+        case .ran, .published, .began, .supply, .jobFailed, .nodeJoined, .nodeLeft, .handedOver, .tick, .cancelled,
+            .kept,
             .delivered, .rejected, .rejectionFailed:
             return []
         }

@@ -1,4 +1,5 @@
 // What a coordinator is asked to build, and how.
+package import Images
 package import Reports
 
 package struct BuildRequest: Sendable {
@@ -51,18 +52,22 @@ package struct BuildRequest: Sendable {
     }
 }
 
-/// An image to build, whatever it is made from.
+/// An image to build for one platform, whatever it is made from. Targets with the same name share an index.
 package struct BuildTarget: Sendable {
     /// Empty for a project's nameless image.
     package let name: String
-    package let platform: String
+    package let platform: Platform
     /// Places in `BuildRequest.targets`.
     package let needs: [Int]
     package let isFinal: Bool
     /// Only passed on to the build report.
     package let configType: ImageRecord.ConfigType
+    /// As `ImagePlatforms.isExplicit`: the image's config has the platform whatever the base's says, as in BuildKit.
+    package var isPlatformExplicit = false
+    /// The build has more than one platform: logs name this one after the image.
+    package var showsPlatform = false
 
-    package init(name: String, platform: String, needs: [Int], isFinal: Bool, configType: ImageRecord.ConfigType) {
+    package init(name: String, platform: Platform, needs: [Int], isFinal: Bool, configType: ImageRecord.ConfigType) {
         self.name = name
         self.platform = platform
         self.needs = needs
@@ -70,5 +75,21 @@ package struct BuildTarget: Sendable {
         self.configType = configType
     }
 
-    var displayName: String { name.isEmpty ? "~" : name }
+    /// Unique in a build: `backend`, or `backend [linux/arm64]`. Titles and events carry it, records carry `name`.
+    package var label: String { label(of: name) }
+
+    /// The same for an image inside this one.
+    package func label(of name: String) -> String {
+        showsPlatform ? ImageRecord.label(name, platform: platform.description) : name
+    }
+
+    /// The inverse of `label(of:)`; a name without the platform stays as it is.
+    func name(of label: String) -> String {
+        let suffix = ImageRecord.label("~", platform: platform.description).dropFirst()
+        guard showsPlatform, label.hasSuffix(suffix) else { return label }
+        let name = label.dropLast(suffix.count)
+        return name == "~" ? "" : String(name)
+    }
+
+    package var displayName: String { label.isEmpty ? "~" : label }
 }

@@ -13,12 +13,18 @@ extension Coordinator.World {
             case .expand(let request): return .expanded(image: request.image, try await frontend.expand(request))
             case .verify(let key, let check):
                 return .verified(key, isCurrent: await check.isCurrent(at: key.commit, by: frontend))
+            case .checkAncestry(let question):
+                return .ancestryChecked(question, isAncestor: try await ancestry.isAncestor(question))
             case .remember(let image, let steps):
                 return .remembered(image: image, await memories(of: steps, Array(nodes.values)))
+            case .findCaches(let image, let uses):
+                return .cachesFound(image: image, await warmCaches(uses, Array(nodes.values)))
             case .describe(let id): return .described(id, try await repo.describe(id))
             case .inspect(let id, let place): return .described(id, try await repo.inspect(id, in: place))
             case .adopt(let id, let place, let selection):
-                return .adopted(id, try await repo.adopt(id, from: place, selection: selection))
+                return .adopted(
+                    id, try await repo.adopt(id, from: place, selection: selection, isAncestor: ancestry.isAncestor))
+            case .index(let image, let request): return .indexed(image: image, try await repo.index(request))
             case .rejectBroken: return .rejected(try await repo.rejectBroken())
             case .deliver(let records):
                 try await deliver(records)
@@ -35,6 +41,7 @@ extension Coordinator.World {
             switch question {
             case .expand(let request):
                 return .imageFailed(image: request.image, message: Coordinator.message(of: error))
+            case .index(let image, _): return .indexFailed(image: image, message: Coordinator.message(of: error))
             case .rejectBroken: return .rejectionFailed(message: Coordinator.message(of: error))
             default: return .failed(message: Coordinator.message(of: error))
             }
@@ -53,6 +60,20 @@ extension Coordinator.World {
             var memories: [NodeMemory] = []
             for await memory in group { memories.append(memory) }
             return memories.sorted { $0.node.raw < $1.node.raw }
+        }
+    }
+
+    /// A node that does not answer counts as cold.
+    private func warmCaches(
+        _ uses: [CacheUse], _ nodes: [NodeArrival]
+    ) async -> [Scheduler.NodeID: [CacheUse: CacheWarmth]] {
+        await withTaskGroup(of: (Scheduler.NodeID, [CacheUse: CacheWarmth]).self) { group in
+            for node in nodes.sorted(by: { $0.id.raw < $1.id.raw }) where node.capacity.run > 0 {
+                group.addTask { (node.id, (try? await node.worker.warmCaches(uses)) ?? [:]) }
+            }
+            var found: [Scheduler.NodeID: [CacheUse: CacheWarmth]] = [:]
+            for await (node, caches) in group where !caches.isEmpty { found[node] = caches }
+            return found
         }
     }
 }

@@ -1,4 +1,5 @@
 // Makes the stages of a build a second time, on other nodes where there are any, and asks whether their files are the same.
+import Images
 import Reports
 package import Scheduling
 package import Stages
@@ -52,7 +53,20 @@ extension Coordinator {
         var verification = Verification()
         var places = CopyPlaces(nodes.values.sorted { $0.id.raw < $1.id.raw })
         let layers = made.mapValues(\.result.layer)
-        var open = made.sorted { $0.key < $1.key }.map(\.value)[...]
+        let all = made.sorted { $0.key < $1.key }.map(\.value)
+        for stage in all where stage.order.work.isStateful {
+            world.report(.warning("\(stage.order.title) is not verified: it has a tmp_dir or fromPath mount"))
+        }
+        var open: ArraySlice<MadeStage> = []
+        for stage in all where !stage.order.work.isStateful {
+            guard !places.hasHost(for: stage) else {
+                open.append(stage)
+                continue
+            }
+            verification.note(isDifferent: true)
+            let reason = "the rebuild failed: no host is left that runs its platform"
+            world.report(.verified(stage.order.title, on: stage.nodeName, differences: [reason]))
+        }
         await withTaskGroup(of: CopyEnd.self) { group in
             while true {
                 while !Task.isCancelled, let stage = open.first, let node = places.take(for: stage) {
@@ -75,23 +89,39 @@ extension Coordinator {
 }
 
 /// Slots of nodes for copies. Where a stage was made it is made again only if no other node is left, and where that failed
-/// only if no node at all is: one that is gone fails at once, and would be free for each next try.
+/// only if no node at all is: one that is gone fails at once, and would be free for each next try. It is emulated
+/// only if it failed on all native nodes.
 struct CopyPlaces {
     private var free: [(node: NodeArrival, slots: Int)]
+    private let client: Platform?
 
     /// Without anybody who builds, whoever is there does.
     init(_ nodes: [NodeArrival]) {
+        client = nodes.clientPlatform
         free = nodes.filter { $0.capacity.run > 0 }.map { ($0, $0.capacity.run) }
         if free.isEmpty { free = nodes.prefix(1).map { ($0, 1) } }
     }
 
+    func hasHost(for stage: MadeStage) -> Bool { free.contains { mode(of: stage, on: $0.node) != nil } }
+
+    private func mode(of stage: MadeStage, on node: NodeArrival) -> PlatformSupport.Mode? {
+        guard let client else { return .native }
+        let platform = Platform(nameInDigests: stage.order.origins?.platform)
+        return PlatformNeed.of(platform, runsProgram: stage.order.work.process != nil, client: client)
+            .mode(on: node.platforms, client: client)
+    }
+
     /// Nil: one has to be given back first.
     mutating func take(for stage: MadeStage) -> NodeArrival? {
-        let version = stage.order.unnamed.protocolVersion
-        let able = free.indices.filter { free[$0].node.capacity.versions.contains(version) }
-        let untried = able.filter { !stage.failedAt.contains(free[$0].node.id) }
+        let needs = Scheduler.Requirements(
+            version: stage.order.unnamed.protocolVersion, capabilities: stage.order.work.requiredCapabilities.rawValue)
+        let hosts = free.indices.filter { mode(of: stage, on: free[$0].node) != nil }
+        let able = hosts.filter { free[$0].node.capacity.meets(needs) }
+        var untried = able.filter { !stage.failedAt.contains(free[$0].node.id) }
+        let native = untried.filter { mode(of: stage, on: free[$0].node) == .native }
+        if !native.isEmpty { untried = native }
         let others = untried.filter { free[$0].node.id != stage.node }
-        let places = [others, untried, able].first { !$0.isEmpty } ?? Array(free.indices)
+        let places = [others, untried, able].first { !$0.isEmpty } ?? hosts
         guard let best = places.max(by: { free[$0].slots < free[$1].slots }), free[best].slots > 0 else { return nil }
         free[best].slots -= 1
         return free[best].node
@@ -144,10 +174,11 @@ extension MadeStage {
 }
 
 extension StageOrder {
-    /// To be made anew: without a name no result that is known is taken, and none is kept.
+    /// To be made anew: without a name no result that is known is taken, and none is kept. Its platform stays.
     fileprivate var unnamed: StageOrder {
         var order = self
-        (order.digest, order.isRemembered, order.origins, order.ignoresCache) = (nil, false, nil, false)
+        (order.digest, order.isRemembered, order.ignoresCache) = (nil, false, false)
+        order.origins = StepOrigins(platform: origins?.platform, below: [], sources: [:])
         return order
     }
 }

@@ -6,6 +6,7 @@ extension Coordinator {
     /// What a coordinator needs of the world.
     package struct World: Sendable {
         package let frontend: any Frontend
+        let ancestry: AncestryCache
         package let repo: any StageRepo
         package let nodes: Nodes
         package let report: @Sendable (BuildEvent) -> Void
@@ -19,6 +20,7 @@ extension Coordinator {
             deliver: @escaping @Sendable ([ImageRecord]) async throws -> Void = { _ in }
         ) {
             self.frontend = frontend
+            ancestry = AncestryCache(frontend)
             self.repo = repo
             self.nodes = nodes
             self.report = report

@@ -40,7 +40,8 @@ package actor Coordinator {
         self.world = world
         self.isVerified = isVerified
         orderedAnswers = request.mode.isPlan ? OrderedAnswers() : nil
-        machine = BuildMachine(request, nodes: world.nodes.first, now: world.now())
+        machine = BuildMachine(
+            request, nodes: world.nodes.first, hasFixedNodes: world.nodes.changes == nil, now: world.now())
         for node in world.nodes.first { nodes[node.id] = node }
         // Never longer than the number of effects under way, each of which sends one event, and of calls of `stop`.
         (inbox, sender) = AsyncStream.makeStream(bufferingPolicy: .unbounded)
@@ -89,6 +90,7 @@ package actor Coordinator {
             for await change in changes {
                 switch change {
                 case .joined(let node): sender.yield(.nodeJoined(node))
+                case .handedOver(let node, let successor): sender.yield(.handedOver(node, to: successor))
                 case .left(let node, let departure, let reason):
                     sender.yield(.nodeLeft(node, departure, reason: reason))
                 }
@@ -112,11 +114,15 @@ package actor Coordinator {
             case .publish(let job, var order):
                 let check = machine.commitCheck(of: order.stage)
                 order.isCurrent = { [world] in await check.isCurrent(at: $0, by: world.frontend) }
+                order.isAncestor = world.ancestry.isAncestor
                 start([job], in: &group) { [world, order] end in
                     end(.published(job, try await world.repo.publish(order)))
                 }
             case .end(let outcome): return outcome
-            case .list, .expand, .remember, .describe, .inspect, .adopt, .verify, .keep, .deliver, .rejectBroken:
+            case .list, .expand, .remember, .findCaches, .describe, .inspect, .adopt, .verify, .checkAncestry, .index,
+                .keep,
+                .deliver,
+                .rejectBroken:
                 questions.append(effect)
                 ask(in: &group)
             }

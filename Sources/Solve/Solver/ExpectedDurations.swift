@@ -1,4 +1,5 @@
 // How long work took in earlier builds, and what this build measured: by the names of image and stage.
+import Images
 import Reports
 import Scheduling
 import Stages
@@ -10,6 +11,8 @@ enum DurationKey {
     static func publish(_ title: StageTitle, _ occurrence: Int) -> String { key("publish", title, occurrence) }
     /// An image that was built, from its opening to its end.
     static func image(_ name: String) -> String { "image \(name)" }
+    /// A run on a node that emulates its platform.
+    static func emulated(_ run: String) -> String { "emulated \(run)" }
     /// Not a duration but bytes: those of the layer that a run made.
     static func bytes(_ run: String) -> String { "bytes of \(run)" }
 
@@ -48,19 +51,37 @@ extension BuildMachine {
     /// What the scheduler is told of the run of a step or stage.
     mutating func runWork(_ index: StageIndex) -> Scheduler.StageWork {
         let stage = images[index.image].stages[index.number]
-        let expected = durations.expected(runKey(index))
+        let (expected, emulated) = expectedRun(index)
         // A node that goes on by itself saves a round trip; it also keeps its slot, which a long stage should not.
-        let isChained = hasOtherNodes && stage.publicity == .step && expected <= Self.chainedMax
-        return Scheduler.StageWork(
-            slot: .run, expected: expected, bytes: ground(below: index).bytes, home: home(of: index),
-            chainable: isChained, movable: !stage.work.hasSecrets, version: stage.protocolVersion)
+        let isChained =
+            hasOtherNodes && stage.publicity == .step && (expected > 0 ? expected : emulated) <= Self.chainedMax
+        var work = Scheduler.StageWork(
+            slot: .run, expected: expected, bytes: ground(below: index).bytes,
+            place: pinnedNode(of: stage.work).map { .node($0) } ?? .anywhere,
+            home: images[index.image].caches.warmest ?? home(of: index),
+            chainable: isChained, movable: !stage.work.hasSecrets && !stage.work.isStateful,
+            version: stage.protocolVersion,
+            capabilities: capabilities(for: stage.work).rawValue)
+        (work.platforms, work.expectedEmulated) = (platformBits(of: index), emulated)
+        return work
+    }
+
+    /// Nanoseconds; 0: unknown.
+    private mutating func expectedRun(_ index: StageIndex) -> (native: Int64, emulated: Int64) {
+        let key = runKey(index)
+        return (durations.expected(key), durations.expected(DurationKey.emulated(key)))
     }
 
     /// Nanoseconds that a stage may take for its node to go on with it without being asked.
     private static let chainedMax: Int64 = 2_000_000_000
 
+    /// Of a native run. A title names its platform only in a build of several.
     mutating func runKey(_ index: StageIndex) -> String {
-        DurationKey.run(title(of: index), images[index.image].occurrence(of: index.number))
+        let key = DurationKey.run(title(of: index), images[index.image].occurrence(of: index.number))
+        guard let client = platforms.client, let platform = images[index.image].stages[index.number].platform,
+            platform != client
+        else { return key }
+        return "\(key) for \(platform)"
     }
 
     mutating func publishKey(_ index: StageIndex) -> String {
@@ -101,7 +122,8 @@ extension BuildMachine {
         after[images[image].last?.number ?? after.count - 1] = expectedAfterImages[image]
         for number in after.indices.reversed() {
             let index = StageIndex(image: image, number: number)
-            let own = durations.expected(runKey(index)).addingWithoutOverflow(durations.expected(publishKey(index)))
+            let (native, emulated) = expectedRun(index)
+            let own = (native > 0 ? native : emulated).addingWithoutOverflow(durations.expected(publishKey(index)))
             let total = after[number].addingWithoutOverflow(own)
             for input in images[image].stages[number].inputs {
                 after[input.number] = max(after[input.number], total)
@@ -136,7 +158,11 @@ extension Int64 {
 extension StageWork {
     /// Secrets go to one node only.
     var hasSecrets: Bool {
-        guard case .run(let run) = self else { return false }
-        return run.mounts.contains { if case .secret = $0 { true } else { false } }
+        mounts.contains { mount in
+            switch mount {
+            case .secret: true
+            case .bind, .cache, .tmpfs, .temporary, .hostPath, .ssh: false
+            }
+        }
     }
 }

@@ -9,6 +9,8 @@ package protocol Frontend: Sendable {
     func isCurrent(
         _ stage: Stage, at index: StageIndex, commit: String, dependencies: [PublishedStage]
     ) async -> Bool
+    /// About `Selection.commits`; false for a commit that is gone. Each question is asked once in a build.
+    func isAncestor(_ question: AncestryQuestion) async throws -> Bool
 }
 
 package struct ExpansionRequest: Sendable {
@@ -16,6 +18,8 @@ package struct ExpansionRequest: Sendable {
     package let image: Int
     /// The images of `BuildTarget.needs`, in that order.
     package let dependencies: [PublishedStage]
+    /// The published stages of each of those images, by `StageTitle.name`.
+    package var dependencyStages: [[String: PublishedStage]] = []
     /// Those given so far; new ones are numbered from `stages.count`.
     package let stages: [Stage]
     /// By number, the stages that are in the repo. A frontend may read them to compute values for later stages.
@@ -42,6 +46,8 @@ package struct Expansion: Sendable {
         case done(last: StageIndex)
         /// More stages follow when these published stages are in the repo.
         case needs([StageIndex])
+        /// The same for one stage, but a dry run goes on as soon as it knows that the stage would be built.
+        case after(StageIndex)
     }
 
     /// Parents first. Only the last may be deferred, and steps are built on steps and bases only.

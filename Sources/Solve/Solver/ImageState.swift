@@ -30,10 +30,16 @@ struct ImageState: Sendable {
     var carriedState: StageState?
     /// What nodes have cached of its steps; nil while they were not asked.
     var cachedSteps: [NodeMemory]?
+    var caches = WarmCaches()
     var published: PublishedStage?
+    /// By `StageTitle.name`, once the image is done and only if another depends on it.
+    var publishedStages: [String: PublishedStage] = [:]
     /// Something was published for it during this build, by whomever.
     var isNew = false
     var record: ImageRecord?
+    /// In the first target of an image with several platforms: the record of them all, once their index is there.
+    var indexRecord: ImageRecord?
+    var indexRequestedAt = Scheduler.Moment(nanoseconds: 0)
     var missing: [MissingStage] = []
     /// By stage, nanoseconds that are likely to pass after it; empty while nobody asked.
     var expectedAfter: [Int64] = []
@@ -60,19 +66,22 @@ struct ImageState: Sendable {
         waitsFor = target.needs.count
     }
 
-    var name: String { target.name }
+    var name: String { target.label }
 
     /// The stage that is the image, once the frontend has said so.
     var last: StageIndex? { if case .done(let last) = next { last } else { nil } }
 
     mutating func append(_ expansion: Expansion) {
-        for stage in expansion.stages {
+        for var stage in expansion.stages {
+            // A frontend may give back a title that it got from an earlier stage.
+            if target.showsPlatform { stage.title.image = target.label(of: target.name(of: stage.title.image)) }
             var state = StageState(stage)
             state.bypassesCache = stage.ignoresCache
             for input in stage.inputs {
                 followings[input.number].append(stages.count)
                 if states[input.number].bypassesCache { state.bypassesCache = true }
             }
+            caches.unasked += stage.cacheUses
             states.append(state)
             stages.append(stage)
             followings.append([])
@@ -94,7 +103,9 @@ struct ImageState: Sendable {
     /// Nil while the stage has no digest.
     func key(of number: Int) -> StageKey? {
         states[number].digest.map {
-            StageKey(digest: $0, inputs: stages[number].selection.inputs, bypassesCache: states[number].bypassesCache)
+            StageKey(
+                digest: $0, inputs: stages[number].selection.inputs, commits: stages[number].selection.commits,
+                bypassesCache: states[number].bypassesCache)
         }
     }
 }
@@ -103,6 +114,7 @@ struct ImageState: Sendable {
 struct StageKey: Hashable, Sendable {
     let digest: StageDigest
     let inputs: BlobDigest?
+    let commits: [String: MappingCommit]
     let bypassesCache: Bool
 }
 

@@ -36,6 +36,10 @@ struct LayerPlaces: Sendable {
 
     func isUsed(_ layer: BlobDigest) -> Bool { users[layer]?.isEmpty == false }
 
+    mutating func copy(from node: Scheduler.NodeID, to other: Scheduler.NodeID) {
+        for (layer, holders) in nodes where holders.contains(node) { nodes[layer]?.insert(other) }
+    }
+
     /// The node is gone. Answers the layers that are now nowhere.
     mutating func remove(_ node: Scheduler.NodeID) -> Set<BlobDigest> {
         var lost: Set<BlobDigest> = []

@@ -1,5 +1,6 @@
 // Nodes as a coordinator sees them: they come with a way to their worker, and go.
 package import Digests
+import Images
 package import Scheduling
 package import Stages
 
@@ -10,19 +11,37 @@ package struct NodeArrival: Sendable {
     package let name: String
     package var capacity: Scheduler.NodeCapacity
     package let worker: any WorkerLink
+    /// Nil for a node that announces none: it is only given steps of the client's platform.
+    package var platforms: PlatformSupport?
 
-    package init(id: Scheduler.NodeID, name: String, capacity: Scheduler.NodeCapacity, worker: any WorkerLink) {
+    package init(
+        id: Scheduler.NodeID, name: String, capacity: Scheduler.NodeCapacity, worker: any WorkerLink,
+        platforms: PlatformSupport? = nil
+    ) {
         self.id = id
         self.name = name
         self.capacity = capacity
         self.worker = worker
+        self.platforms = platforms
     }
+
+    /// False for a node without slots, and for a client that only publishes or only runs stages with a `fromPath`. True for
+    /// a client that stands by for the platforms that no node runs.
+    package var takesWork: Bool {
+        capacity.sharesWork || capacity.run > 0 && capacity.isPlatformFallback
+    }
+}
+
+extension [NodeArrival] {
+    var clientPlatform: Platform? { first { $0.id == BuildMachine.ownNode }?.platforms?.host }
 }
 
 package enum NodeChange: Sendable {
     case joined(NodeArrival)
     /// `reason` for people.
     case left(Scheduler.NodeID, Scheduler.Departure, reason: String)
+    /// The node is about to leave, and another one has its layers.
+    case handedOver(Scheduler.NodeID, to: Scheduler.NodeID)
 }
 
 /// Steps that a node remembers.

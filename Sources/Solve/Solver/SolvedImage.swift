@@ -69,6 +69,32 @@ package struct SolvedImage: Sendable {
         return found
     }
 
+    /// Of a stage that is built although the repo has its digest, when no candidate is of an ancestor: the candidates'
+    /// commits that are none, the newest first. Empty in all other cases.
+    package func foreignCommits(_ number: Int) -> [String] {
+        guard let digest = digest(number), state.states[number].id == nil else { return [] }
+        var commits: [String] = []
+        for candidate in repos.candidates(of: digest).sorted(by: { $0.id > $1.id }) {
+            guard case .read(let labels) = candidate.state,
+                let questions = stages[number].selection.ancestryQuestions(about: labels)
+            else { continue }
+            if questions.allSatisfy({ repos.ancestry[$0] == true }) { return [] }
+            guard let refuted = questions.first(where: { repos.ancestry[$0] == false }) else { continue }
+            if !commits.contains(refuted.commit) { commits.append(refuted.commit) }
+        }
+        return commits
+    }
+
+    /// The labels with the commits that the image's git mappings are at.
+    package var commitLabels: [String: String] {
+        guard let last = stages.lastIndex(where: { !$0.selection.commits.isEmpty }),
+            let labels = state.states[last].published?.labels
+        else { return [:] }
+        return stages[last].selection.commits.keys.reduce(into: [:]) { found, mapping in
+            found.merge(MappingCommit(labels: labels, mapping: mapping)?.labels(of: mapping) ?? [:]) { $1 }
+        }
+    }
+
     package var fates: [StageFate] {
         let used = usedStages
         return stages.indices.map { number in
@@ -102,11 +128,13 @@ package struct SolvedImage: Sendable {
         return used
     }
 
-    /// `IMAGE/STAGE` of each stage. Frontends may give two stages one name: the second is called `COPY1.2`.
+    /// `IMAGE/STAGE` of each stage, without the platform. Frontends may give two stages one name: the second is called `COPY1.2`.
     package var titles: [String] {
         var counts: [String: Int] = [:]
         return stages.map { stage in
-            let title = stage.title.description
+            var bare = stage.title
+            bare.image = state.target.name(of: bare.image)
+            let title = bare.description
             counts[title, default: 0] += 1
             return counts[title] == 1 ? title : "\(title).\(counts[title, default: 0])"
         }

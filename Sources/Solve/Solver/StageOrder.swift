@@ -1,5 +1,6 @@
 // What a worker is asked to make, and what it answers.
 package import Digests
+package import Images
 package import Reports
 package import Scheduling
 package import Stages
@@ -24,6 +25,8 @@ package struct StageOrder: Sendable {
     package var awaited: [AwaitedLayer]
     /// The step runs whatever caches hold, and its result replaces theirs.
     package var ignoresCache = false
+    /// Ids of the `tmp_dir` mounts that an earlier stage used: the step fails on a host that does not have them.
+    package var existingDirectories: [String] = []
 
     package init(
         stage: StageIndex, title: StageTitle, digest: StageDigest?, work: StageWork, parent: StageContent,
@@ -40,6 +43,11 @@ package struct StageOrder: Sendable {
         self.origins = origins
         self.holders = holders
         self.awaited = awaited
+    }
+
+    /// As `Stage.programPlatform`. It travels in `origins`, where clients of every protocol version put it.
+    package var programPlatform: Platform? {
+        work.process == nil ? nil : origins.flatMap { Platform(nameInDigests: $0.platform) }
     }
 
     /// The oldest version of the mesh protocol whose nodes can build it.
@@ -87,8 +95,11 @@ package struct PublishOrder: Sendable {
     /// Applied again under the lock: another builder may have published meanwhile.
     package var selection: Selection
     /// Whether the stage had today's inputs at a commit; true where that can't be told. Asked about candidates without a
-    /// record.
-    package var isCurrent: @Sendable (_ commit: String) async -> Bool = { _ in true }
+    /// record. Until the coordinator sets this and `isAncestor`, no stage that needs an answer is chosen.
+    package var isCurrent: @Sendable (_ commit: String) async -> Bool = { _ in false }
+    package var isAncestor: AncestryCheck = { _ in false }
+    /// What its config says. Nil: the platform of its base, or the host's where it has none.
+    package var platform: Platform?
 
     package init(
         stage: StageIndex, title: StageTitle, digest: StageDigest, content: StageContent, labels: [String: String],

@@ -11,31 +11,39 @@ extension StageDigest {
 
 /// The nodes of a build as homes: by their names and slots, as the nodes themselves see it.
 struct StageHomes: Sendable {
-    private var weights: [NodeName: (id: Scheduler.NodeID, slots: Int)] = [:]
-    private var homes = Homes.none
+    private var weights: [NodeName: (id: Scheduler.NodeID, slots: Int, platforms: PlatformSupport?)] = [:]
+    /// By what stages need, homes among the nodes that take them; emptied when a node changes.
+    private var homes: [[PlatformNeed]: Homes] = [:]
 
     mutating func note(_ node: NodeArrival) {
         // The coordinator's own process has no name, and is no member.
-        guard let name = NodeName(node.name), weights[name]?.slots != node.capacity.run else { return }
-        weights[name] = (node.id, node.capacity.run)
-        count()
+        guard let name = NodeName(node.name) else { return }
+        if let known = weights[name], known.slots == node.capacity.run, known.platforms == node.platforms { return }
+        weights[name] = (node.id, node.capacity.run, node.platforms)
+        homes = [:]
     }
 
     mutating func forget(_ node: Scheduler.NodeID) {
         weights = weights.filter { $0.value.id != node }
-        count()
+        homes = [:]
     }
 
-    func home(of digest: StageDigest) -> Scheduler.NodeID? {
-        homes.home(of: digest.homeBytes).flatMap { weights[$0]?.id }
+    /// One of the native nodes; without any, one of those that emulate.
+    mutating func home(of digest: StageDigest, _ needs: [PlatformNeed], _ table: PlatformTable) -> Scheduler.NodeID? {
+        if homes[needs] == nil {
+            let hosts = [PlatformSupport.Mode.native, .emulated].map { mode in
+                weights.filter { $0.value.slots > 0 && table.mode(of: needs, on: $0.value.id) == mode }
+            }
+            homes[needs] = Homes((hosts.first { !$0.isEmpty } ?? [:]).map { (name: $0.key, weight: $0.value.slots) })
+        }
+        return homes[needs]?.home(of: digest.homeBytes).flatMap { weights[$0]?.id }
     }
-
-    private mutating func count() { homes = Homes(weights.map { (name: $0.key, weight: $0.value.slots) }) }
 }
 
 extension BuildMachine {
-    func home(of index: StageIndex) -> Scheduler.NodeID? {
-        images[index.image].states[index.number].digest.flatMap(homes.home)
+    mutating func home(of index: StageIndex) -> Scheduler.NodeID? {
+        guard let digest = images[index.image].states[index.number].digest else { return nil }
+        return homes.home(of: digest, platforms.needs(of: images[index.image].stages[index.number]), platforms)
     }
 
     /// Of a layer that was never made: nobody knows before it is.

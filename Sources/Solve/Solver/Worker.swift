@@ -12,6 +12,10 @@ package actor Worker: WorkerLink {
         await runner.remembered(steps)
     }
 
+    package nonisolated func warmCaches(_ uses: [CacheUse]) async -> [CacheUse: CacheWarmth] {
+        await runner.warmCaches(uses)
+    }
+
     package nonisolated func perform(
         _ shard: [StageOrder], report: @escaping @Sendable (BuildEvent) -> Void,
         progress: @escaping @Sendable (StageProgress) -> Void

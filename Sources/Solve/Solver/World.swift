@@ -1,5 +1,6 @@
 // What the actors of the mesh need of the world. World modules fulfil these; tests fulfil them with values.
 package import Digests
+package import Images
 package import Reports
 package import Stages
 
@@ -38,6 +39,28 @@ package struct PublishOutcome: Sendable {
     }
 }
 
+package struct IndexRequest: Sendable {
+    package let stages: IndexedStages
+    /// Nothing may be written.
+    package let isCheck: Bool
+
+    package init(stages: IndexedStages, isCheck: Bool) {
+        self.stages = stages
+        self.isCheck = isCheck
+    }
+}
+
+package struct IndexOutcome: Sendable {
+    package let facts: StageFacts
+    /// The repo did not have it, or had a wrong one.
+    package let isWritten: Bool
+
+    package init(facts: StageFacts, isWritten: Bool) {
+        self.facts = facts
+        self.isWritten = isWritten
+    }
+}
+
 /// Where stages are published: a registry's repository, or this node's own disk.
 package protocol StageRepo: Sendable {
     /// All tags of the repo itself, once per build.
@@ -50,30 +73,45 @@ package protocol StageRepo: Sendable {
     func inspect(_ id: StageID, in repo: Int) async throws -> PublishedStage?
     /// Copies a stage of a secondary repo under its tag. Nil when it can't be copied, or `selection` chooses another stage
     /// that was published meanwhile.
-    func adopt(_ id: StageID, from repo: Int, selection: Selection) async throws -> PublishedStage?
+    func adopt(_ id: StageID, from repo: Int, selection: Selection, isAncestor: @escaping AncestryCheck) async throws
+        -> PublishedStage?
     /// Marks the stages that were found broken since the last call; false when there is none.
     func rejectBroken() async throws -> Bool
     func publish(_ order: PublishOrder) async throws -> PublishOutcome
-    /// Tags that keep werf's cleanup from deleting what was built.
+    /// The index of published stages, written unless the repo has it. Nil when a check finds none, or a wrong one.
+    func index(_ request: IndexRequest) async throws -> IndexOutcome?
+    /// Writes the tags that keep a cleanup from deleting what was built. Throws if a cleanup has taken a stage, and
+    /// `rejectBroken` is true then.
     func keep(_ images: [KeptImage]) async throws
 }
 
 /// For a repo without secondary ones.
 extension StageRepo {
     package func secondaryTags() async throws -> [[String]] { [] }
-    package func adopt(_ id: StageID, from repo: Int, selection: Selection) async throws -> PublishedStage? { nil }
+    package func adopt(_ id: StageID, from repo: Int, selection: Selection, isAncestor: @escaping AncestryCheck)
+        async throws -> PublishedStage?
+    { nil }
 }
 
 /// What `StageRepo.keep` writes about one image.
 package struct KeptImage: Sendable {
     package let name: String
+    /// Its last stage, or its index.
     package let stage: StageID
+    /// All of its stages, platform by platform.
+    package let stages: [StageID]
+    /// Those of its stages and of its index.
+    package let manifests: [StageID: BlobDigest]
     /// Something was built or published by this build.
     package let isNew: Bool
 
-    package init(name: String, stage: StageID, isNew: Bool) {
-        self.name = name
-        self.stage = stage
+    package init(_ record: ImageRecord, isNew: Bool) {
+        name = record.name
+        stage = record.facts.id
+        let images = record.platforms.isEmpty ? [record] : record.platforms
+        let facts = images.flatMap { $0.stages.map(\.facts) + [$0.facts] }
+        stages = facts.map(\.id)
+        manifests = (facts + [record.facts]).reduce(into: [:]) { $0[$1.id] = $1.manifestDigest }
         self.isNew = isNew
     }
 }
@@ -82,12 +120,19 @@ package struct KeptImage: Sendable {
 package protocol StageRunner: Sendable {
     /// Layers of steps that this node remembers; a step without an entry is not known.
     func remembered(_ steps: [StageDigest]) async -> [StageDigest: RememberedStep]
+    /// Those of `uses` whose cache this node has.
+    func warmCaches(_ uses: [CacheUse]) async -> [CacheUse: CacheWarmth]
     /// Blocks its thread while it works on files: never called on an actor.
     ///
     /// - Parameter began: called before the work begins; never for a result that is found in a cache at once.
     @concurrent func run(
         _ order: StageOrder, report: @escaping @Sendable (BuildEvent) -> Void, began: @Sendable () -> Void
     ) async throws -> StageResult
+}
+
+/// For a node without cache mounts.
+extension StageRunner {
+    package func warmCaches(_ uses: [CacheUse]) async -> [CacheUse: CacheWarmth] { [:] }
 }
 
 /// How far a worker is with a shard. The scheduler goes by it, and the log's events follow from it.
@@ -103,6 +148,7 @@ package enum StageProgress: Sendable {
 /// The way to a worker, in this process or on another node.
 package protocol WorkerLink: Sendable {
     func remembered(_ steps: [StageDigest]) async throws -> [StageDigest: RememberedStep]
+    func warmCaches(_ uses: [CacheUse]) async throws -> [CacheUse: CacheWarmth]
     /// Makes the stages of one shard, each on what those before it made; the first that fails ends it.
     ///
     /// - Parameter report: takes what is only shown to people; nothing is decided by it.
@@ -110,4 +156,9 @@ package protocol WorkerLink: Sendable {
         _ shard: [StageOrder], report: @escaping @Sendable (BuildEvent) -> Void,
         progress: @escaping @Sendable (StageProgress) -> Void
     ) async throws
+}
+
+/// For a node without cache mounts.
+extension WorkerLink {
+    package func warmCaches(_ uses: [CacheUse]) async throws -> [CacheUse: CacheWarmth] { [:] }
 }

@@ -10,6 +10,8 @@ package struct LoweredImage: Sendable {
     package let internalImages: [InternalImage]
     /// Files of the web whose content must be known before the steps have their names.
     package let unknownRemotes: [RemoteUse]
+    /// The git repositories that ADD copies.
+    package var repositories: [RepositoryUse] = []
 
     package init(
         stages: [Stage], last: StageIndex, internalImages: [InternalImage] = [], unknownRemotes: [RemoteUse] = []

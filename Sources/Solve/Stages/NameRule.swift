@@ -1,4 +1,5 @@
 // How a stage's digest is made of its inputs; kept as a value so that it can be explained and compared.
+package import Digests
 
 /// One word that goes into a digest. Some are known only when another stage was named or chosen.
 package enum NameWord: Hashable, Sendable {
@@ -29,7 +30,7 @@ package struct NameInput: Hashable, Sendable {
     }
 }
 
-/// `SHA3(platform?, version, keyword, SHA256(inputs), previous digest?, "", base?)` (Digests.md#stage-digest).
+/// `SHA3(platform?, version, keyword, SHA256(inputs), previous digest?, its commits?, base?)` (Digests.md#stage-digest).
 package struct NameRule: Hashable, Sendable {
     /// Nil for linux/amd64, which stays out of digests.
     package let platform: String?
@@ -40,6 +41,14 @@ package struct NameRule: Hashable, Sendable {
     package let previous: StageIndex?
     /// The reference of what the chain starts on; only where werf puts it into the digest.
     package let base: NameWord?
+    /// Stands for `SHA256(inputs)` where werf hashes hashes or bytes; `inputs` are only shown then.
+    package var inputsHash: BlobDigest?
+    /// `Stage.commits` of the stage before this one.
+    package var previousCommits: [String]?
+    /// The labels that hold this stage's commits. Nil: it is of a kind that passes none on, which differs from an empty list.
+    package var commitLabels: [String]?
+    /// The stage's name in its content digest, where that is not `keyword`.
+    package var contentKeyword: String?
 
     package init(
         platform: String?, keyword: String, inputs: [NameInput], previous: StageIndex? = nil, base: NameWord? = nil
@@ -49,5 +58,16 @@ package struct NameRule: Hashable, Sendable {
         self.inputs = inputs
         self.previous = previous
         self.base = base
+    }
+}
+
+extension Stage {
+    /// The sorted commits that the next stage's digest takes from this one.
+    ///
+    /// - Parameter chosen: the labels of the publication that stands for it; nil: it is built now.
+    package func commits(chosen: [String: String]?) -> [String]? {
+        rule.commitLabels?.compactMap { name in
+            if let chosen { chosen[name] } else if case .text(let commit) = labels[name] { commit } else { nil }
+        }.sorted()
     }
 }

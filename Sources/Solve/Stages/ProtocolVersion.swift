@@ -4,7 +4,9 @@
 /// (Compatibility.md#protocol-versions).
 package enum ProtocolVersion {
     package static let oldest: UInt32 = 1
-    package static let current: UInt32 = 3
+    package static let current: UInt32 = 4
+    /// The first that forwards SSH agents.
+    package static let sshAgents: UInt32 = 4
 
     /// The oldest version whose nodes compute the step's key and carry it out as this one does. A field that changes the
     /// result, the key or the use of caches raises it; one that a node may ignore does not.
@@ -16,8 +18,19 @@ package enum ProtocolVersion {
 
     private static func required(for work: StageWork) -> UInt32 {
         switch work {
-        case .run(let run): run.hosts.contains { $0.hasSuffix(":" + RunWork.hostGateway) } ? 3 : 1
-        case .config, .base, .copy, .makeDirectory, .collect: 1
+        case .run(let run):
+            let hasGateway = run.hosts.contains { $0.hasSuffix(":" + RunWork.hostGateway) }
+            return run.mounts.map(required).reduce(hasGateway ? 3 : 1, max)
+        case .stapel: return 4
+        case .copy(let copy): return copy.repositories.isEmpty ? 1 : 4
+        case .config, .base, .makeDirectory, .collect: return 1
+        }
+    }
+
+    private static func required(for mount: RunMount) -> UInt32 {
+        switch mount {
+        case .bind, .cache, .tmpfs, .secret: 1
+        case .temporary, .hostPath, .ssh: 4
         }
     }
 }

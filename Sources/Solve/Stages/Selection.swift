@@ -22,7 +22,7 @@ package struct Candidate: Sendable {
     }
 }
 
-/// A frontend sets `inputs` and `base`; the solver adds the rest.
+/// A frontend sets `inputs`, `base` and `commits`; the solver adds the rest.
 package struct Selection: Hashable, Sendable {
     package enum Choice: Hashable, Sendable {
         case stage(StageID)
@@ -30,6 +30,8 @@ package struct Selection: Hashable, Sendable {
         case read([StageID])
         /// The candidate has no record. It is chosen unless the stage had other inputs at `commit`.
         case verify(StageID, commit: String)
+        /// These must be answered first; never empty. The first is about the candidate.
+        case ancestry(StageID, [AncestryQuestion])
         case none
     }
 
@@ -37,6 +39,9 @@ package struct Selection: Hashable, Sendable {
     package var inputs: BlobDigest?
     /// Only written to the record.
     package var base: BlobDigest?
+    /// By git mapping (werf's hash of its parameters), the commit that is built. A candidate counts only if it records,
+    /// for each of them, that commit or an ancestor.
+    package var commits: [String: MappingCommit]
     /// The published stage that was chosen below.
     package var parent: StageID?
     /// Set when the cache is ignored: candidates up to this timestamp are superseded.
@@ -44,9 +49,13 @@ package struct Selection: Hashable, Sendable {
     /// `inputs` may change when the stage is expanded, and a record that differs now may match then.
     package var isProvisional = false
 
-    package init(inputs: BlobDigest? = nil, base: BlobDigest? = nil, parent: StageID? = nil, supersedes: Int64? = nil) {
+    package init(
+        inputs: BlobDigest? = nil, base: BlobDigest? = nil, commits: [String: MappingCommit] = [:],
+        parent: StageID? = nil, supersedes: Int64? = nil
+    ) {
         self.inputs = inputs
         self.base = base
+        self.commits = commits
         self.parent = parent
         self.supersedes = supersedes
     }
@@ -56,20 +65,22 @@ package struct Selection: Hashable, Sendable {
         inputs.map { InputRecord(digest: digest, base: base, inputs: $0, supersedes: supersedes) }
     }
 
-    /// A matching record goes before none, then an earlier repo before a later one, then the stage that supersedes the
-    /// most, then the oldest. Callers learn what the answer asks for and call again.
+    /// Among the candidates whose commits are ancestors, a matching record goes before none, then an earlier repo before a
+    /// later one, then the stage that supersedes the most, then the oldest. Callers learn what the answer asks for and
+    /// call again.
     ///
-    /// - Parameter isCurrent: whether the stage had today's inputs at a commit; nil while that is not known.
-    package func choose(among candidates: [Candidate], isCurrent: (String) -> Bool?) -> Choice {
+    /// - Parameters:
+    ///   - isAncestor: nil while that is not known.
+    ///   - isCurrent: whether the stage had today's inputs at a commit; nil while that is not known.
+    package func choose(
+        among candidates: [Candidate], isAncestor: (AncestryQuestion) -> Bool?, isCurrent: (String) -> Bool?
+    ) -> Choice {
         let earliest = max(parent?.timestamp ?? 0, supersedes.map { $0 + 1 } ?? 0)
         var eligible = candidates.filter { candidate in
             if case .unusable = candidate.state { false } else { candidate.id.timestamp >= earliest }
         }
         if eligible.count > 1 { eligible.sort { ($0.repo, $0.id) < ($1.repo, $1.id) } }
-        guard let inputs else {
-            guard let oldest = eligible.first else { return .none }
-            return if case .unread = oldest.state { .read([oldest.id]) } else { .stage(oldest.id) }
-        }
+        guard let inputs else { return first(of: eligible, isAncestor) }
         var unrecorded: [(id: StageID, commit: String)] = []
         var hasOtherRecords = false
         var rest = eligible[...]
@@ -79,9 +90,16 @@ package struct Selection: Hashable, Sendable {
             // Any later one may supersede the first match.
             let unread = group.compactMap { if case .unread = $0.state { $0.id } else { nil } }
             guard unread.isEmpty else { return .read(unread) }
+            var open: [(id: StageID, questions: [AncestryQuestion])] = []
             var best: (id: StageID, supersedes: Int64)?
             for candidate in group {
-                guard case .read(let labels) = candidate.state, !hasOtherParent(labels) else { continue }
+                guard case .read(let labels) = candidate.state, !hasOtherParent(labels),
+                    let questions = openQuestions(about: labels, isAncestor)
+                else { continue }
+                guard questions.isEmpty else {
+                    open.append((candidate.id, questions))
+                    continue
+                }
                 guard let record = InputRecord(labels: labels, of: candidate.id.digest) else {
                     unrecorded.append((candidate.id, labels[StageLabel.commitName] ?? ""))
                     continue
@@ -93,6 +111,7 @@ package struct Selection: Hashable, Sendable {
                     best = (candidate.id, superseded)
                 }
             }
+            if let first = open.first { return .ancestry(first.id, Self.distinct(open.flatMap(\.questions))) }
             if let best { return .stage(best.id) }
         }
         guard supersedes == nil, !(isProvisional && hasOtherRecords) else { return .none }
@@ -101,6 +120,43 @@ package struct Selection: Hashable, Sendable {
             if isCurrent { return .stage(id) }
         }
         return .none
+    }
+
+    /// werf's rule: candidates are read one by one.
+    private func first(of candidates: [Candidate], _ isAncestor: (AncestryQuestion) -> Bool?) -> Choice {
+        for candidate in candidates {
+            guard case .read(let labels) = candidate.state else { return .read([candidate.id]) }
+            guard let questions = openQuestions(about: labels, isAncestor) else { continue }
+            return questions.isEmpty ? .stage(candidate.id) : .ancestry(candidate.id, Self.distinct(questions))
+        }
+        return .none
+    }
+
+    /// What must be true for a stage with these labels to count, by mapping; nil when a mapping has no commit there.
+    package func ancestryQuestions(about labels: [String: String]) -> [AncestryQuestion]? {
+        var questions: [AncestryQuestion] = []
+        for (mapping, current) in commits.sorted(by: { $0.key < $1.key }) {
+            guard let recorded = MappingCommit(labels: labels, mapping: mapping) else { return nil }
+            let merge = recorded.merge != nil && recorded.id != current.id ? recorded : nil
+            guard recorded.historyID != current.historyID || merge != nil else { continue }
+            questions.append(AncestryQuestion(commit: recorded.historyID, head: current.historyID, virtualMerge: merge))
+        }
+        return questions
+    }
+
+    /// Nil when the stage does not count, empty when it does.
+    private func openQuestions(
+        about labels: [String: String], _ isAncestor: (AncestryQuestion) -> Bool?
+    ) -> [AncestryQuestion]? {
+        guard !commits.isEmpty else { return [] }
+        guard let questions = ancestryQuestions(about: labels), !questions.contains(where: { isAncestor($0) == false })
+        else { return nil }
+        return questions.filter { isAncestor($0) == nil }
+    }
+
+    private static func distinct(_ questions: [AncestryQuestion]) -> [AncestryQuestion] {
+        var seen: Set<AncestryQuestion> = []
+        return questions.filter { seen.insert($0).inserted }
     }
 
     /// werf builds on the oldest variant of a parent, which need not be the chosen one. A label that names another

@@ -21,8 +21,9 @@ package struct StageIndex: Hashable, Comparable, Sendable, CustomStringConvertib
 
 /// What people see of a stage.
 package struct StageTitle: Hashable, Sendable, CustomStringConvertible {
-    /// The image in whose log the stage appears, as werf names it: `backend`, `frontend/stage/application`.
-    package let image: String
+    /// The image in whose log the stage appears, as werf names it: `backend`, `frontend/stage/application`,
+    /// and in a build of several platforms `backend [linux/arm64]`.
+    package var image: String
     /// `dockerfile`, or the instruction with its number: `RUN1`, `COPY2`.
     package let name: String
     /// The instruction's text, for people.
@@ -59,7 +60,7 @@ package enum Publicity: Hashable, Sendable {
 }
 
 package struct Stage: Sendable {
-    package let title: StageTitle
+    package var title: StageTitle
     package let publicity: Publicity
     /// What it is built on; nil for scratch.
     package let parent: StageIndex?
@@ -81,6 +82,8 @@ package struct Stage: Sendable {
     package var ignoresCache = false
     /// A published stage that can only be looked up. On a cache miss its frontend is asked for what builds it.
     package var isDeferred = false
+    /// Only in a dry run.
+    package var changedFiles: [ChangedFiles] = []
 
     package init(
         title: StageTitle, publicity: Publicity, parent: StageIndex?, sources: [StageIndex] = [], work: StageWork,

@@ -13,12 +13,13 @@ package enum StageWork: Sendable {
     case makeDirectory(path: String, owner: String)
     /// The whole of an unstaged image: its parent's content under werf's digest.
     case collect
+    case stapel(StapelWork)
 
     /// True when the stage can add a layer.
     package var changesFiles: Bool {
         switch self {
         case .config, .base, .collect: false
-        case .run, .copy, .makeDirectory: true
+        case .run, .copy, .makeDirectory, .stapel: true
         }
     }
 }
@@ -29,6 +30,17 @@ extension StageWork {
 
     /// What ADD fetches from the web for it.
     package var remoteFiles: [RemoteFile] { if case .copy(let copy) = self { copy.remoteFiles } else { [] } }
+
+    /// The network, environment and mounts of its process; nil when it starts none.
+    package var process: RunWork? {
+        switch self {
+        case .run(let run): run
+        case .stapel(let stapel): stapel.commands?.process(arguments: [])
+        case .config, .base, .copy, .makeDirectory, .collect: nil
+        }
+    }
+
+    package var mounts: [RunMount] { process?.mounts ?? [] }
 }
 
 /// A base image as it was resolved: immutable from here on.
@@ -133,6 +145,12 @@ package enum RunMount: Sendable {
     /// `target` nil: only the environment variable is wanted.
     case secret(
         id: String, target: String?, environment: String?, required: Bool, mode: UInt32, uid: UInt32, gid: UInt32)
+    /// `tmp_dir`: a directory that the stages of one image share. `id` is unique per build, image and mount point.
+    case temporary(id: String, target: String)
+    /// `fromPath`: an absolute path of the client. `build` is unique per build, so no other build has the step's key.
+    case hostPath(path: String, target: String, build: String)
+    /// The socket of the client's SSH agent. `agent` is a secret of that client, so no other one has the step's key.
+    case ssh(agent: String, target: String, mode: UInt32, uid: UInt32, gid: UInt32)
 }
 
 package struct InlineFile: Hashable, Sendable {
@@ -165,6 +183,8 @@ package struct CopyWork: Sendable {
     package let patterns: [String]
     package let inlineFiles: [InlineFile]
     package let remoteFiles: [RemoteFile]
+    /// Git repositories by `RepositorySource.id`.
+    package let repositories: [BlobDigest]
     /// Absolute and cleaned.
     package let destination: String
     /// It was written with a slash at its end, or as the directory itself.
@@ -180,6 +200,9 @@ package struct CopyWork: Sendable {
     /// Archives from the web are unpacked only on demand.
     package let unpacksRemoteFiles: Bool
 
+    /// The context of each repository, which is copied whole.
+    package var repositoryContexts: [[String]] { repositories.map(GitContextKey.of) }
+
     /// A linked copy is made on nothing, unless a name of its owner has to be looked up below.
     package var needsNothingBelow: Bool {
         isLinked
@@ -191,12 +214,14 @@ package struct CopyWork: Sendable {
     package init(
         source: ContentSource, patterns: [String], inlineFiles: [InlineFile] = [], remoteFiles: [RemoteFile] = [],
         destination: String, destinationIsDirectory: Bool, owner: String?, mode: String?, excludes: [String],
-        keepsParents: Bool, isLinked: Bool, unpacksArchives: Bool, unpacksRemoteFiles: Bool = false
+        keepsParents: Bool, isLinked: Bool, unpacksArchives: Bool, unpacksRemoteFiles: Bool = false,
+        repositories: [BlobDigest] = []
     ) {
         self.source = source
         self.patterns = patterns
         self.inlineFiles = inlineFiles
         self.remoteFiles = remoteFiles
+        self.repositories = repositories
         self.destination = destination
         self.destinationIsDirectory = destinationIsDirectory
         self.owner = owner

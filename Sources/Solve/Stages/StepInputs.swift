@@ -10,8 +10,32 @@ struct StepInputs {
         case .run(let run): try inputs(of: run)
         case .copy(let copy): try inputs(of: copy)
         case .makeDirectory(let path, let owner): [.measured("directory", path), .measured("owner", owner)]
+        case .stapel(let stapel): try inputs(of: stapel)
         case .config, .base, .collect: []
         }
+    }
+
+    private func inputs(of work: StapelWork) throws -> [NameInput] {
+        var inputs: [NameInput] = [.measured("emptied", work.emptied)]
+        for git in work.git {
+            let removed = BlobDigest(of: git.removed.flatMap { $0 + [0] }).description
+            inputs.append(
+                .measured("git", git.directory, git.isSingleFile ? "file" : "", git.owner, git.group, removed))
+            if git.isPatch { inputs.append(.measured("patch")) }
+            if !git.context.isEmpty { inputs += try content(of: .context, git.context) }
+        }
+        for files in work.imports {
+            inputs += [
+                .measured("import", files.selection.add, files.to, files.owner, files.group),
+                .measured("includes", files.selection.includes), .measured("excludes", files.selection.excludes),
+            ]
+            inputs += try content(of: .stage(files.source), [])
+        }
+        guard let commands = work.commands else { return inputs }
+        return try inputs + commands.mounts.flatMap(self.inputs) + [
+            .measured("language", commands.language.rawValue), .measured("commands", commands.items),
+            .measured("environment", commands.environment), .measured("network", commands.network.rawValue),
+        ]
     }
 
     private func inputs(of work: RunWork) throws -> [NameInput] {
@@ -39,6 +63,12 @@ struct StepInputs {
             let numbers = [mode, uid, gid].map { String($0) }
             let words = [id, target ?? "", environment ?? "", required ? "required" : ""]
             return [.measured("mount", ["secret"] + words + numbers)]
+        case .temporary(let id, let target): return [.measured("mount", "temporary", target, id)]
+        case .hostPath(let path, let target, let build): return [.measured("mount", "host", target, path, build)]
+        case .ssh(let agent, let target, let mode, let uid, let gid):
+            // `explain` prints inputs, and whoever knows the id can ask a node for the step's result.
+            let hidden = JoinedHash.sha256([agent])
+            return [.measured("mount", ["ssh", target, hidden] + [mode, uid, gid].map { String($0) })]
         }
     }
 
@@ -47,6 +77,7 @@ struct StepInputs {
         if work.source != .context || !work.patterns.isEmpty {
             inputs += try content(of: work.source, work.patterns)
         }
+        for context in work.repositoryContexts { inputs.append(.measured("repository", try files(context))) }
         for remote in work.remoteFiles {
             inputs.append(.measured("url", remote.url, remote.content?.description ?? ""))
         }

@@ -3,7 +3,7 @@ package import Digests
 
 /// What names a step beside its work: a node that is given both finds the step's digest again by itself (Security.md).
 package struct StepOrigins: Hashable, Sendable {
-    /// Nil for linux/amd64, which stays out of digests.
+    /// The platform of the step's files and programs; nil for linux/amd64, which stays out of digests.
     package let platform: String?
     /// The words that name the files below it; none where it looks at nothing below.
     package let below: [NameWord]
@@ -99,6 +99,7 @@ extension StageWork {
         case .run: "run"
         case .copy: "copy"
         case .makeDirectory: "directory"
+        case .stapel: "stapel"
         case .config, .base, .collect: "config"
         }
     }
@@ -111,16 +112,16 @@ extension StageWork {
             stages.append(stage)
         }
         switch self {
-        case .run(let run):
-            for mount in run.mounts {
-                switch mount {
-                case .bind(let from, _, _, _): add(from)
-                case .cache(_, let from, _, _, _, _, _, _, _): add(from)
-                case .tmpfs, .secret: break
-                }
-            }
         case .copy(let copy): add(copy.source)
-        case .config, .base, .makeDirectory, .collect: break
+        case .stapel(let stapel): for files in stapel.imports { add(.stage(files.source)) }
+        case .config, .base, .run, .makeDirectory, .collect: break
+        }
+        for mount in mounts {
+            switch mount {
+            case .bind(let from, _, _, _): add(from)
+            case .cache(_, let from, _, _, _, _, _, _, _): add(from)
+            case .tmpfs, .secret, .temporary, .hostPath, .ssh: break
+            }
         }
         return stages
     }

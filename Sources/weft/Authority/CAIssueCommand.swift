@@ -88,6 +88,9 @@ struct CAIssueCommand: AsyncParsableCommand {
             discussion: """
                 EXAMPLES
                   weft ca issue client ci=ci,release --days 7
+
+                This also writes the client's mesh.yaml, unless it has one. Copy the client's directory to ~/.weft on \
+                its host.
                 """)
 
         @Argument(help: "NAME=CLASS,…: the client's name and the classes its builds may use (`default` if omitted).")
@@ -104,6 +107,13 @@ struct CAIssueCommand: AsyncParsableCommand {
             let old = force ? authority.files.certificate(.client, operand.name) : nil
             let subject = try operand.details.isEmpty ? old?.subject ?? operand.client() : operand.client()
             try CAIssueCommand.issue(subject, authority, seconds: lifetime.seconds ?? old?.lifetime, replaces: force)
+            let config = try authority.files.addConfig(ofClient: subject)
+            guard !authority.json else { return }
+            switch config {
+            case .written: Output.line("Copy them to ~/.weft on its host, or pass its mesh.yaml with --mesh.")
+            case .exists: Output.line("Its mesh.yaml was kept.")
+            case .noNodes: Output.line("No mesh.yaml was written: this CA has no node for it to join yet.")
+            }
         }
     }
 

@@ -35,8 +35,7 @@ struct ConfigCommand: AsyncParsableCommand {
 
         func run() async throws {
             do {
-                var options = project.options
-                options.acceptsUnsupported = true
+                let options = project.options
                 let opened = try options.keepingRendered { try OpenedProject.open(options) }
                 Output.print(try opened.project.rendered(selecting: images))
             } catch let error as ConfigError {

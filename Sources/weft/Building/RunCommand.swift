@@ -21,7 +21,8 @@ struct RunCommand: AsyncParsableCommand {
         discussion: """
             As with docker run, arguments after -- replace the image's CMD and are passed to its ENTRYPOINT, if it \
             has one. Standard input is forwarded to the program; no TTY is allocated. File changes are discarded. \
-            weft exits with the program's exit code.
+            weft exits with the program's exit code. Of an image with several platforms, only the host's is built and \
+            run, unless --platform names another.
 
             EXAMPLES
               weft run backend
@@ -52,13 +53,13 @@ struct RunCommand: AsyncParsableCommand {
         let console = try Console(log, isResult: false)
         let reportPath = try build.saveBuildReport ? BuildReportPath(build.buildReportPath) : nil
         let opened = try OpenedProject.open(project.options.writing([reportPath?.path]), store: repo.options)
-        try check(opened.project)
+        let platform = try platform(in: opened.project)
         let parts = try NodeParts(repo.options, network: network.backendNetwork) { console.show($0) }
         let built: BaseImage
         let records: [ImageRecord]
         do {
             try parts.store.requireHostForSteps()
-            let result = try await BuildSession(opened: opened, parts: parts, flags: build.options)
+            let result = try await BuildSession(opened: opened, parts: parts, flags: build.options, only: platform)
                 .build([image], copyingTo: finals.finalRepo) { try await brought($0, by: $1, parts.report) }
             (built, records) = (try result.value(), result.records)
         } catch {
@@ -71,7 +72,7 @@ struct RunCommand: AsyncParsableCommand {
         opened.recordOutputs()
         let result: Result<Int32, any Error>
         do {
-            result = .success(try await stoppable(built, program, parts))
+            result = .success(try await stoppable(built, platform, program, parts))
         } catch is CancellationError where parts.signals.isUnread {
             result = .failure(ExitCode(1))
         } catch {
@@ -81,13 +82,22 @@ struct RunCommand: AsyncParsableCommand {
         throw ExitCode(try result.get())
     }
 
-    private func check(_ project: Project) throws {
+    /// The platform to run; throws unless the image can be run.
+    private func platform(in project: Project) throws -> Platform {
         guard let config = project.image(named: image) else {
             throw UsageError("there is no image \"\(image)\" in \(project.configPath)")
         }
         guard config.final || !build.finalImagesOnly else {
             throw UsageError("the image \"\(image)\" is not final: run it without --final-images-only")
         }
+        let (platforms, host) = (config.platforms, HostPlatforms.host)
+        guard let platform = platforms.count == 1 ? platforms.first : platforms.first(where: { $0 == host }) else {
+            throw UsageError(
+                "the image \"\(image)\" is built for \(platforms.map(\.description).joined(separator: ", ")), and this "
+                    + "host is \(host): choose one with --platform")
+        }
+        if let problem = HostPlatforms.problem(running: platform) { throw problem }
+        return platform
     }
 
     /// The image, with its layers on this disk.
@@ -102,13 +112,17 @@ struct RunCommand: AsyncParsableCommand {
     }
 
     /// A signal ends the container, not weft alone.
-    private func stoppable(_ built: BaseImage, _ program: ContainerProgram, _ parts: NodeParts) async throws -> Int32 {
-        let running = Task { try await start(built, program, parts) }
+    private func stoppable(_ built: BaseImage, _ platform: Platform, _ program: ContainerProgram, _ parts: NodeParts)
+        async throws -> Int32
+    {
+        let running = Task { try await start(built, platform, program, parts) }
         parts.signals.call { running.cancel() }
         return try await running.value
     }
 
-    private func start(_ built: BaseImage, _ program: ContainerProgram, _ parts: NodeParts) async throws -> Int32 {
+    private func start(_ built: BaseImage, _ platform: Platform, _ program: ContainerProgram, _ parts: NodeParts)
+        async throws -> Int32
+    {
         let (config, layers) = (built.config.config, built.config.diffIDs)
         let words = try program.words(in: config, of: image)
         try HostMounts.prepareForRuntime()
@@ -127,6 +141,7 @@ struct RunCommand: AsyncParsableCommand {
             request.environment = config.environment.entries
             request.workingDirectory = config.workingDirectory.isEmpty ? "/" : config.workingDirectory
             request.user = config.user
+            request.platform = platform
             let input = try CommandInput()
             defer { try? input?.descriptor.close() }
             request.input = input?.descriptor

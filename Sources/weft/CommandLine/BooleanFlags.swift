@@ -1,4 +1,5 @@
 // Booleans as werf's command line takes them, `--dev=true` and `--parallel=false`: the parser here knows bare flags only.
+import GoCompat
 
 struct BooleanFlags {
     /// The flags that take no value; each by its own name.
@@ -10,12 +11,6 @@ struct BooleanFlags {
     ]
     /// The flag's own name, where it has others.
     static func name(of flag: String) -> String { aliases[flag] ?? flag }
-
-    /// What Go's strconv.ParseBool takes.
-    private static let words: [Substring: Bool] = [
-        "1": true, "t": true, "T": true, "true": true, "TRUE": true, "True": true,
-        "0": false, "f": false, "F": false, "false": false, "FALSE": false, "False": false,
-    ]
 
     struct Outcome {
         /// For the parser.
@@ -60,7 +55,7 @@ struct BooleanFlags {
 
     private func assignment(_ argument: String) -> (flag: String, value: Bool)? {
         let parts = argument.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false)
-        guard argument.hasPrefix("-"), parts.count == 2, let value = Self.words[parts[1]] else { return nil }
+        guard argument.hasPrefix("-"), parts.count == 2, let value = goBool(String(parts[1])) else { return nil }
         let flag = Self.name(of: String(parts[0]))
         switch kinds[flag] {
         case .isSet, .isNotCleared: return (flag, value)

@@ -7,9 +7,11 @@ import SystemPackage
 enum Output {
     static func line(_ text: String) { print(text + "\n") }
 
+    static func print(_ text: String) { print(bytes: text.utf8) }
+
     /// Ends the program when nobody can have the result.
-    static func print(_ text: String) {
-        do { _ = try FileDescriptor.standardOutput.writeAll(text.utf8) } catch {
+    static func print(bytes: some Sequence<UInt8>) {
+        do { _ = try FileDescriptor.standardOutput.writeAll(bytes) } catch {
             // Who closed the pipe has what was wanted.
             if error as? Errno != .brokenPipe { Failure.print("cannot write to standard output: \(error)") }
             exit(1)

@@ -1,5 +1,6 @@
 // Flags that several commands share; names, defaults and environment forms are werf's.
 import ArgumentParser
+import BuildDriver
 import Projects
 import Reports
 
@@ -46,6 +47,9 @@ struct ProjectFlags: ParsableArguments {
     @Flag(help: "Read the configuration and Dockerfiles from disk, and disable giterminism restrictions.")
     var looseGiterminism = false
 
+    @Flag(help: "Use the latest commits of includes instead of those in werf-includes.lock.")
+    var allowIncludesUpdate = false
+
     @Flag(help: "Development mode: include uncommitted changes.")
     var dev = false
 
@@ -55,6 +59,9 @@ struct ProjectFlags: ParsableArguments {
     @Option(help: ArgumentHelp("Pattern of files that --dev ignores; may be repeated.", valueName: "pattern"))
     var devIgnore: [String] = []
 
+    @Flag(help: "HEAD is a merge commit that CI made for this build; reuse git stages by the merged branch.")
+    var virtualMerge = false
+
     @Option(help: ArgumentHelp("Name of the environment, `.Env` in templates.", valueName: "name"))
     var env = ""
 
@@ -62,11 +69,18 @@ struct ProjectFlags: ParsableArguments {
     var debugTemplates = false
 
     @Option(
-        help: ArgumentHelp("Platforms to build for; only the host platform is supported.", valueName: "os/arch"))
+        help: ArgumentHelp(
+            "Platforms to build for, instead of those in werf.yaml (default: the host's).", valueName: "os/arch"))
     var platform: [String] = []
 
     @Flag(help: "Ignore `imageSpec`: images end with the stage below it.")
     var skipImageSpecStage = false
+
+    @Option(
+        help: ArgumentHelp(
+            "Private SSH key for git and for steps, instead of SSH_AUTH_SOCK: PATH or file://PASSPHRASE@PATH; may be "
+                + "repeated.", valueName: "key"), completion: .file())
+    var sshKey: [String] = []
 
     /// As in werf, not in the help.
     @Option(
@@ -83,12 +97,19 @@ struct ProjectFlags: ParsableArguments {
         EnvironmentFlag("--debug-templates", .isSet), EnvironmentFlag("--project-name", .text),
         EnvironmentFlag("--platform", .text, "WERF_PLATFORM", "DOCKER_DEFAULT_PLATFORM"),
         EnvironmentFlag("--skip-image-spec-stage", .isSet), EnvironmentFlag("--config-limit-factor", .text),
+        EnvironmentFlag("--allow-includes-update", .isSet),
+        EnvironmentFlag("--ssh-key", .list), EnvironmentFlag("--virtual-merge", .isSet),
     ]
 }
 
 struct RepoFlags: ParsableArguments {
     @Option(help: ArgumentHelp("Repo to publish stages to: a registry repository, or :local.", valueName: "repo"))
     var repo = ":local"
+
+    @Option(
+        help: ArgumentHelp(
+            "Repo for the service tags that cleanup reads (default: --repo).", valueName: "repo"))
+    var metaRepo: String?
 
     @Option(
         help: ArgumentHelp(
@@ -122,7 +143,7 @@ struct RepoFlags: ParsableArguments {
     var homeDir: String?
 
     @Option(help: ArgumentHelp("Directory of layers, blobs and caches.", valueName: "path"), completion: .directory)
-    var backendStoragePath = "/var/lib/weft"
+    var backendStoragePath = DefaultStore.path
 
     @Option(
         name: [.customLong("synchronization"), .customShort("S")],
@@ -150,8 +171,12 @@ struct RepoFlags: ParsableArguments {
             valueName: "file"), completion: .file())
     var mesh: String?
 
+    @Flag(help: "Fail if the mesh can't be used, instead of building locally.")
+    var requireMesh = false
+
     static let environment: [EnvironmentFlag] = [
-        EnvironmentFlag("--repo", .text), EnvironmentFlag("--secondary-repo", .list),
+        EnvironmentFlag("--repo", .text), EnvironmentFlag("--meta-repo", .text),
+        EnvironmentFlag("--secondary-repo", .list),
         EnvironmentFlag("--cache-repo", .list), EnvironmentFlag("--insecure-registry", .isSet),
         EnvironmentFlag("--skip-tls-verify-registry", .isSet), EnvironmentFlag("--container-registry-mirror", .list),
         EnvironmentFlag("--docker-config", .text, "WERF_DOCKER_CONFIG", "DOCKER_CONFIG"),
@@ -161,6 +186,7 @@ struct RepoFlags: ParsableArguments {
         EnvironmentFlag(
             "--kube-config-base64", .text, "WERF_KUBE_CONFIG_BASE64", "WERF_KUBECONFIG_BASE64", "KUBECONFIG_BASE64"),
         EnvironmentFlag("--kube-context", .text),
+        EnvironmentFlag("--require-mesh", .isSet, "WEFT_REQUIRE_MESH", "WERF_REQUIRE_MESH"),
     ]
 }
 

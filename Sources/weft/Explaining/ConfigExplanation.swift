@@ -29,19 +29,40 @@ struct ConfigExplanation: Encodable {
         let image: String
         /// `ImageName → BASE_IMAGE`
         let imports: [String]
+
+        var field: (name: String, value: String) {
+            ("depends on", image + (imports.isEmpty ? "" : ": " + imports.joined(separator: ", ")))
+        }
+    }
+
+    enum Entry: Encodable {
+        case dockerfile(Image)
+        case stapel(Stapel)
+
+        func encode(to encoder: any Encoder) throws {
+            switch self {
+            case .dockerfile(let image): try image.encode(to: encoder)
+            case .stapel(let image): try image.encode(to: encoder)
+            }
+        }
     }
 
     let project: String
     let configVersion: Int
     let configPath: String
-    let images: [Image]
+    let images: [Entry]
 
     init(_ project: Project) {
         let mask = SecretMask(project.images)
         self.project = project.name
         configVersion = project.configVersion
         configPath = project.configPath
-        images = project.images.map { Self.image($0, mask) }
+        images = project.images.map { image in
+            switch image {
+            case .dockerfile(let image): .dockerfile(Self.image(image, mask))
+            case .stapel(let image): .stapel(Stapel(image, mask))
+            }
+        }
     }
 
     private static func image(_ image: DockerfileImage, _ mask: SecretMask) -> Image {
@@ -62,7 +83,7 @@ struct ConfigExplanation: Encodable {
             }, imageSpec: image.imageSpec.map { values(of: $0, mask) })
     }
 
-    private static func values(of spec: ImageSpec, _ mask: SecretMask) -> [String: [String]] {
+    static func values(of spec: ImageSpec, _ mask: SecretMask) -> [String: [String]] {
         var values: [String: [String]] = [:]
         for input in spec.digestInputs {
             let words = input.words.compactMap { if case .text(let text) = $0 { mask.masked(text) } else { nil } }
@@ -77,33 +98,35 @@ struct ConfigExplanation: Encodable {
         ["project \(project)  (\(configPath), configVersion \(configVersion))"] + images.flatMap(Self.lines)
     }
 
-    private static func lines(_ image: Image) -> [String] {
-        var lines = ["", "\(image.image.isEmpty ? "~" : image.image)  (\(image.place))"]
-        func add(_ name: String, _ value: String) {
-            guard !value.isEmpty else { return }
-            lines.append("  " + name + String(repeating: " ", count: max(1, 14 - name.count)) + value)
-        }
-        add("dockerfile", image.dockerfile)
-        add("context", image.context)
-        add("added files", image.contextAddFiles.joined(separator: ", "))
-        add("target", image.target ?? "")
-        add(
-            "kind",
-            [image.staged ? "staged" : "", image.final ? "" : "not final"].filter { !$0.isEmpty }
-                .joined(separator: ", "))
-        for (name, value) in image.args.sorted(by: { $0.key < $1.key }) { add("arg", "\(name)=\(value)") }
-        add("hosts", image.addHost.joined(separator: ", "))
-        add("network", image.network ?? "")
-        add("platforms", image.platforms.joined(separator: ", "))
-        add("cache version", image.cacheVersion)
-        for secret in image.secrets { add("secret", secret) }
-        for (key, words) in (image.imageSpec ?? [:]).sorted(by: { $0.key < $1.key }) {
-            add("imageSpec", "\(key): \(words.joined(separator: " "))")
-        }
-        for dependency in image.dependencies {
-            let imports = dependency.imports.isEmpty ? "" : ": " + dependency.imports.joined(separator: ", ")
-            add("depends on", dependency.image + imports)
-        }
-        return lines
+    private static func lines(_ entry: Entry) -> [String] {
+        let (image, place, fields) =
+            switch entry {
+            case .dockerfile(let image): (image.image, image.place, Self.fields(of: image))
+            case .stapel(let image): (image.image, image.place, image.fields)
+            }
+        return ["", "\(image.isEmpty ? "~" : image)  (\(place))"]
+            + fields.filter { !$0.value.isEmpty }.map { name, value in
+                "  " + name + String(repeating: " ", count: max(1, 14 - name.count)) + value
+            }
+    }
+
+    private static func fields(of image: Image) -> [(name: String, value: String)] {
+        let kind = [image.staged ? "staged" : "", image.final ? "" : "not final"].filter { !$0.isEmpty }
+        var all = [
+            ("dockerfile", image.dockerfile), ("context", image.context),
+            ("added files", image.contextAddFiles.joined(separator: ", ")), ("target", image.target ?? ""),
+            ("kind", kind.joined(separator: ", ")),
+        ]
+        all += image.args.sorted { $0.key < $1.key }.map { ("arg", "\($0)=\($1)") }
+        all += [
+            ("hosts", image.addHost.joined(separator: ", ")), ("network", image.network ?? ""),
+            ("platforms", image.platforms.joined(separator: ", ")), ("cache version", image.cacheVersion),
+        ]
+        all += image.secrets.map { ("secret", $0) }
+        return all + fields("imageSpec", image.imageSpec) + image.dependencies.map(\.field)
+    }
+
+    static func fields(_ name: String, _ values: [String: [String]]?) -> [(name: String, value: String)] {
+        (values ?? [:]).sorted { $0.key < $1.key }.map { (name, "\($0): \($1.joined(separator: " "))") }
     }
 }

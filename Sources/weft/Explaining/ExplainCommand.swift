@@ -49,7 +49,7 @@ struct ExplainCommand: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "graph", abstract: "Show each image's stages and their dependencies.",
             discussion: """
-                An image that depends on an unbuilt image is shown as waiting: its Dockerfile cannot be fully \
+                An image that depends on an unbuilt image is shown as waiting: its stages cannot be fully \
                 evaluated yet.
 
                 EXAMPLES
@@ -102,9 +102,9 @@ struct ExplainCommand: AsyncParsableCommand {
             let opened = try OpenedProject.open(flags.project.options)
             try await flags.explain(isPlan: true, opened) { explained in
                 let images = explained.map(\.withoutInputs)
-                let sets = opened.project.sets(of: images.map { $0.image == "~" ? "" : $0.image }).map { set in
-                    set.compactMap { name in images.first { $0.image == (name.isEmpty ? "~" : name) } }
-                }
+                let byName = Dictionary(grouping: images) { $0.image == "~" ? "" : $0.image }
+                let names = images.map { $0.image == "~" ? "" : $0.image }
+                let sets = opened.project.sets(of: names).map { $0.flatMap { byName[$0] ?? [] } }
                 try flags.print(sets) { ExplanationText.standard.plan(sets) }
             }
         }
@@ -115,11 +115,13 @@ struct ExplainCommand: AsyncParsableCommand {
             commandName: "stage",
             abstract: "Show why a stage is rebuilt: which of its inputs changed since the last build.",
             discussion: """
-                Use stage names as they appear in the build log. An image name alone selects the whole image.
+                Use stage names as they appear in the build log. An image name alone selects the whole image. Of several \
+                platforms, the first that would be rebuilt is explained; --platform selects another.
 
                 EXAMPLES
                   weft explain backend/RUN3
                   weft explain backend/dockerfile
+                  weft explain backend/install       a stage of a Stapel image
                   weft explain backend --dev         include uncommitted changes
                 """)
 
@@ -141,13 +143,15 @@ struct ExplainCommand: AsyncParsableCommand {
             try await withParts(repo) { parts in
                 let images = try await BuildSession(opened: opened, parts: parts, flags: .preview)
                     .preview([name.image.name], expandsAll: true)
-                guard let image = images.first(where: { $0.image.name == name.image.name }) else {
+                let platforms = images.filter { $0.image.name == name.image.name }
+                guard let image = platforms.first(where: { $0.solved.published == nil }) ?? platforms.first else {
                     throw UsageError("no image \(name.image.displayName)")
                 }
                 let memory = try BuildMemory(root: parts.store.root, project: opened.project.name)
-                let explanation = try name.explained(
-                    image, memory: memory.read(name.image.name), repo: parts.repoName(opened.project),
+                var explanation = try name.explained(
+                    image, memory: memory.read(image.memoryName), repo: parts.repoName(opened.project),
                     mask: mask)
+                explanation.platform = image.platform
                 let lines = ExplanationText.standard.rebuild(explanation)
                 Output.line(json ? try JSONText.of(explanation) : lines.joined(separator: "\n"))
                 try images.requireSources(mask)

@@ -1,4 +1,5 @@
 // What a build would do with a stage, as `weft explain` prints it in JSON and as text.
+import Reports
 
 enum ExplainedOutcome {
     case waits(String)
@@ -11,6 +12,7 @@ enum ExplainedOutcome {
     case cached
     case notInRepo
     case otherVariant
+    case otherCommits([String])
     case notCached
     case configOnly
     case unneeded
@@ -28,6 +30,7 @@ enum ExplainedOutcome {
         case .cached: "reused: this host remembers its layer"
         case .notInRepo: "rebuilt: the repo has nothing under its digest"
         case .otherVariant: "rebuilt: the repo has its digest, but inputs outside werf's digest differ"
+        case .otherCommits: "rebuilt: the repo has its digest, but not from an ancestor commit"
         case .notCached: "rebuilt: this host remembers no layer under its digest"
         case .configOnly: "made anew: it changes the configuration only, nothing runs"
         case .unneeded: "not needed: what would need it is at hand"
@@ -41,6 +44,7 @@ enum ExplainedOutcome {
         case .imageInRepo(let reference): "skipped: cache hit for the whole image in the repo, \(reference)"
         case .imageMissing: "built: cache miss, its digest is not in the repo"
         case .sameImage, .sameStage, .otherVariant: json
+        case .otherCommits(let commits): "rebuilt: " + ExplanationText.noAncestor(commits)
         case .base: "base image from a registry"
         case .cached: "reused: cache hit, its layer is cached on this host or on a mesh node"
         case .notInRepo: "rebuilt: cache miss, its digest is not in the repo"

@@ -10,10 +10,12 @@ import Stages
 extension PreviewedImage {
     func explained(repo: String, others: [PreviewedImage]) -> ExplainedImage {
         var explained = ExplainedImage(
-            image: image.displayName, dockerfile: dockerfilePath, isStaged: image.staged,
-            dependsOn: image.dependencies.map(\.image).reduce(into: []) { if !$0.contains($1) { $0.append($1) } },
+            image: image.displayName, dockerfile: dockerfilePath, isStaged: image.isStaged,
+            dependsOn: image.needs.reduce(into: []) { if !$0.contains($1) { $0.append($1) } },
             state: .build)
-        explained.target = image.target
+        explained.platform = platform
+        explained.target = image.dockerfile?.target
+        explained.isStapel = image.stapel == nil ? nil : true
         explained.sameAs = sameAs
         explained.digest = digest?.hex
         switch state {
@@ -40,8 +42,24 @@ extension PreviewedImage {
         } + (ignoredSourceHint.map { [$0] } ?? [])
     }
 
+    /// Nil for a stage that is reused.
+    func changedFiles(_ number: Int) -> [ExplainedFiles]? {
+        if case .reused = fates[number] { return nil }
+        let files = solved.stages[number].changedFiles.map {
+            ExplainedFiles(
+                to: $0.destination, since: $0.isSinceLastBuild ? .lastBuild : .stageBelow, commit: $0.commit,
+                paths: $0.paths)
+        }
+        return files.isEmpty ? nil : files
+    }
+
+    func otherCommits(_ number: Int) -> [String]? {
+        let commits = solved.foreignCommits(number)
+        return commits.isEmpty ? nil : commits
+    }
+
     var dockerfilePath: String {
-        image.context.isEmpty ? image.dockerfile : image.context + "/" + image.dockerfile
+        image.dockerfile.map { $0.context.isEmpty ? $0.dockerfile : $0.context + "/" + $0.dockerfile } ?? ""
     }
 
     /// The `dockerfile` stage comes first.
@@ -66,6 +84,7 @@ extension PreviewedImage {
         explained.inputs = solved.inputs(number)?.inputs.map { ExplainedInput(label: $0.label, words: $0.words) }
         explained.waitsFor = solved.waitsFor(number).map { titles[$0] }
         explained.missingSources = missingSources[number]
+        (explained.changedFiles, explained.otherCommits) = (changedFiles(number), otherCommits(number))
         // The image's state says what becomes of it as a whole, and of its steps when nothing of them is built.
         guard !isWhole, sameAs == nil, solved.published == nil else { return explained }
         switch fates[number] {
@@ -90,6 +109,7 @@ extension PreviewedImage {
         case .base: .base
         case .run: .run
         case .copy: .copy
+        case .stapel(let stapel): stapel.commands == nil ? .copy : .run
         case .makeDirectory: .makeDirectory
         case .config: .config
         case .collect: .image

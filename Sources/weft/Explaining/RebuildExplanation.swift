@@ -23,7 +23,9 @@ struct RebuildExplanation {
         guard let number = image.titles.firstIndex(of: title) else { return nil }
         let stages = image.solved.stages
         var result = explained(number, stages)
-        if !stages[number].collectsSteps {
+        if image.image.stapel != nil {
+            result.below = stapelCauses(below: number, stages)
+        } else if !stages[number].collectsSteps {
             result.below = causes(of: number, stages)
         } else if hasOtherRecord(number) {
             let steps = stages.indices.lazy.filter { stages[$0].publicity == .step }.map { explained($0, stages) }
@@ -63,6 +65,7 @@ struct RebuildExplanation {
         result.oldCommit = memory.flatMap { $0.commit.isEmpty ? nil : $0.commit }
         let missing = image.missingSources.filter { stage.collectsSteps || $0.key == number }.sorted { $0.key < $1.key }
         result.missingSources = missing.isEmpty ? nil : missing.flatMap(\.value).map(mask.masked)
+        (result.changedFiles, result.otherCommits) = (image.changedFiles(number), image.otherCommits(number))
         guard let inputs else { return result }
         guard let before, let old else {
             result.comparison = memory?.hasInstructions == true ? .new : .unknown
@@ -70,7 +73,8 @@ struct RebuildExplanation {
         }
         let isSame = inputs.digest == old.digest
         result.changes = inputs.bounded.changes(since: old).map(change)
-        let hidden = isSame ? changesOutsideDigest(number, since: before) : []
+        var hidden = isSame && image.image.stapel != nil ? inputs.bounded.differences(from: old).map(change) : []
+        if isSame, hidden.isEmpty { hidden = changesOutsideDigest(number, since: before) }
         result.changes += hidden
         result.comparison = isSame && hidden.isEmpty ? .same : .changed
         return result
@@ -126,6 +130,17 @@ struct RebuildExplanation {
         return causes
     }
 
+    /// The lowest stage that is built, and those above it that have a reason of their own; the nearest first.
+    private func stapelCauses(below number: Int, _ stages: [Stage]) -> [ExplainedRebuild] {
+        let built = (0..<number).filter { if case .reused = image.fates[$0] { false } else { true } }
+        let inherited = ["built on", "commits below", Self.recordLabel]
+        return built.reversed().compactMap { below in
+            let result = explained(below, stages)
+            let isOwn = result.comparison == .new || result.changes.contains { !inherited.contains($0.label) }
+            return isOwn || below == built.first ? result : nil
+        }
+    }
+
     // MARK: Outcomes
 
     private func outcome(_ number: Int, _ stages: [Stage]) -> ExplainedOutcome {
@@ -135,13 +150,14 @@ struct RebuildExplanation {
             }
             if let other = image.sameAs { return .sameImage(other) }
         }
+        if let commits = image.otherCommits(number) { return .otherCommits(commits) }
         if image.otherVariants.contains(number) { return .otherVariant }
         if number == image.whole { return .imageMissing }
         switch image.fates[number] {
         case .base: return .base
         case .reused(let id): return .inRepo("\(repo):\(id)")
         case .remembered: return .cached
-        case .run: return image.image.staged ? .notInRepo : .notCached
+        case .run: return image.image.dockerfile?.staged == false ? .notCached : .notInRepo
         case .config: return .configOnly
         case .same(let index): return .sameStage("\(index)")
         case .unneeded: return .unneeded

@@ -8,7 +8,7 @@ import Stages
 import Templates
 
 struct StageName {
-    let image: DockerfileImage
+    let image: ProjectImage
     /// Nil: the whole image.
     let stage: String?
 

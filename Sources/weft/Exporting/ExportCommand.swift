@@ -14,7 +14,8 @@ struct ExportCommand: AsyncParsableCommand {
         discussion: """
             The label weft.input-record and labels that begin with "werf" are removed. When exporting several images, \
             make each name unique with one of the placeholders \
-            %image%, %image_slug%, %image_safe_slug% and %image_content_based_tag%.
+            %image%, %image_slug%, %image_safe_slug% and %image_content_based_tag%. An image with \
+            several platforms is exported as an index; a docker-archive needs a single --platform.
 
             EXAMPLES
               weft export backend --tag registry.example.com/shop/backend:1.2
@@ -53,7 +54,10 @@ struct ExportCommand: AsyncParsableCommand {
         defer { opened.recordOutputs() }
         let names = try opened.project.select(images, finalOnly: images.isEmpty || build.finalImagesOnly).chosen
         guard !names.isEmpty else { throw UsageError("no final images in \(opened.project.configPath)") }
-        for target in targets { try target.check(names, project: opened.project.name) }
+        for target in targets {
+            try target.check(names, project: opened.project.name)
+            try target.checkPlatforms(of: names.compactMap(opened.project.image(named:)))
+        }
         let parts = try NodeParts(repo.options, network: network.backendNetwork) { console.show($0) }
         do {
             let session = BuildSession(opened: opened, parts: parts, flags: build.options)
@@ -98,7 +102,7 @@ struct ExportCommand: AsyncParsableCommand {
                 throw UsageError("the image \(name) was not built")
             }
             let exported = try target.name(of: name, project: project.name, contentTag: record.facts.tag)
-            return ExportJob.Item(image: name.isEmpty ? "~" : name, stage: record.facts.id, name: exported)
+            return ExportJob.Item(record, name: exported)
         }
         return ExportJob(export: export, target: target, labels: labels, items: items)
     }

@@ -22,7 +22,7 @@ struct DoctorCommand: AsyncParsableCommand, EnvironmentCommand {
             """)
 
     @Option(help: ArgumentHelp("Directory of layers, blobs and caches.", valueName: "path"), completion: .directory)
-    var backendStoragePath = "/var/lib/weft"
+    var backendStoragePath = DefaultStore.path
 
     @Option(help: ArgumentHelp("Node config file; its store is checked.", valueName: "file"), completion: .file())
     var config: String?

@@ -1,6 +1,7 @@
 // `weft host cleanup`: makes room in the store, the least recently used first.
 import ArgumentParser
 import BlobStore
+import BuildDriver
 import CommandSupport
 import NodeDaemon
 import Reports
@@ -23,7 +24,7 @@ struct HostCleanupCommand: AsyncParsableCommand, EnvironmentCommand {
             """)
 
     @Option(help: ArgumentHelp("Directory of layers, blobs and caches.", valueName: "path"), completion: .directory)
-    var backendStoragePath = "/var/lib/weft"
+    var backendStoragePath = DefaultStore.path
 
     @Option(
         help: ArgumentHelp("Maximum store size, such as 20GiB (default: no limit).", valueName: "size"),

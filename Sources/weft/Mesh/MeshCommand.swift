@@ -3,22 +3,27 @@ import ArgumentParser
 import CommandSupport
 import Digests
 import Gossip
+import Images
 import Logging
 import MeshAccess
 import MeshProtocol
 import NodeState
+import Stages
 import Tasks
 import VoterSupervisor
 
 struct MeshCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "mesh",
-        abstract: "Inspect and administer a mesh.",
+        abstract: "Create, join, inspect and administer a mesh.",
         discussion: """
-            The client config is read from --mesh FILE, $WEFT_MESH or ~/.weft/mesh.yaml, or on a node's host from \
-            \(SettingsFile.clientOfHost).
+            The client config is read from --mesh FILE, $WEFT_MESH, $WEFT_MESH_IDENTITY or ~/.weft/mesh.yaml, or on a \
+            node's host from \(SettingsFile.clientOfHost).
 
             EXAMPLES
+              weft mesh init               start a mesh on this host
+              weft mesh join ADDRESS TOKEN   join it as a node or client
+              weft mesh token create client  make another join token
               weft mesh status             nodes with their state, load and address
               weft mesh members --json     the gossip membership list, as JSON
               weft mesh availability       number of items each node advertises
@@ -31,6 +36,7 @@ struct MeshCommand: AsyncParsableCommand {
               weft mesh voter              list, add, remove or replace voters
             """,
         subcommands: [
+            MeshInitCommand.self, MeshJoinCommand.self, MeshTokenCommand.self,
             MeshStatusCommand.self, MeshMembersCommand.self, MeshAvailabilityCommand.self, MeshHomeCommand.self,
             MeshDrainCommand.self, MeshLedgerCommand.self, MeshVoterCommand.self,
         ], defaultSubcommand: MeshStatusCommand.self)
@@ -52,7 +58,7 @@ struct MeshFlags: ParsableArguments {
         guard let client = try MeshClient.open(mesh, logger, warn: { Failure.note("Warning: " + $0) }) else {
             throw UsageError(
                 "no mesh is configured: specify the config with --mesh FILE or $WEFT_MESH, or put it at "
-                    + "~/.weft/mesh.yaml (`weft ca init` creates one)")
+                    + "~/.weft/mesh.yaml (`weft mesh join` or `weft ca init` creates one)")
         }
         return try await client.run { try await question(client, try await client.desk()) }
     }
@@ -78,6 +84,11 @@ private struct StatusRow: Encodable {
     let ledger: String
     /// The ledger's records will soon fill its quota there.
     let ledgerShort: Bool
+    /// Empty for a node that announces none.
+    let platform: String
+    /// Its own first.
+    let nativePlatforms: [String]
+    let emulatedPlatforms: [String]
 }
 
 struct MeshStatusCommand: AsyncParsableCommand {
@@ -98,10 +109,14 @@ struct MeshStatusCommand: AsyncParsableCommand {
             [
                 row.name, row.draining ? "draining" : row.full ? "full" : row.state, "\(row.running)/\(row.slots)",
                 "\(row.waiting)",
-                row.ledger, row.address, row.registry, row.zone, row.version,
+                row.ledger, row.address, row.registry, row.zone, row.version, row.platform,
+                row.emulatedPlatforms.map { $0.trimmingPrefix("linux/") }.joined(separator: ","),
             ]
         }
-        let heads = ["NODE", "STATE", "RUNNING", "WAITING", "LEDGER", "PEERS", "REGISTRY", "ZONE", "VERSION"]
+        let heads = [
+            "NODE", "STATE", "RUNNING", "WAITING", "LEDGER", "PEERS", "REGISTRY", "ZONE", "VERSION", "PLATFORM",
+            "EMULATES",
+        ]
         Output.line(TextTable.lines([heads] + table).joined(separator: "\n"))
     }
 
@@ -112,12 +127,16 @@ struct MeshStatusCommand: AsyncParsableCommand {
             card = await client.card(at: address)
             if card?.ledger.isEmpty == false { voter = await client.voterStatus(at: address) }
         }
+        let platforms = card?.platforms
         return StatusRow(
             name: member.name, state: card == nil && member.state == .alive ? "silent" : "\(member.state)",
             address: member.peerAddress, registry: card?.registryAddress ?? "", zone: member.zone,
             version: card?.version ?? "", slots: card?.slots ?? member.slots, running: card?.running ?? 0,
             waiting: card?.waiting ?? 0, draining: card?.isDraining ?? member.isDraining, full: card?.isFull ?? false,
-            ledger: card?.ledger ?? "", ledgerShort: voter?.isShort ?? false)
+            ledger: card?.ledger ?? "", ledgerShort: voter?.isShort ?? false,
+            platform: platforms?.host.description ?? "",
+            nativePlatforms: platforms?.withoutEmulation.all.map(\.description) ?? [],
+            emulatedPlatforms: platforms?.emulated.map(\.description) ?? [])
     }
 }
 

@@ -27,10 +27,14 @@ struct NodeCommand: AsyncParsableCommand {
     @Flag(help: "Validate the config, the certificates and the host's sandbox support, then exit.")
     var check = false
 
+    @Flag(help: "End the steps that a killed node left running, then exit. A running node is not affected.")
+    var reap = false
+
     func run() async throws {
         let settings = try SettingsFile.node(config)
         let log = settings.log
         let logger = Logger(label: "weft") { NodeLog(label: $0, log) }
+        if reap { return try NodeReaping.run(settings, logger) }
         if check {
             try await NodeCertificates.check(settings)
             try NodeRequirements.check(settings)
@@ -43,7 +47,6 @@ struct NodeCommand: AsyncParsableCommand {
                     + "stages run \(own ? "in user namespaces" : "without user namespaces")")
             return
         }
-        guard settings.tls != nil || settings.peers != nil else { return try await SoleNode(settings, logger).run() }
-        try await NodeProcess(settings, logger).run()
+        try await NodeMain.run(settings, logger)
     }
 }

@@ -1,8 +1,10 @@
 // Writes the build report where the user asked for it.
 import CommandSupport
 import FoundationEssentials
+import Linux
 import Projects
 import Reports
+import SystemPackage
 
 enum ReportFile {
     static func write(_ records: [ImageRecord], to path: BuildReportPath) throws {
@@ -15,12 +17,8 @@ enum ReportFile {
                     isByPlatform: environment["WERF_ENABLE_REPORT_BY_PLATFORM"] == "1")
             case .env: BuildReport.env(records)
             }
-        let url = URL(fileURLWithPath: path.path)
-        do {
-            try Data(bytes).write(to: url, options: .atomic)
-            try FileManager.default.setAttributes([.posixPermissions: 0o644], ofItemAtPath: url.path)
-        } catch {
-            throw UsageError("can't write the build report \(path.path): \(FileErrorText.of(error))")
+        do { try AtomicFile.writeReadableByAll(bytes, to: FilePath(path.path)) } catch {
+            throw UsageError("can't write the build report \(path.path): \(error.reason)")
         }
         if path.format == .env {
             for collision in BuildReport.collisions(records) { Failure.note("Warning: \(collision)") }

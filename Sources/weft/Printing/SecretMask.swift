@@ -1,4 +1,4 @@
-// Keeps the values of secrets that werf.yaml itself holds out of everything that `weft explain` prints.
+// Keeps the values of secrets in werf.yaml, and the credentials in URLs, out of everything that `weft explain` prints.
 import Projects
 
 struct SecretMask: Sendable {
@@ -8,8 +8,9 @@ struct SecretMask: Sendable {
     private static let lengthMin = 4
     private static let stars = "***"
 
-    init(_ images: [DockerfileImage]) {
-        let values = images.flatMap(\.secrets).compactMap { secret in
+    init(_ images: [ProjectImage]) {
+        let passwords = images.flatMap { $0.stapel?.git ?? [] }.compactMap(\.remote?.basicAuth?.password)
+        let values = (images.flatMap(\.secrets) + passwords).compactMap { secret in
             if case .value(let value) = secret.source, !value.isEmpty { value } else { nil }
         }
         // A value may be a part of another one: the longest goes first.
@@ -17,9 +18,19 @@ struct SecretMask: Sendable {
     }
 
     func masked(_ word: String) -> String {
-        values.reduce(word) { word, value in
+        values.reduce(Self.withoutCredentials(word)) { word, value in
             guard value.count >= Self.lengthMin else { return word == value ? Self.stars : word }
             return word.replacing(value, with: Self.stars)
         }
+    }
+
+    /// The user goes with the password: a token often stands in its place.
+    private static func withoutCredentials(_ text: String) -> String {
+        let parts = text.split(separator: "://", omittingEmptySubsequences: false)
+        let rests = parts.dropFirst().map { rest in
+            let authority = rest.prefix { !$0.isWhitespace && !"/?#\"'".contains($0) }
+            return authority.lastIndex(of: "@").map { stars + rest[$0...] } ?? String(rest)
+        }
+        return (parts.prefix(1).map(String.init) + rests).joined(separator: "://")
     }
 }

@@ -1,8 +1,10 @@
 // The file of `weft build --trace`: events with the time when they were told, written at the end of the build.
 import CommandSupport
 import FoundationEssentials
+import Linux
 import Reports
 import Synchronization
+import SystemPackage
 
 /// Takes events from any thread.
 final class TraceFile: Sendable {
@@ -38,11 +40,8 @@ final class TraceFile: Sendable {
     /// In one move: a reader finds the whole trace or the one before.
     func write() throws {
         let bytes = trace.withLock { $0.encoded(at: elapsed) }
-        do {
-            try Data(bytes).write(to: URL(fileURLWithPath: path), options: .atomic)
-            try FileManager.default.setAttributes([.posixPermissions: 0o644], ofItemAtPath: path)
-        } catch {
-            throw UsageError("can't write the trace \(path): \(FileErrorText.of(error))")
+        do { try AtomicFile.writeReadableByAll(bytes, to: FilePath(path)) } catch {
+            throw UsageError("can't write the trace \(path): \(error.reason)")
         }
     }
 }

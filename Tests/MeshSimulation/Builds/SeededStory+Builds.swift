@@ -8,11 +8,20 @@ extension SeededStory {
     package static let sharedFailures = told(Stories.sharedFailures)
     package static let stoppedBuild = told(Stories.stopped)
     package static let twoBuilders = told(Stories.pair)
-    package static let dyingNodes = told(MeshStories.told)
+    package static let dyingNodes = told { await MeshStories.told($0, $1) }
+    package static let mixedPlatforms = told { await MeshStories.told($0, $1, mixesPlatforms: true) }
+    package static let warmCaches = told(CacheScenarios.commits)
+    package static let dyingWarmNodes = told {
+        await MeshStories.told($0, $1, mixesPlatforms: $0.isMultiple(of: 3), hasCaches: true)
+    }
+    package static let indexes = told(IndexScenarios.run)
     package static let checks = told(Stories.checks)
     package static let calmRecords = told { await RecordStories.told($0, $1, .none) }
     package static let harmlessRecords = told { await RecordStories.told($0, $1, .harmless) }
     package static let wildRecords = told { await RecordStories.told($0, $1, .all) }
+    package static let calmBranches = told { await BranchStories.told($0, $1, .none) }
+    package static let harmlessBranches = told { await BranchStories.told($0, $1, .harmless) }
+    package static let wildBranches = told { await BranchStories.told($0, $1, .all) }
 
     private static func told(_ story: @escaping @Sendable (UInt64, SimulatedClock) async -> SimulatedWorld) -> Self {
         SeededStory { seed in try Simulation.run(seed: seed) { clock in await story(seed, clock) } }

@@ -134,10 +134,12 @@ final class NodeLife: NodeServices {
 
     func card() -> NodeCard {
         let counts = admission.counts
-        return NodeCard(
+        var card = NodeCard(
             name: node.name.text, version: "1", zone: "", peerAddress: DialledLinks.address(node.name.text).description,
             registryAddress: "", slots: node.slots, transfers: 1, memoryBytes: nil,
             isDraining: isEnding.withLock { $0 } || node.disk.isFull, running: counts.running, waiting: counts.waiting)
+        card.platforms = node.mesh.platforms?.nodes[node.name.text]
+        return card
     }
 
     func members() -> MemberRows { MemberRows(rows: view.rows.map { MemberRow($0) }) }
@@ -170,6 +172,7 @@ final class NodeLife: NodeServices {
         return Lacking(objects: [], layers: layers)
     }
 
+    func importChecksum(_ query: ImportQuery) async -> ImportAnswer { .unavailable(reason: "") }
     func layerBlobs(_ query: LayerQuery) async -> LayerBlobs {
         let there = query.diffIDs.filter { query.isDoubted ? node.disk.verify($0) : node.disk.has($0) }
         return LayerBlobs(blobs: there.map { LayerBlob(diffID: $0, blob: $0, byteCount: 1) })
@@ -214,6 +217,7 @@ extension NodeLife {
     private func perform(alone order: ShippedOrder, _ events: EventQueue) async -> StageOutcome {
         let name = "\(order.order.title)"
         node.mesh.world.require(order.nameProblem == nil, "\(name) came to \(node.name) under a wrong name")
+        node.mesh.platforms?.check(order.order, on: node.name.text, node.mesh.world)
         guard let call = IncomingCall.current else { return .refused(reason: "\(name) was ordered by nobody") }
         return await lasting.perform(order, for: call, events) { await self.perform(order, $0) }
     }

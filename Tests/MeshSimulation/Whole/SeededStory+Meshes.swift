@@ -22,6 +22,24 @@ extension SeededStory {
         return try story.told(seed: seed)
     }
 
+    /// Calm or wild, with a branch for each client.
+    package static let branchedMesh = SeededStory { seed in
+        var random = SeededGenerator(seed: seed)
+        var story = WholeStory.drawn(&random, isWild: random.chance(70))
+        (story.hasBranches, story.hasRecords) = (true, random.chance(60))
+        return try story.told(seed: seed)
+    }
+
+    /// Nodes of several platforms, and some that announce none. Calm where clients forbid emulation: one node may be the
+    /// only host for a platform then.
+    package static let mixedMesh = SeededStory { seed in
+        var random = SeededGenerator(seed: seed)
+        let allowsEmulation = random.chance(60)
+        var story = WholeStory.drawn(&random, isWild: allowsEmulation && random.chance(70))
+        story.platforms = MeshPlatforms(nodes: story.nodes, allowsEmulation: allowsEmulation, &random)
+        return try story.told(seed: seed)
+    }
+
     /// One node is killed after any of the lines that are told of the builds while nothing happens.
     package static let killedNode = SeededStory { seed in
         var story = WholeStory()

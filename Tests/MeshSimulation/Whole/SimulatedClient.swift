@@ -20,14 +20,16 @@ package final class SimulatedClient: Sendable {
     let network: SimulatedNetwork
     let links: DialledLinks
     let disk: SimulatedDisk
+    let platforms: MeshPlatforms?
     private let join: [PeerAddress]
     private let publisher: (any Publisher)?
     private let names = Mutex(0)
 
     init(
         _ name: String, join: [String], _ world: SimulatedWorld, _ network: SimulatedNetwork,
-        publisher: (any Publisher)?
+        publisher: (any Publisher)?, platforms: MeshPlatforms?
     ) {
+        self.platforms = platforms
         (self.name, self.world, self.network, self.publisher) = (name, world, network, publisher)
         self.join = join.map { DialledLinks.address($0) }
         disk = SimulatedDisk(world.clock)
@@ -69,7 +71,9 @@ package final class SimulatedClient: Sendable {
     private func run(_ drawn: DrawnProject) async -> BuildOutcome {
         let clock = world.clock
         let project = SimulatedProject(drawn, world, builder: name)
-        let nodes = MeshNodes(links, join: join, buildClass: Self.buildClass) { try await clock.sleep(for: $0) }
+        let nodes = MeshNodes(
+            links, join: join, buildClass: Self.buildClass, allowsEmulation: platforms?.allowsEmulation ?? true
+        ) { try await clock.sleep(for: $0) }
         let published = PublishedPlaces(world)
         let layers = LayerFetcher(
             world: world, disk: disk, links: links, nodes: { nodes.holders },
@@ -85,7 +89,8 @@ package final class SimulatedClient: Sendable {
         let own = Worker(runner: OwnRunner(client: self, project: project, nodes: nodes, layers: layers))
         func here(_ run: Int) -> NodeArrival {
             NodeArrival(
-                id: BuildMachine.ownNode, name: "", capacity: .init(run: run, transfer: Self.transfers), worker: own)
+                id: BuildMachine.ownNode, name: "", capacity: .init(run: run, transfer: Self.transfers), worker: own,
+                platforms: platforms?.client)
         }
         nodes.whenAlone((alone: here(Self.slots), withOthers: here(0)))
         let build = newName()
@@ -93,12 +98,13 @@ package final class SimulatedClient: Sendable {
             LinkedWorker(
                 client: self, project: project, build: build, nodes: nodes, fetcher: layers, address: $0)
         }
+        let first = (platforms == nil ? nil : nodes.own) ?? here(arrivals.isEmpty ? Self.slots : 0)
         let tries = TriedStages()
         let coordinator = Coordinator(
             drawn.request(retries: BuildRequest.retriesMax),
             world: Coordinator.World(
                 frontend: project, repo: repo,
-                nodes: Coordinator.Nodes([here(arrivals.isEmpty ? Self.slots : 0)] + arrivals, changes: nodes.changes) {
+                nodes: Coordinator.Nodes([first] + arrivals, changes: nodes.changes) {
                     try await clock.sleep(for: $0)
                 },
                 report: { [world, name] event in
@@ -155,6 +161,7 @@ private struct OwnRunner: StageRunner {
     ) async throws -> StageResult {
         began()
         project.check(order)
+        client.platforms?.check(order, on: nil, client.world)
         let maker = StageMaker(host: client.name, world: client.world, disk: client.disk, layers: layers)
         return try await maker.make(
             order, hints: order.holders.mapValues { $0.compactMap { nodes.name(of: $0.raw) } })

@@ -1,5 +1,5 @@
 // A mesh with everything that it is made of: hosts with nodes, the network between them, and the rules that are watched.
-package import Claims
+import Claims
 import Gossip
 import NodeState
 import Synchronization
@@ -9,6 +9,8 @@ package final class WholeMesh: Sendable {
     let network: SimulatedNetwork
     let starts: StartRules
     let claimLimits: ClaimLimits
+    /// Nil: no host announces any.
+    let platforms: MeshPlatforms?
     private let publisher: PublisherMaker?
     private let hosts = Mutex<[HostedNode]>([])
 
@@ -18,14 +20,14 @@ package final class WholeMesh: Sendable {
     /// - Parameters:
     ///   - claimLimits: other than the usual ones only where a story is to find that.
     ///   - publisher: nil: the world's registry, where everything is done in one step.
-    package init(
+    init(
         seed: UInt64, _ clock: SimulatedClock, nodes: Int, faults: Faults, claimLimits: ClaimLimits = ClaimLimits(),
-        publisher: PublisherMaker? = nil
+        publisher: PublisherMaker? = nil, platforms: MeshPlatforms? = nil
     ) {
         world = SimulatedWorld(seed: seed, clock: clock, faults: faults)
         network = SimulatedNetwork(seed: ~seed, clock)
         starts = StartRules(world)
-        (self.claimLimits, self.publisher) = (claimLimits, publisher)
+        (self.claimLimits, self.publisher, self.platforms) = (claimLimits, publisher, platforms)
         let names = (0..<nodes).compactMap { NodeName("n\($0)") }
         nodeNames = names.map(\.text)
         let hosts = names.map { HostedNode($0, slots: 1 + world.below(3), in: self) }
@@ -38,7 +40,8 @@ package final class WholeMesh: Sendable {
 
     func client(_ number: Int) -> SimulatedClient {
         let name = "c\(number)"
-        return SimulatedClient(name, join: nodeNames, world, network, publisher: publisher?(world, name))
+        return SimulatedClient(
+            name, join: nodeNames, world, network, publisher: publisher?(world, name), platforms: platforms)
     }
 
     /// Runs `story` while all nodes run, or try to.

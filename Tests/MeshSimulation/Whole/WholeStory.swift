@@ -12,6 +12,9 @@ package struct WholeStory: Sendable {
     package var project: DrawnProject?
     /// The images have input records, and hidden inputs are edited between the builds, too.
     package var hasRecords = false
+    /// The images have git files, and each client builds a branch of its own.
+    package var hasBranches = false
+    var platforms: MeshPlatforms?
     package var claimLimits = ClaimLimits()
     package var publisher: WholeMesh.PublisherMaker?
     /// Before the first build: everybody knows everybody then.
@@ -57,13 +60,17 @@ package struct WholeStory: Sendable {
         seed: UInt64, _ clock: SimulatedClock, begin: (SimulatedWorld) -> Void = { _ in }
     ) async -> SimulatedWorld {
         let mesh = WholeMesh(
-            seed: seed, clock, nodes: nodes, faults: faults, claimLimits: claimLimits, publisher: publisher)
+            seed: seed, clock, nodes: nodes, faults: faults, claimLimits: claimLimits, publisher: publisher,
+            platforms: platforms)
         let world = mesh.world
         begin(world)
         var random = SeededGenerator(seed: seed)
-        let drawn = self.project ?? .drawn(&random)
+        var drawn = self.project ?? .drawn(&random)
+        if platforms != nil { drawn = drawn.on(MeshPlatforms.ofImages, &random) }
+        if hasBranches { drawn = drawn.withGit(&random) }
         let project = hasRecords ? drawn.recorded(&random) : drawn
         let edited = (hasRecords ? project.withOtherHiddenInputs(&random) : project).edited(&random)
+        let (first, second) = checkouts(project, edited, &random)
         await mesh.run {
             try? await clock.sleep(for: meetingTime)
             await withDiscardingTaskGroup { group in
@@ -72,7 +79,7 @@ package struct WholeStory: Sendable {
                     for number in 0..<clients {
                         group.addTask {
                             try? await clock.sleep(for: .milliseconds(world.below(4_000)))
-                            _ = await build(project, mesh.client(number), world)
+                            _ = await build(first[number], mesh.client(number), world)
                         }
                     }
                 }
@@ -82,7 +89,7 @@ package struct WholeStory: Sendable {
             await withDiscardingTaskGroup { group in
                 for number in 0..<clients {
                     group.addTask {
-                        let failure = await build(edited, mesh.client(number), world)
+                        let failure = await build(second[number], mesh.client(number), world)
                         world.require(failure == nil, "c\(number) failed in a calm mesh: \(failure ?? "")")
                     }
                 }
@@ -92,6 +99,19 @@ package struct WholeStory: Sendable {
             mesh.checkLeaks()
         }
         return world
+    }
+
+    /// What each client builds first, and what afterwards.
+    private func checkouts(
+        _ project: DrawnProject, _ edited: DrawnProject, _ random: inout SeededGenerator
+    ) -> ([DrawnProject], [DrawnProject]) {
+        guard hasBranches else {
+            return (Array(repeating: project, count: clients), Array(repeating: edited, count: clients))
+        }
+        var branches = Branches(count: clients, &random)
+        let first = (0..<clients).map { project.at(branches.checkout($0, &random)) }
+        branches.move(&random)
+        return (first, (0..<clients).map { edited.at(branches.checkout($0, &random)) })
     }
 
     private func build(_ project: DrawnProject, _ client: SimulatedClient, _ world: SimulatedWorld) async -> String? {

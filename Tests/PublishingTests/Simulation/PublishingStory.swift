@@ -6,6 +6,7 @@ import Ledgers
 import MeshSimulation
 import Reports
 import Solver
+import Stages
 
 struct PublishingStory: Sendable {
     enum Death: Sendable {
@@ -23,6 +24,10 @@ struct PublishingStory: Sendable {
     var outage: Range<Int>?
     /// What stands between the builders and the ledger.
     var breaking: @Sendable (SimulatedLedger) -> any Ledger = { $0 }
+    /// What stands between a build and its host's `Agreement`.
+    var publisher: @Sendable (SimulatedBuilder) -> any Publisher = { $0 }
+    /// The commit of each builder, then those of the two calm builds; empty without git files.
+    var heads: [MappingCommit] = []
 
     private static let imagesMax = 2
 
@@ -42,6 +47,17 @@ struct PublishingStory: Sendable {
         return story
     }
 
+    static func drawnOnBranches(_ random: inout SeededGenerator) -> PublishingStory {
+        var story = drawn(&random)
+        story.project = story.project.withGit(&random)
+        if random.chance(60) { story.project = story.project.recorded(&random) }
+        var branches = Branches(count: story.builders.count, &random)
+        story.heads = story.builders.indices.map { branches.checkout($0, &random) }
+        branches.move(&random)
+        story.heads += [branches.head(0), branches.head(1)]
+        return story
+    }
+
     /// The world in which it was told.
     func tell(seed: UInt64, _ clock: SimulatedClock) async -> SimulatedWorld {
         let world = SimulatedWorld(seed: seed, clock: clock, faults: faults)
@@ -51,7 +67,7 @@ struct PublishingStory: Sendable {
             for (number, builder) in builders.enumerated() {
                 group.addTask {
                     try? await clock.sleep(for: .milliseconds(builder.start))
-                    await build("b\(number)", registry, builder.death)
+                    await build("b\(number)", number, registry, builder.death)
                 }
             }
             if let outage { group.addTask { await fail(ledger, outage, clock) } }
@@ -59,10 +75,10 @@ struct PublishingStory: Sendable {
         // What is under way without anybody who waits for it.
         _ = ledger.settled()
         ledger.setFaults(LedgerFaults())
-        async let one = build("c0", registry, isCalm: true)
-        async let other = build("c1", registry, isCalm: true)
+        async let one = build("c0", builders.count, registry, isCalm: true)
+        async let other = build("c1", builders.count + 1, registry, isCalm: true)
         let chosen = await [one, other]
-        world.require(chosen[0] == chosen[1], "two builds chose \(chosen)")
+        world.require(!heads.isEmpty || chosen[0] == chosen[1], "two builds chose \(chosen)")
         registry.checkHistory()
         return world
     }
@@ -77,11 +93,12 @@ struct PublishingStory: Sendable {
     /// The stages that it ended with.
     @discardableResult
     private func build(
-        _ name: String, _ registry: SimulatedRegistry, _ death: Death? = nil, isCalm: Bool = false
+        _ name: String, _ number: Int, _ registry: SimulatedRegistry, _ death: Death? = nil, isCalm: Bool = false
     ) async -> [StageID] {
         let world = registry.world
         let builder = SimulatedBuilder(name, registry, ledger: breaking(registry.ledger), offset: isCalm ? 0 : nil)
-        let run = BuildRun(project, world, builder: name, publisher: builder)
+        let project = heads.isEmpty ? project : project.at(heads[number])
+        let run = BuildRun(project, world, builder: name, publisher: publisher(builder))
         let outcome: BuildOutcome
         switch death {
         case .after(let milliseconds)?: outcome = await run.run(cancellingAfter: .milliseconds(milliseconds))

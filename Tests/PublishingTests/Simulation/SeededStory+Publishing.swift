@@ -17,6 +17,15 @@ extension SeededStory {
         return try Simulation.run(seed: seed) { clock in await scenario.run(seed: seed, clock) }
     }
 
+    /// Each host builds a branch of its own.
+    static let publishingBranches = SeededStory { seed in
+        var random = SeededGenerator(seed: seed)
+        let story = PublishingStory.drawnOnBranches(&random)
+        return try Simulation.run(seed: seed) { clock in await story.tell(seed: seed, clock) }
+    }
+
+    static let cleanupBesideBuilds = SeededStory { try CleanupScenario.run(seed: $0) }
+
     /// `publishing` with everything that can happen to nodes, links, clocks and disks.
     static let publishingInWildMesh = SeededStory { seed in
         var random = SeededGenerator(seed: seed)

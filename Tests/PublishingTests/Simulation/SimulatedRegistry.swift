@@ -98,7 +98,7 @@ final class SimulatedRegistry: Sendable {
         world.require(before == nil || before == manifest, "the tag \(id) was overwritten")
         guard before == nil else { return }
         world.say("\(id) holds \(manifest.hex.prefix(8))")
-        world.add(id, content: image(manifest)?.content ?? StageContent(root: .scratch))
+        world.add(id, content: image(manifest)?.content ?? StageContent(root: .scratch), labels: labels(manifest))
     }
 
     /// As docker-registry begins to make a tag: it is listed, and holds nothing.
@@ -165,14 +165,21 @@ final class SimulatedRegistry: Sendable {
 
     /// One winner for each context of a selection. A publisher without a record takes any stage that is there.
     private func isRival(_ earlier: Publication, of publication: Publication) -> Bool {
+        if let head = MappingCommit(labels: labels(publication.manifest), mapping: Branches.mapping),
+            !Branches.allows(labels(earlier.manifest), at: head)
+        {
+            return false
+        }
         guard let own = record(publication) else { return true }
         guard let other = record(earlier) else { return false }
         return other.inputs == own.inputs && other.supersedes ?? -1 >= own.supersedes ?? -1
     }
 
     private func record(_ publication: Publication) -> InputRecord? {
-        InputRecord(labels: image(publication.manifest)?.summary.labels ?? [:], of: publication.id.digest)
+        InputRecord(labels: labels(publication.manifest), of: publication.id.digest)
     }
+
+    private func labels(_ manifest: BlobDigest) -> [String: String] { image(manifest)?.summary.labels ?? [:] }
 
     private func parent(_ publication: Publication) -> StageID? { image(publication.manifest)?.parent }
 

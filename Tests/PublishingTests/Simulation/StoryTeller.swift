@@ -8,10 +8,17 @@ enum StoryTeller {
     private static let stories: [String: [SeededStory]] = [
         "Builds": [
             .builtTwice, .harmlessHistory, .wildHistory, .keptGoing, .sharedFailures, .stoppedBuild, .twoBuilders,
-            .dyingNodes, .checks, .calmRecords, .harmlessRecords, .wildRecords,
+            .dyingNodes, .checks, .calmRecords, .harmlessRecords, .wildRecords, .calmBranches, .harmlessBranches,
+            .wildBranches, .mixedPlatforms, .indexes, .warmCaches, .dyingWarmNodes,
         ],
-        "Mesh": [inTurn(.wildMesh, .calmMesh, .wildMesh, .killedNode, .wildMesh, .awayClient, .recordedMesh)],
-        "Publishing": [.publishing, .publishingVariants, .publishingInWildMesh],
+        "Mesh": [
+            inTurn(
+                .wildMesh, .calmMesh, .wildMesh, .killedNode, .wildMesh, .awayClient, .recordedMesh, .branchedMesh,
+                .mixedMesh)
+        ],
+        "Publishing": [
+            .publishing, .publishingVariants, .publishingBranches, .publishingInWildMesh, .cleanupBesideBuilds,
+        ],
         "Great": [.greatMesh],
     ]
     /// Lines that say how far it is.

@@ -1,5 +1,6 @@
 // Names of the stages of staged images, against digests put together by hand from what werf's code lists.
 import Digests
+import DockerfileStages
 import Images
 import Stages
 import Testing

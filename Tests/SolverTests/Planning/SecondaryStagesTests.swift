@@ -43,7 +43,7 @@ import Testing
                     return TagListing(tags + rejected).candidates(of: digest, notBefore: Int64(parent)).first
                 }.first
                 let rule = Selection(parent: StageID(digest: StageDigest(of: []), timestamp: Int64(parent)))
-                let choice = rule.choose(among: candidates) { _ in nil }
+                let choice = rule.choose(among: candidates, isAncestor: { _ in nil }, isCurrent: { _ in nil })
                 #expect(choice == expected.map { .stage($0) } ?? .none, "\(repos) \(parent)")
             }
         }

@@ -14,6 +14,13 @@ int linux_unshare_mounts(void);
 /// Number of threads of this process.
 int linux_thread_count(void);
 
+/// mallopt(3): the most arenas, the bytes from which an allocation is mapped by itself, and the free bytes that an arena keeps
+/// at its top.
+int linux_heap_limits(int arenas, int mapped, int kept);
+
+/// malloc_trim(3): 1 when memory was returned to the kernel.
+int linux_heap_trim(void);
+
 /// mknod(2) relative to a directory, with the device number given in parts.
 int linux_mknodat(int directory, const char *path, uint32_t mode, uint32_t major, uint32_t minor);
 
@@ -107,12 +114,13 @@ int linux_may_raise_limits(void);
 
 /// Mounts an overlay (overlay.c). `lower` holds `count` paths, top first; `upper` and `work` may be NULL
 /// together for a read-only mount. What is written is never synced: a crash of the host may lose it, and `work` can't
-/// be used again. No redirect_dir, no metacopy, no index.
-int linux_mount_layers(const char *const *lower, int count, const char *upper, const char *work, const char *target);
+/// be used again. No redirect_dir, no metacopy, no index. With `rootless` overlayfs keeps its state in `user.overlay.*`.
+int linux_mount_layers(const char *const *lower, int count, const char *upper, const char *work, const char *target,
+                       int rootless);
 
 /// The name of a feature that an upper directory needs and the file system of `directory` lacks, or NULL. `directory` is
 /// empty, and is left with files in it.
-const char *linux_missing_upper_feature(int directory);
+const char *linux_missing_upper_feature(int directory, int rootless);
 
 /// A detached mount of the cgroup v1 tree that holds all of `controllers` and no other; for reading and writing below
 /// the descriptor, which keeps it. Only for trees that exist: it would take the controllers from v2.
@@ -151,6 +159,35 @@ int linux_user_namespace(const char *map);
 
 /// What the calling thread makes belongs to this user and group; its rights stay what they are.
 int linux_make_files_as(uint32_t id);
+
+// For rootless builds (rootless.c, spawn_server.c).
+
+/// Starts a process in a new user namespace without maps, in which it was able to mount. The caller has one thread.
+int linux_start_namespace_holder(void);
+
+/// Kills and reaps that process.
+void linux_end_namespace_holder(int holder);
+
+/// setns(2). The caller has one thread.
+int linux_enter_user_namespace(int namespace);
+
+/// Starts a process that keeps the caller's present namespaces, directory, umask and process group, and gives a socket to it.
+/// It ends when the socket is closed. The caller has one thread.
+int linux_start_spawn_server(void);
+
+/// As linux_spawn, by the process at the socket `server`, one call at a time. The program is the caller's child all the same.
+/// With `is_bound` the kernel kills it when the caller's first thread ends.
+int linux_spawn_through(int server, const char *const arguments[], const char *const environment[], const int streams[3],
+                        int own_group, int is_bound);
+
+// For programs of other platforms (emulation.c).
+
+/// 1 to 4 on x86-64, as in linux/amd64/v3; 0 elsewhere.
+int linux_x86_level(void);
+
+/// A detached mount of the binfmt_misc table of the user namespace `users`, or with -1 of the caller's. Before Linux 6.7
+/// only the first namespace has one (-EPERM). Since 6.7, and in later 6.1 releases, a table is emptied when its last mount goes.
+int linux_binfmt_table(int users);
 
 // For folders that are watched (folders.c).
 

@@ -57,6 +57,14 @@ package final class AtomicFile {
         try file.commit()
     }
 
+    /// With mode 0644 whatever the umask: for what a build under sudo leaves to its user.
+    package static func writeReadableByAll(_ bytes: [UInt8], to path: FilePath) throws(SystemError) {
+        let file = try AtomicFile(path, durability: .content)
+        try file.append(bytes)
+        try Kernel.check(fchmod(file.descriptor.rawValue, 0o644), "write", path.string)
+        try file.commit()
+    }
+
     package func append(_ bytes: [UInt8]) throws(SystemError) {
         try check(unsafe bytes.withUnsafeBytes { unsafe write($0) })
     }

@@ -60,7 +60,9 @@ extension Kernel {
         _ name: FileName, at: Handle, _ kind: FileStatus.Kind, mode: UInt32, device: DeviceNumber
     ) throws(SystemError) {
         let code = unsafe linux_mknodat(at.raw, name.bytes, kind.bits | mode, device.major, device.minor)
-        try checkShim(code, "create the device", name.text)
+        do { try checkShim(code, "create the device", name.text) } catch {
+            throw error.limited(by: error.code == EPERM && Rootless.isActive ? Rootless.deviceLimit : nil)
+        }
     }
 
     /// A symbolic link is linked, not followed.
@@ -111,13 +113,19 @@ extension Kernel {
     }
 
     package static func chown(of handle: Handle, _ owner: FileOwner) throws(SystemError) {
-        try check(fchown(handle.raw, owner.uid, owner.gid), "change the owner of", "")
+        try checkChown(fchown(handle.raw, owner.uid, owner.gid), "", owner)
     }
 
     /// A link is not followed; the empty name is `at` itself.
     package static func chown(_ name: FileName, at: Handle, _ owner: FileOwner) throws(SystemError) {
         let code = unsafe fchownat(at.raw, name.bytes, owner.uid, owner.gid, flags(name))
-        try check(code, "change the owner of", name: name)
+        try checkChown(code, name, owner)
+    }
+
+    private static func checkChown(_ code: CInt, _ name: FileName, _ owner: FileOwner) throws(SystemError) {
+        do { try check(code, "change the owner of", name: name) } catch {
+            throw error.limited(by: error.code == EINVAL ? Rootless.current?.limit(for: owner) : nil)
+        }
     }
 
     /// Without `accessed`, that time is left alone.

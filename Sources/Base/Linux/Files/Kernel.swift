@@ -141,6 +141,15 @@ package enum Kernel {
         try FileName(bytes: linkTarget(name, at: at))
     }
 
+    /// Absolute and without links; every part must exist.
+    package static func realPath(_ path: FilePath) throws(SystemError) -> FilePath {
+        guard let resolved = unsafe realpath(path.string, nil) else {
+            throw SystemError(call: "resolve", path: path.string, code: errno)
+        }
+        defer { unsafe free(resolved) }
+        return unsafe FilePath(platformString: resolved)
+    }
+
     /// The magic number of the file system that holds `path`; negative when there is none.
     package static func magic(of path: String) -> Int64 { unsafe linux_filesystem_magic(path) }
 }

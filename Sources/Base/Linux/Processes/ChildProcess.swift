@@ -65,6 +65,10 @@ package final class ChildProcess: Sendable {
         let (arguments, environment) = (try CStrings(command.arguments), try CStrings(command.environment))
         defer { withExtendedLifetime((streams, arguments, environment)) {} }
         let raw = streams.map { $0?.raw ?? -1 }
+        if !command.sharesNamespaces, let rootless = Rootless.current {
+            let id = rootless.spawnOutside(arguments, environment, streams: raw, command.attachment)
+            return try Kernel.checkShim(id, "start", path)
+        }
         let id =
             command.attachment == .boundToThread
             ? unsafe linux_spawn_bound(arguments.pointers, environment.pointers, raw)

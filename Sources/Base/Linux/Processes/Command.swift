@@ -19,6 +19,9 @@ package struct Command: Sendable {
     /// `NAME=value`; it inherits no other variable.
     package var environment: [String]
     package var attachment: Attachment
+    /// Whether it runs in the user and mount namespaces of a rootless weft, as their root. Other programs run outside, as
+    /// the user.
+    package var sharesNamespaces = false
 
     package init(_ arguments: [String], environment: [String], _ attachment: Attachment) {
         (self.arguments, self.environment, self.attachment) = (arguments, environment, attachment)

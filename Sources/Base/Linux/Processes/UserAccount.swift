@@ -12,7 +12,8 @@ package struct UserAccount: Equatable, Sendable {
     /// Bytes of one entry of passwd, as glibc wants them at most.
     private static let entryMax = 16 * 1_024
 
-    package static var effectiveID: UInt32 { geteuid() }
+    /// On the host: a rootless process is root only in its own namespace.
+    package static var effectiveID: UInt32 { Rootless.current?.user.id ?? geteuid() }
 
     package init(id: UInt32, group: UInt32, name: String, home: String) {
         (self.id, self.group, self.name, self.home) = (id, group, name, home)

@@ -13,6 +13,8 @@ package final class Pins: Sendable {
         var layers = PinTable<BlobDigest>()
         var others = PinTable<ItemName>()
         var lineCount = 0
+        /// Unix seconds at which ended leases were last dropped.
+        var expiredAt: Int64 = 0
 
         var count: Int { layers.count + others.count }
     }
@@ -26,6 +28,8 @@ package final class Pins: Sendable {
     package static let leaseSeconds: Int64 = 2 * 60 * 60
     /// Lines after which those that say nothing any more are left out.
     private static let linesMax = 4_096
+    /// Seconds between two looks for leases that have ended.
+    private static let expiryInterval: Int64 = 60
     static let fileName = "pins"
     /// Bytes of one process's file that are read.
     static let fileBytesMax = 256 << 20
@@ -37,6 +41,9 @@ package final class Pins: Sendable {
 
     /// The lock of all pins of a store.
     static func gatePath(_ root: FilePath) -> FilePath { root.appending("run").appending(".pins") }
+
+    /// Leases and holds in memory.
+    var count: Int { state.withLock { $0.count } }
 
     private var path: FilePath { work.path.appending(Self.fileName) }
 
@@ -123,9 +130,13 @@ package final class Pins: Sendable {
     }
 
     private func shorten(_ state: inout State, _ now: Int64) throws {
+        // By time: while every lease is of a new item, lines never outnumber the entries.
+        if abs(now - state.expiredAt) >= Self.expiryInterval {
+            state.layers.forgetLeases(endedAt: now)
+            state.others.forgetLeases(endedAt: now)
+            state.expiredAt = now
+        }
         guard state.lineCount > Self.linesMax, state.lineCount > 2 * state.count else { return }
-        state.layers.forgetLeases(endedAt: now)
-        state.others.forgetLeases(endedAt: now)
         try rewrite(&state)
     }
 

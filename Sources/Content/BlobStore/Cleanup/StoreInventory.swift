@@ -50,6 +50,8 @@ struct StoreInventory {
             return nil
         }
         let used = Disk.modified(path.appending(LayerFolder.recordName)) ?? Disk.modified(status)
+        let blobs = store.layers.packedBlobs(of: diffID).map { ItemName(.blob, $0.digest.hex) }
+        guard blobs.isEmpty else { return StoredItem(name, byteCount: 0, lastUse: used, needs: blobs) }
         return StoredItem(name, byteCount: store.layers.record(of: diffID)?.byteCount ?? 0, lastUse: used)
     }
 

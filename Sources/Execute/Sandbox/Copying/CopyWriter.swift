@@ -9,6 +9,10 @@ struct CopyWriter {
     let mode: FileModeChange?
     let checkpoint: () throws -> Void
     var origin = CopySource.Origin.context
+    /// For files of an image, where there is no `owner`: each replaces one half of the source's.
+    var userID: UInt32?
+    var groupID: UInt32?
+    var keepsHardLinks = true
     var summary = CopySummary()
     /// Where a file with several names was put first, by device and inode.
     var links: [FileStatus.Identity: (directory: FileName, name: FileName)] = [:]
@@ -31,7 +35,7 @@ struct CopyWriter {
         if let owner { return owner }
         return switch origin {
         case .context: .root
-        case .image: FileOwner(uid: status.owner, gid: status.group)
+        case .image: FileOwner(uid: userID ?? status.owner, gid: groupID ?? status.group)
         }
     }
 
@@ -71,7 +75,7 @@ struct CopyWriter {
     }
 
     /// Owner before mode, mode before attributes: each would undo what comes after it.
-    private func finish(_ made: Handle, path: FileName, from status: FileStatus, attributesOf source: Handle?) throws {
+    func finish(_ made: Handle, path: FileName, from status: FileStatus, attributesOf source: Handle?) throws {
         try Kernel.chown("", at: made, owner(for: status))
         let bits = mode?.apply(to: status.permissions, isDirectory: status.kind == .directory) ?? status.permissions
         try Kernel.changeMode(of: made, bits, path.text)
@@ -111,7 +115,7 @@ struct CopyWriter {
         at path: FileName
     ) throws {
         let identity = status.identity
-        let several = if case .image = origin { status.linkCount > 1 } else { false }
+        let several = if case .image = origin { keepsHardLinks && status.linkCount > 1 } else { false }
         if several, let first = links[identity] {
             let directory = try root.open(first.directory, flags: O_RDONLY | O_DIRECTORY)
             return try Kernel.link(first.name, at: directory, to: name, newAt: parent)

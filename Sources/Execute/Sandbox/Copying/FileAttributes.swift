@@ -20,6 +20,12 @@ enum FileAttributes {
         }
     }
 
+    /// Name, value, name, value, in the order of the names: those that a layer carries to other hosts.
+    static func ofLayer(_ source: Handle) -> [[UInt8]] {
+        names(source).filter { $0 == "security.capability" || $0.content.starts(with: "user.".utf8) }.sorted(by: <)
+            .flatMap { name in value(of: name, source).map { [name.content, $0] } ?? [] }
+    }
+
     private static func names(_ source: Handle) -> [FileName] {
         guard linux_attribute_names(source.raw, nil, 0) > 0 else { return [] }
         let list = unsafe [CChar](unsafeUninitializedCapacity: bytesMax) { buffer, count in

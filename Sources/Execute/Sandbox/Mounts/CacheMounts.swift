@@ -1,6 +1,6 @@
 // Directories that outlive steps: `RUN --mount=type=cache`.
 import CLinux
-import Digests
+package import Digests
 import Glibc
 package import Linux
 package import SystemPackage
@@ -39,6 +39,9 @@ package struct CacheMounts: Sendable {
             self.mode = mode
             self.source = source
         }
+
+        /// The name of its directory: an id is never a path (CVE-2024-9675).
+        package var directory: BlobDigest { BlobDigest(of: Array(id.utf8)) }
     }
 
     /// A directory in use: free again when the last reference goes.
@@ -91,8 +94,7 @@ package struct CacheMounts: Sendable {
 
     /// Nil when a locked cache is in use.
     private func attempt(_ request: Request) throws -> Lease? {
-        // An id is never a path (CVE-2024-9675).
-        let key = BlobDigest(of: Array(request.id.utf8)).hex
+        let key = request.directory.hex
         switch request.sharing {
         case .shared: return try lease(key, exclusive: false, request)
         case .locked: return try lease(key, exclusive: true, request)

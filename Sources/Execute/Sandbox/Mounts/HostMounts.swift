@@ -14,7 +14,10 @@ package enum HostMounts {
     /// Must be called before a second thread exists: a namespace belongs to a thread.
     package static func enterOwn() throws {
         guard geteuid() == 0 else {
-            throw SandboxError.host("running steps needs root (mount namespaces and overlay mounts): use sudo")
+            guard let problem = Rootless.problem else {
+                throw SandboxError.host("running steps needs root (mount namespaces and overlay mounts): use sudo")
+            }
+            throw SandboxError.host("running steps needs root (use sudo) or a rootless setup, but \(problem)")
         }
         let threads = linux_thread_count()
         guard threads == 1 else {
@@ -52,10 +55,18 @@ package enum HostMounts {
     private static let cgroup2Magic: Int64 = 0x6367_7270
 
     private static func mountPlainCgroup() throws {
+        guard !Rootless.isActive else { return coverWithUnifiedTree() }
         try Kernel.checkShim(unsafe linux_detach(cgroupRoot), "unmount", cgroupRoot)
         let code = unsafe linux_mount("cgroup2", cgroupRoot, UInt(MS_NOSUID | MS_NODEV | MS_NOEXEC), nil)
         guard code >= 0 else {
             throw SandboxError.host("cannot mount cgroup2 on \(cgroupRoot): \(SystemError.text(-code))")
         }
+    }
+
+    /// A user namespace can neither unmount the host's trees nor mount a new one. Without a v2 tree, runc is used.
+    private static func coverWithUnifiedTree() {
+        guard let tree = try? Handle.open(path: cgroupRoot + "/unified") else { return }
+        defer { withExtendedLifetime(tree) {} }
+        _ = unsafe linux_bind(tree.raw, cgroupRoot, 0, -1)
     }
 }

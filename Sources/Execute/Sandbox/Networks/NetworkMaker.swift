@@ -14,6 +14,8 @@ struct NetworkMaker {
     /// The network of this host.
     let host: Handle
     let stop: StopSignal
+    /// Only where the thread could not come back.
+    private let visitor: NetworkVisitor?
 
     struct Made {
         let nat: ChildProcess
@@ -23,6 +25,7 @@ struct NetworkMaker {
     init(_ programs: NetworkPrograms, stop: StopSignal) throws {
         self.programs = programs
         self.stop = stop
+        visitor = Rootless.isActive ? try NetworkVisitor() : nil
         host = try Kernel.open("/proc/thread-self/ns/net", flags: O_RDONLY)
     }
 
@@ -124,6 +127,7 @@ struct NetworkMaker {
 
     /// A thread that can't come back is of no use: the error is then the caller's end.
     private func inside<Result>(_ namespace: Handle, _ body: () throws -> Result) throws -> Result {
+        if let visitor { return try visitor.run(in: namespace, body) }
         try Kernel.checkShim(linux_enter_network(namespace.raw), "enter", "a step's network")
         let result = Swift.Result { try body() }
         let code = linux_enter_network(host.raw)

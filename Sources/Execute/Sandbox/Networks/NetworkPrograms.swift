@@ -32,6 +32,15 @@ struct NetworkPrograms: Sendable {
         setpriv = try find("setpriv", "util-linux")
         unshare = try find("unshare", "util-linux")
         cat = try find("cat", "coreutils")
+        if let rootless = Rootless.current { try Self.check(rootless) }
+    }
+
+    private static func check(_ rootless: Rootless) throws(SandboxError) {
+        let subject = "an isolated network for a rootless step needs"
+        guard isTunnelOpen else { throw .host("\(subject) /dev/net/tun with mode 0666") }
+        if let id = UInt32(user), rootless.limit(for: FileOwner(uid: id, gid: id)) != nil {
+            throw .host("\(subject) 65,536 subordinate IDs")
+        }
     }
 
     private var asNobody: [String] {

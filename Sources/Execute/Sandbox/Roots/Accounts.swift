@@ -109,9 +109,16 @@ struct Accounts {
             uid: entry.uid, gid: entry.gid, groups: memberships, home: entry.home.isEmpty ? "/" : String(entry.home))
     }
 
-    private func gid(_ group: Substring) throws(SandboxError) -> UInt32 {
+    func uid(_ user: Substring) throws(SandboxError) -> UInt32 {
+        try Self.checkRange(user)
+        return try withoutGroup(user).uid
+    }
+
+    func gid(_ group: Substring) throws(SandboxError) -> UInt32 {
+        try Self.checkRange(group)
         if let id = Self.id(group) { return id }
         if let entry = groups.first(where: { $0.name == group }) { return entry.gid }
+        if group == "root" { return 0 }
         throw .image("the image has no group \"\(group)\" in /etc/group: create it before the step, or use a number")
     }
 

@@ -110,6 +110,14 @@ extension RootDirectory {
         }
         return location
     }
+
+    /// Nil unless `path` leads to a directory.
+    func locateDirectory(_ path: FileName) throws -> Location? {
+        do {
+            let location = try locate(path)
+            return location.isDirectory ? location : nil
+        } catch let error as SystemError where error.code == ENOTDIR || error.code == ELOOP { return nil }
+    }
 }
 
 extension RootDirectory.Location {

@@ -81,7 +81,8 @@ extension Runtime {
         }
         try Kernel.writeFile(try FileName(folder + "/rootfs/none"), [], mode: 0o755)
         let id = "filter-\(getpid())"
-        let spec = RuntimeSpec.unstarted(rootfs: folder + "/rootfs", cgroup: Cgroup(id: id).path, filter: profile)
+        let spec = RuntimeSpec.unstarted(
+            rootfs: folder + "/rootfs", cgroup: Rootless.isActive ? "" : Cgroup(id: id).path, filter: profile)
         try Kernel.writeFile(try FileName(folder + "/config.json"), spec.bytes, mode: 0o600)
         try Kernel.ensureDirectory(stateRoot)
         let command = command(stateRoot: stateRoot)

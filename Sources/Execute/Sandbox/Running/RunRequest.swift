@@ -1,4 +1,5 @@
 // What a step runs, and what came of it.
+package import Images
 package import Linux
 package import SystemPackage
 
@@ -45,6 +46,13 @@ package struct RunRequest: Sendable {
     package var limits = StepLimits()
     /// Nil: the step's root is this host's. Else `rootfs` was mounted for them, and `workDirectory` is where they see it.
     package var users: StepUsers?
+    /// Of the root's programs: those that the processor cannot run are emulated. Nil: the host's.
+    package var platform: Platform?
+    /// Set by the run itself, from `StepEmulation`.
+    var userNamespace: (handle: Handle, users: UserMap)?
+
+    /// Nil for a step in the host's user namespace.
+    var userMap: UserMap? { userNamespace?.users ?? users?.map }
 
     /// BuildKit's, as it is visible to what the step builds.
     package static let defaultHostname = "buildkitsandbox"
@@ -89,6 +97,8 @@ package struct StepMount: Sendable {
     /// Absolute path inside the image; missing parts are made, and removed after the run when still empty.
     package var target: String
     package var readOnly: Bool
+    /// False for a program of the host: its file system may not support ID-mapped mounts, and its owner does not matter.
+    var mapsOwners = true
 
     /// Bytes of one secret; as BuildKit.
     package static let secretBytesMax = 500 << 10

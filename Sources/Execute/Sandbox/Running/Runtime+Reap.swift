@@ -40,8 +40,27 @@ extension Runtime {
         return ended
     }
 
+    /// Sends SIGKILL to every container of `stateRoot`, and removes nothing.
+    static func killContainers(in stateRoot: String) {
+        let shared = StepsGroup.name(of: stateRoot)
+        Cgroup(leftBehind: shared).kill()
+        for kind in Kind.allCases {
+            let names = try? Kernel.names(in: Kernel.openDirectory(FileName(stateRoot + "/" + kind.rawValue)))
+            for id in (names ?? []).map(\.text).filter({ !$0.hasPrefix(".") }).prefix(containersMax) {
+                // The runtime's own way serves kernels without `cgroup.kill`.
+                guard ![id, shared + "/" + id].contains(where: { Cgroup(leftBehind: $0).kill() }),
+                    let runtime = try? probe(preferred: kind.rawValue)
+                else { continue }
+                _ = try? ChildProcess.run(runtime.command(stateRoot: stateRoot) + ["kill", id, "KILL"])
+            }
+        }
+    }
+
     private func reap(_ id: String, stateRoot: String) {
-        _ = try? ChildProcess.run(command(stateRoot: stateRoot) + ["kill", id, "KILL"])
+        // Not as a system program: a rootless weft has no right to signal the users of another one's namespace, and its user
+        // outside has.
+        let kill = Command(command(stateRoot: stateRoot) + ["kill", id, "KILL"], environment: [], .ownGroup)
+        _ = try? ChildProcess(kill, output: .null, errors: nil).watch(timeout: Self.reapLimit) { _, _ in }
         delete(id, stateRoot: stateRoot)
     }
 

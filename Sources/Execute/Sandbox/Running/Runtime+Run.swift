@@ -35,6 +35,11 @@ extension Runtime {
                 control.groups.remove()
                 Cgroup(id: request.group).remove()
             }
+            let emulation = try StepEmulation(request, files: &files, warn: warn)
+            defer { withExtendedLifetime(emulation) {} }
+            var request = request
+            request.mounts += emulation?.mounts ?? []
+            request.userNamespace = emulation?.namespace
             let bundle = try request.acting {
                 try prepare(request, control: control, root: root, files: &files, stubs: &stubs)
             }
@@ -56,6 +61,10 @@ extension Runtime {
         stubs: inout MountStubs
     ) throws -> String {
         let user = try Accounts(of: root).stepUser(request.user)
+        for group in [user.gid] + user.allGroups {
+            guard let limit = Rootless.current?.limit(for: FileOwner(uid: user.uid, gid: group)) else { continue }
+            throw SandboxError.host("cannot run as the user \(request.user): \(limit)")
+        }
         let directory = try StepDirectory.prepare(
             request.workingDirectory, in: root, owner: try request.onHost(user.owner))
         let environment = Self.environment(request.environment + request.secretEnvironment, user: user)
@@ -68,10 +77,13 @@ extension Runtime {
             environment: environment, workingDirectory: directory, user: user, hostname: request.hostname,
             network: request.network, cgroup: cgroup, ownCgroupNamespace: Cgroup.isUnified, mounts: [],
             resources: control.resources, killsFirst: request.limits.memory != nil, filtersDevices: filtersDevices,
-            compiledFilter: filters.text(devices: filtersDevices), users: request.users?.map)
+            compiledFilter: filters.text(devices: filtersDevices),
+            users: request.userMap,
+            userNamespace: request.userNamespace.map { "/proc/\(getpid())/fd/\($0.handle.raw)" })
+        spec.isRootless = Rootless.isActive
         if !filtersDevices { try Overlay.disableDevices(request.rootfs) }
         spec.mounts = try StepMounts.prepare(request, root: root, files: &files, stubs: &stubs)
-        spec.devices = try request.users == nil ? nil : files.mountDevices(of: request.network)
+        spec.devices = try spec.users == nil ? nil : files.mountDevices(of: request.network)
         let secret = !request.secretEnvironment.isEmpty
         if secret { warnIfStateOnDisk(request.stateRoot) }
         let bundle = try files.bundle(secret: secret)
@@ -104,11 +116,16 @@ extension Runtime {
         output: (StepOutput, [UInt8]) -> Void
     ) throws -> RunOutcome {
         let command = command(stateRoot: request.stateRoot, log: files.log)
-        let child = try control.groups.inside {
-            // Runtimes give standard input to the step's root: /dev/null would be its, for the whole host.
+        let isMapped = request.userMap != nil || Rootless.isActive
+        func start() throws -> ChildProcess {
+            // In a user namespace, runtimes chown standard input to the step's user: never pass the host's /dev/null.
             try ChildProcess(
                 system: command + ["run", "--bundle", bundle, request.id],
-                input: try request.input.map(Handle.duplicate) ?? (request.users == nil ? nil : Kernel.pipe().read))
+                input: try request.input.map(Handle.duplicate) ?? (isMapped ? Kernel.pipe().read : nil))
+        }
+        let child = try control.groups.inside {
+            guard request.userNamespace != nil, case .nat(let network) = request.network else { return try start() }
+            return try network.inside(start)
         }
         let watched = Result {
             try child.watch(stop: stop, timeout: request.limits.time) { source, bytes in

@@ -63,7 +63,7 @@ package struct Runtime: Sendable {
                 "\(path) --version printed \"\(answer.text.prefix(200))\" (exit code \(answer.code)): it is neither "
                     + "crun nor runc")
         }
-        let filters = kind == .runc || !Cgroup.isUnified || canRaiseLimits
+        let filters = !Rootless.isActive && (kind == .runc || !Cgroup.isUnified || canRaiseLimits)
         return Runtime(kind: kind, path: path, version: words[2], filtersDevices: filters)
     }
 
@@ -78,7 +78,12 @@ package struct Runtime: Sendable {
         var command = [path, "--root", stateRoot + "/" + kind.rawValue]
         // crun takes what precedes the first colon as the type of the log.
         if let log { command += ["--log", kind == .crun ? "file:" + log : log, "--log-format", "json"] }
-        if kind == .crun { command.append("--cgroup-manager=cgroupfs") }
+        switch (kind, Rootless.isActive) {
+        case (.crun, false): command.append("--cgroup-manager=cgroupfs")
+        case (.crun, true): command.append("--cgroup-manager=disabled")
+        case (.runc, false): break
+        case (.runc, true): command.append("--rootless=true")
+        }
         return command
     }
 }

@@ -31,8 +31,14 @@ struct RuntimeSpec {
     var compiledFilter: String?
     /// Ids of this host in the step's own user namespace; nil without one.
     var users: UserMap?
+    /// The path of a user namespace with that map, which the step joins in place of a new one. The runtime must then be started
+    /// in a `.nat` network: runc enters the user namespace first, and has no right to change the network afterwards.
+    var userNamespace: String?
     /// A sysfs that is mounted already, in place of one that the runtime mounts.
     var devices: String?
+    /// The step gets no cgroup, and in the host's network the host's /sys: a user namespace mounts only the sysfs of a
+    /// network of its own.
+    var isRootless = false
 
     /// Of 1000: far above any process that runs as usual (proc_pid_oom_score_adj(5)).
     private static let killsFirstScore: Int64 = 500
@@ -86,7 +92,7 @@ struct RuntimeSpec {
     /// A container that only has its filter prepared.
     static func unstarted(rootfs: String, cgroup: String, filter: JSON) -> JSON {
         let proc = mount(Mount(target: "/proc", type: "proc", source: "proc", options: []))
-        let namespaces = JSON.list(["pid", "mount"].map { .object([("type", .text($0))]) })
+        let namespaces = JSON.list(["pid", "mount"].map { namespace($0) })
         return .object([
             ("ociVersion", "1.0.2"),
             (
@@ -131,10 +137,12 @@ struct RuntimeSpec {
     }
 
     private var system: [Mount] {
-        guard let devices else { return Self.systemMounts }
+        var (source, bind) = (devices, "bind")
+        if isRootless, case .host = network { (source, bind) = ("/sys", "rbind") }
+        guard let source else { return Self.systemMounts }
         return Self.systemMounts.map { mount in
             guard mount.type == "sysfs" else { return mount }
-            return Mount(target: mount.target, type: "bind", source: devices, options: ["bind"] + mount.options)
+            return Mount(target: mount.target, type: "bind", source: source, options: [bind] + mount.options)
         }
     }
 
@@ -145,15 +153,15 @@ struct RuntimeSpec {
     private var networkNamespace: [JSON] {
         switch network {
         case .host: []
-        case .none: [.object([("type", "network")])]
-        case .nat(let network): [.object([("type", "network"), ("path", .text(network.path))])]
+        case .none: [Self.namespace("network")]
+        case .nat(let network): userNamespace == nil ? [Self.namespace("network", at: network.path)] : []
         }
     }
 
     private var linux: JSON {
         var namespaces = ["pid", "ipc", "uts", "mount"]
         if ownCgroupNamespace { namespaces.append("cgroup") }
-        if users != nil { namespaces.append("user") }
+        let user = users == nil ? [] : [Self.namespace("user", at: userNamespace)]
         let ids = users.map { users in
             JSON.list(
                 users.parts.map { part in
@@ -166,13 +174,17 @@ struct RuntimeSpec {
         let noDevices = JSON.list([.object([("allow", false), ("access", "rwm")])])
         return .object(
             (ids.map { [("uidMappings", $0), ("gidMappings", $0)] } ?? []) + [
-                ("namespaces", .list(namespaces.map { .object([("type", .text($0))]) } + networkNamespace)),
-                ("cgroupsPath", .text(cgroup)),
+                ("namespaces", .list(namespaces.map { Self.namespace($0) } + user + networkNamespace)),
+                ("cgroupsPath", .text(isRootless ? "" : cgroup)),
                 ("resources", .object((filtersDevices ? [("devices", noDevices)] : []) + resources)),
                 ("seccomp", SeccompProfile.json(devices: filtersDevices)),
                 ("maskedPaths", .texts(Self.maskedPaths)),
                 ("readonlyPaths", .texts(Self.readOnlyPaths)),
             ])
+    }
+
+    private static func namespace(_ type: String, at path: String? = nil) -> JSON {
+        .object([("type", .text(type))] + (path.map { [("path", .text($0))] } ?? []))
     }
 
     private static func mount(_ mount: Mount) -> JSON {

@@ -66,14 +66,14 @@ struct StepFiles {
     }
 
     /// Pins what `source` is open on to a path that only this run knows.
-    mutating func bind(_ source: Handle, directory: Bool, readOnly: Bool) throws -> String {
+    mutating func bind(_ source: Handle, directory: Bool, readOnly: Bool, mapsOwners: Bool) throws -> String {
         let path = folder + "/mount-\(nextNumber())"
         if directory {
             try Kernel.ensureDirectory(path)
         } else {
             try Kernel.writeFile(try FileName(path), [], mode: 0o600)
         }
-        let namespace = users?.namespace(for: source)
+        let namespace = mapsOwners ? users?.namespace(for: source) : nil
         let code = unsafe linux_bind(source.raw, path, readOnly ? 1 : 0, namespace?.raw ?? -1)
         withExtendedLifetime(namespace) {}
         try Kernel.checkShim(code, "bind a mount's source at", path)
@@ -85,6 +85,7 @@ struct StepFiles {
     /// (nil then). On a thread that is the run's own.
     mutating func mountDevices(of network: RunRequest.Network) throws -> String? {
         if case .none = network { return nil }
+        if case .host = network, Rootless.isActive { return nil }
         let path = folder + "/sys"
         try Kernel.ensureDirectory(path)
         let flags = UInt(MS_NOSUID | MS_NODEV | MS_NOEXEC)

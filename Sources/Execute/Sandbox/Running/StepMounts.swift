@@ -1,6 +1,9 @@
 // A request's mounts, pinned outside the root and given their places inside it.
+import CLinux
 import Glibc
 import Linux
+
+// Safety: a path is passed to mount(2) for the length of the call only.
 
 enum StepMounts {
     private static let readOnlyFile = ["bind", "ro", "nosuid", "nodev"]
@@ -28,6 +31,9 @@ enum StepMounts {
         }
         for place in places {
             let pinned = try pin(place.mount, files: &files)
+            if request.userNamespace != nil, case .descriptor = place.mount.source {
+                applyFlags(to: pinned.source, readOnly: place.mount.readOnly)
+            }
             // runc gives a tmpfs the mode of what it covers; where nothing was, it has the kernel's default.
             let mode: UInt32 = pinned.type == "tmpfs" ? 0o1777 : 0o755
             if place.isInRoot { _ = try stubs.prepare(place.path, directory: pinned.directory, mode: mode) }
@@ -36,6 +42,13 @@ enum StepMounts {
                     target: place.path, type: pinned.type, source: pinned.source, options: pinned.options))
         }
         return mounts
+    }
+
+    /// Gives a bind mount the flags that the runtime will: inside a user namespace it cannot clear others, such as noexec.
+    /// If this fails, the runtime reports it.
+    private static func applyFlags(to path: String, readOnly: Bool) {
+        let flags = MS_REMOUNT | MS_BIND | MS_NOSUID | MS_NODEV | (readOnly ? MS_RDONLY : 0)
+        _ = unsafe linux_mount("none", path, UInt(flags), nil)
     }
 
     private static func pin(
@@ -50,7 +63,8 @@ enum StepMounts {
         case .descriptor(let descriptor):
             let handle = try Handle.duplicate(of: descriptor)
             let directory = try Kernel.status(of: handle).kind == .directory
-            let source = try files.bind(handle, directory: directory, readOnly: mount.readOnly)
+            let source = try files.bind(
+                handle, directory: directory, readOnly: mount.readOnly, mapsOwners: mount.mapsOwners)
             return ("bind", source, ["bind", "nosuid", "nodev"] + readOnly, directory)
         case .secret(let content, let mode, let owner):
             let source = try files.writeSecret("secret-\(files.nextNumber())", content, mode: mode, owner: owner)

@@ -29,6 +29,18 @@ package struct UserMap: Sendable, Equatable {
         ]
     }
 
+    private init(parts: [Part]) { self.parts = parts }
+
+    /// Every id is itself.
+    static var identity: UserMap {
+        guard let rootless = Rootless.current else { return UserMap(parts: [Part(inStep: 0, onHost: 0, count: none)]) }
+        // The map serves users and groups, and each part must lie within one extent of the parent namespace's.
+        let end = min(rootless.users.count, rootless.groups.count)
+        let starts = Set((rootless.users.extents + rootless.groups.extents).map(\.inside)).filter { $0 < end }.sorted()
+        return UserMap(
+            parts: zip(starts, starts.dropFirst() + [end]).map { Part(inStep: $0, onHost: $0, count: $1 - $0) })
+    }
+
     /// Behind what distributions, /etc/subuid and systemd give away.
     package static let usual = UserMap(root: 0x7000_0000)
 

@@ -1,4 +1,5 @@
 // The options of one `--device` of RUN.
+import GoCompat
 
 enum DeviceReader {
     /// The first option that is not a key is the name, whatever it looks like.

@@ -1,4 +1,5 @@
 // The options of one `--mount`, checked and joined with the defaults of its type.
+import GoCompat
 
 struct MountReader {
     private var mount = RunMount()
@@ -153,15 +154,6 @@ struct MountReader {
 
     private func unexpected(_ option: MountOption, orElse message: String) -> Fault {
         Fault(message, hint: Suggestion.hint(for: option.key, in: Self.keys))
-    }
-}
-
-/// The spellings that Go's ParseBool takes.
-func goBool(_ text: String) -> Bool? {
-    switch text {
-    case "1", "t", "T", "true", "TRUE", "True": true
-    case "0", "f", "F", "false", "FALSE", "False": false
-    default: nil
     }
 }
 

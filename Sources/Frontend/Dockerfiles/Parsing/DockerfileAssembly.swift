@@ -53,9 +53,6 @@ struct DockerfileAssembly {
             statement: statement, location: location, escape: directives.escape, locate: locate)
         let instruction = try builder.located()
         if statement.kind == .maintainer { warn("MAINTAINER is deprecated: use a LABEL", location) }
-        if case .run(let run) = instruction.instruction, run.mountTexts.contains(where: MountReader.isAgent) {
-            warn("this version does not forward an SSH agent to RUN: --mount=type=ssh is ignored", location)
-        }
         if !stages.isEmpty {
             stages[stages.count - 1].instructions.append(instruction)
         } else if case .arg(let arg) = instruction.instruction {

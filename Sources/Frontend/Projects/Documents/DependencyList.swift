@@ -1,61 +1,94 @@
-// `dependencies` of a Dockerfile image. That the images exist is checked when all of them are read.
+// `dependencies` of an image of either kind. That the images exist is checked when all of them are read.
 
-struct DependencyList {
-    let dependencies: [Dependency]
+enum DependencyList {
+    private typealias Import = (type: Dependency.ImportType, target: String)
 
-    init(_ fields: FieldReader) throws(ConfigError) {
-        var dependencies: [Dependency] = []
-        var targets: Set<String> = []
-        for node in try fields.list("dependencies") ?? [] {
-            dependencies.append(try Self.read(node, in: fields.source, targets: &targets))
-        }
-        self.dependencies = dependencies
+    /// The key that names an import's target, and the other kind's.
+    private struct Kind {
+        let name: String
+        let targetKey: String
+        let foreignKey: String
+
+        static let dockerfile = Kind(name: "Dockerfile", targetKey: "targetBuildArg", foreignKey: "targetEnv")
+        static let stapel = Kind(name: "Stapel", targetKey: "targetEnv", foreignKey: "targetBuildArg")
     }
 
-    private static func read(
-        _ node: YAMLNode, in source: ConfigSource, targets: inout Set<String>
-    ) throws(ConfigError) -> Dependency {
-        let fields = try FieldReader(node, in: source, section: "a dependency")
-        for key in ["before", "after"] where fields.has(key) {
-            throw fields.error(key, "`\(key)` can't be used in a dependency of a Dockerfile image.")
+    static func dockerfile(_ image: FieldReader) throws(ConfigError) -> [Dependency] {
+        var targets: Set<String> = []
+        return try (image.list("dependencies") ?? []).map { (node) throws(ConfigError) in
+            let fields = try FieldReader(node, in: image.source, section: "a dependency")
+            for key in ["before", "after"] where fields.has(key) {
+                throw fields.error(key, "`\(key)` can't be used in a dependency of a Dockerfile image.")
+            }
+            try fields.allow(["from", "image", "imports"])
+            return Dependency(
+                image: try name(fields), imports: try imports(fields, .dockerfile, &targets).map(Dependency.Import.init)
+            )
         }
-        try fields.allow(["from", "image", "imports"])
-        // werf 3 calls the key `from`, and still reads `image`.
-        let names = [try fields.string("from"), try fields.string("image")].compactMap(\.self).filter { !$0.isEmpty }
+    }
+
+    /// As in werf, a later dependency may set a variable again.
+    static func stapel(_ image: FieldReader) throws(ConfigError) -> [StapelDependency] {
+        try (image.list("dependencies") ?? []).map { (node) throws(ConfigError) in
+            let fields = try FieldReader(node, in: image.source, section: "a dependency")
+            try fields.allow(["from", "image", "before", "after", "imports"])
+            var targets: Set<String> = []
+            return StapelDependency(
+                image: try name(fields), position: try ImportPosition(fields),
+                imports: try imports(fields, .stapel, &targets).map(StapelDependency.Import.init))
+        }
+    }
+
+    /// werf 3 calls the key `from`, and still reads `image`.
+    private static func name(_ fields: FieldReader) throws(ConfigError) -> String {
+        let names = [try fields.nonEmpty("from"), try fields.nonEmpty("image")].compactMap(\.self)
         guard let image = names.first else {
-            throw source.error(node, "a dependency needs `image` or `from`, the name of an image of this file.")
+            throw fields.source.error(
+                fields.node, "a dependency needs `image` or `from`, the name of an image of this file.")
         }
         guard names.count == 1 else {
             throw fields.error("image", "a dependency can't have both `from` and `image`.", hint: "Keep one of them.")
         }
-        var imports: [Dependency.Import] = []
-        for item in try fields.list("imports") ?? [] {
-            let entry = try readImport(item, in: source)
-            guard targets.insert(entry.targetBuildArg).inserted else {
-                throw source.error(item, "the `targetBuildArg` `\(entry.targetBuildArg)` is set twice.")
-            }
-            imports.append(entry)
-        }
-        return Dependency(image: image, imports: imports)
+        return image
     }
 
-    private static func readImport(_ node: YAMLNode, in source: ConfigSource) throws(ConfigError) -> Dependency.Import {
-        let fields = try FieldReader(node, in: source, section: "an import of a dependency")
-        if fields.has("targetEnv") {
-            throw fields.error(
-                "targetEnv", "`targetEnv` can't be used for a Dockerfile image.", hint: "Use `targetBuildArg`.")
+    private static func imports(
+        _ fields: FieldReader, _ kind: Kind, _ targets: inout Set<String>
+    ) throws(ConfigError) -> [Import] {
+        var imports: [Import] = []
+        for node in try fields.list("imports") ?? [] {
+            let item = try readImport(node, kind, in: fields.source)
+            guard targets.insert(item.target).inserted else {
+                throw fields.source.error(node, "the `\(kind.targetKey)` `\(item.target)` is set twice.")
+            }
+            imports.append(item)
         }
-        try fields.allow(["type", "targetBuildArg"])
-        let known = Dependency.ImportType.allCases.map(\.rawValue).joined(separator: ", ")
+        return imports
+    }
+
+    private static func readImport(
+        _ node: YAMLNode, _ kind: Kind, in source: ConfigSource
+    ) throws(ConfigError) -> Import {
+        let fields = try FieldReader(node, in: source, section: "an import of a dependency")
+        if fields.has(kind.foreignKey) {
+            throw fields.error(
+                kind.foreignKey, "`\(kind.foreignKey)` can't be used for a \(kind.name) image.",
+                hint: "Use `\(kind.targetKey)`.")
+        }
+        try fields.allow(["type", kind.targetKey])
+        var known: String { Dependency.ImportType.allCases.map(\.rawValue).joined(separator: ", ") }
         guard let name = try fields.string("type") else {
             throw source.error(node, "an import needs `type`: one of \(known).")
         }
         guard let type = Dependency.ImportType(rawValue: name) else {
             throw fields.error("type", "unknown import type `\(name)`.", hint: "Valid types: \(known).")
         }
-        guard let target = try fields.string("targetBuildArg"), !target.isEmpty else {
-            throw source.error(node, "an import needs `targetBuildArg`.")
+        guard let target = try fields.nonEmpty(kind.targetKey) else {
+            throw source.error(node, "an import needs `\(kind.targetKey)`.")
         }
-        return Dependency.Import(type: type, targetBuildArg: target)
+        if try fields.string("targetEnv")?.utf8.contains(UInt8(ascii: "=")) == true {
+            throw fields.error("targetEnv", "the variable name `\(target)` contains `=`.", hint: "Write the name only.")
+        }
+        return (type, target)
     }
 }

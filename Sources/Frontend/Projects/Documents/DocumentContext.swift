@@ -9,8 +9,9 @@ struct DocumentContext {
     /// `--platform`; not empty: forced for all images.
     let forcedPlatforms: [Platform]
 
-    /// Forced, or the image's own, or the project's, or the host's.
-    func platforms(written: [Platform]) -> [Platform] {
+    /// Of an image section: forced, or the image's own, or the project's, or the host's.
+    func platforms(of fields: FieldReader) throws(ConfigError) -> [Platform] {
+        let written = try fields.platforms(host: options.hostPlatform)
         if !forcedPlatforms.isEmpty { return forcedPlatforms }
         if !written.isEmpty { return written }
         return meta.platforms.isEmpty ? [options.hostPlatform] : meta.platforms
@@ -23,11 +24,12 @@ struct DocumentContext {
         return project.merged(into: written)
     }
 
-    func unsupported(_ platform: Platform, fields: FieldReader) -> ConfigError {
-        let problem =
-            "building for \(platform) is not supported by this version of weft on a \(options.hostPlatform) host."
-        if !forcedPlatforms.isEmpty { return ConfigError(file: "--platform", problem: problem) }
-        return fields.error("platform", problem)
+    /// For what a boolean of the giterminism file would allow, and does not.
+    func requireLoose(_ node: YAMLNode, _ what: String, orSet rule: String) throws(ConfigError) {
+        guard !options.looseGiterminism else { return }
+        throw source.error(
+            node, "\(what) is not allowed by giterminism.",
+            hint: "Set \(rule) to true in \(options.giterminismPath), or use --loose-giterminism.")
     }
 
     func forbidden(_ node: YAMLNode, _ what: String, by rule: String) -> ConfigError {

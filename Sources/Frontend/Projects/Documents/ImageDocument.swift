@@ -6,7 +6,7 @@ struct ImageDocument {
 
     static let keys = [
         "image", "dockerfile", "context", "contextAddFile", "contextAddFiles", "target", "args", "addHost", "network",
-        "staged", "final", "cacheVersion", "platform", "secrets", "dependencies", "imageSpec",
+        "staged", "final", "cacheVersion", "platform", "secrets", "dependencies", "imageSpec", "ssh",
     ]
 
     init(_ node: YAMLNode, context: DocumentContext) throws(ConfigError) {
@@ -15,40 +15,21 @@ struct ImageDocument {
     }
 
     func images() throws(ConfigError) -> [DockerfileImage] {
-        let acceptsUnsupported = context.options.acceptsUnsupported
-        if !acceptsUnsupported { try fields.refuse(["ssh": "forwarding an SSH agent is"]) }
-        try fields.allow(Self.keys + (acceptsUnsupported ? ["ssh"] : []))
+        try fields.allow(Self.keys)
         var image = DockerfileImage(
             name: "", dockerfile: try dockerfile(), location: context.source.location(fields.node))
         try readBuild(into: &image)
         try readContext(into: &image)
         image.secrets = try SecretList(fields, context: context).secrets
-        image.dependencies = try DependencyList(fields).dependencies
+        image.ssh = try SSHSource(fields)
+        image.dependencies = try DependencyList.dockerfile(fields)
         try checkArguments(of: image)
         image.imageSpec = context.imageSpec(
             written: try ImageSpecSection.read(fields, isOfProject: false), isFinal: image.final)
-        return try names().map { name in
+        return try fields.imageNames().map { name in
             image.name = name
             return image
         }
-    }
-
-    private func names() throws(ConfigError) -> [String] {
-        guard let pair = fields.pair("image") else {
-            throw fields.source.error(
-                fields.node, "an image section needs `image`.",
-                hint: "Write `image: NAME`, or `image: ~` for a single nameless image.")
-        }
-        if pair.value.isNull { return [""] }
-        let names = try fields.stringOrStrings("image") ?? []
-        guard !names.isEmpty else { throw fields.error("image", "`image` has no name.") }
-        for (name, node) in names {
-            guard !name.isEmpty else { throw fields.source.error(node, "an image's name can't be empty.") }
-            guard name.unicodeScalars.allSatisfy({ $0.value >= 0x20 && $0.value != 0x7F }) else {
-                throw fields.source.error(node, "an image's name can't contain control characters.")
-            }
-        }
-        return names.map(\.text)
     }
 
     private func dockerfile() throws(ConfigError) -> String {
@@ -63,30 +44,14 @@ struct ImageDocument {
 
     private func readBuild(into image: inout DockerfileImage) throws(ConfigError) {
         image.final = try fields.bool("final") ?? true
-        image.cacheVersion = try nonEmpty("cacheVersion") ?? context.meta.cacheVersion
-        image.target = try nonEmpty("target")
-        image.network = try network()
+        image.cacheVersion = try fields.nonEmpty("cacheVersion") ?? context.meta.cacheVersion
+        image.target = try fields.nonEmpty("target")
+        image.network = try fields.network()
         image.staged = try fields.bool("staged") ?? context.meta.staged
         if context.options.forceStaged { image.staged = true }
         image.addHost = try hosts()
         image.args = try arguments()
-        let platforms = try fields.platforms(host: context.options.hostPlatform)
-        image.platforms = context.platforms(written: platforms)
-        guard !context.options.acceptsUnsupported else { return }
-        if let foreign = image.platforms.first(where: { $0 != context.options.hostPlatform }) {
-            throw context.unsupported(foreign, fields: fields)
-        }
-    }
-
-    /// Steps run in the host's network, in none, or, with `default`, in whatever the build gives to steps.
-    private func network() throws(ConfigError) -> String? {
-        guard let name = try nonEmpty("network") else { return nil }
-        guard ["default", "host", "none"].contains(name) else {
-            throw fields.error(
-                "network", "the network `\(name)` is not supported by this version of weft.",
-                hint: "`network` takes default, host or none.")
-        }
-        return name
+        image.platforms = try context.platforms(of: fields)
     }
 
     private func hosts() throws(ConfigError) -> [String] {
@@ -97,11 +62,6 @@ struct ImageDocument {
                 hint: "ADDRESS is an IPv4 or IPv6 address or `host-gateway`, as in `gateway:10.0.0.1`.")
         }
         return entries.map(\.text)
-    }
-
-    private func nonEmpty(_ key: String) throws(ConfigError) -> String? {
-        guard let text = try fields.string(key), !text.isEmpty else { return nil }
-        return text
     }
 
     /// werf prints the decoded values with Go's `%v`: `3.10` is 3.1, `yes` is true, nothing is `<nil>`.

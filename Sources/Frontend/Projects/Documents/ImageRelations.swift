@@ -3,9 +3,7 @@ import Images
 import Templates
 
 struct ImageRelations {
-    let images: [DockerfileImage]
-    /// Images of the file that were not read, and may be depended on.
-    var unread: Set<String> = []
+    let images: [ProjectImage]
 
     func check() throws(ConfigError) {
         try checkNames()
@@ -14,7 +12,7 @@ struct ImageRelations {
     }
 
     private func checkNames() throws(ConfigError) {
-        var seen: [String: DockerfileImage] = [:]
+        var seen: [String: ProjectImage] = [:]
         for image in images {
             if let earlier = seen[image.name] {
                 let name = image.name.isEmpty ? "the nameless image" : "the image `\(image.name)`"
@@ -32,18 +30,19 @@ struct ImageRelations {
         var platforms: [String: [Platform]] = [:]
         for image in images { platforms[image.name] = image.platforms }
         for image in images {
-            for dependency in image.dependencies where !unread.contains(dependency.image) {
-                guard let available = platforms[dependency.image] else {
-                    let near = nearestName(to: dependency.image, among: images.map(\.name))
-                    throw error(
-                        image,
-                        "the image `\(image.displayName)` depends on `\(dependency.image)`, which is not in the file.",
-                        hint: near.map { "Did you mean `\($0)`?" })
+            for needed in image.needs {
+                guard let available = platforms[needed] else {
+                    let near = nearestName(to: needed, among: images.map(\.name))
+                    let item = image.stapel?.imports.first { $0.source == .image(needed) }
+                    let external = item.map { _ in "To import from a registry image, add its tag or digest." }
+                    throw (item?.location ?? image.location).error(
+                        "the image `\(image.displayName)` depends on `\(needed)`, which is not in the file.",
+                        hint: near.map { "Did you mean `\($0)`?" } ?? external)
                 }
                 for platform in image.platforms where !available.contains(platform) {
                     throw error(
                         image,
-                        "the image `\(image.displayName)` for \(platform) depends on `\(dependency.image)`, "
+                        "the image `\(image.displayName)` for \(platform) depends on `\(needed)`, "
                             + "which is not built for that platform.")
                 }
             }
@@ -54,13 +53,14 @@ struct ImageRelations {
     private func checkCircles() throws(ConfigError) {
         var index: [String: Int] = [:]
         for (number, image) in images.enumerated() { index[image.name] = number }
+        let needs = images.map(\.needs)
         var done = Array(repeating: false, count: images.count)
         var open = done
         for start in images.indices where !done[start] {
             var path = [(image: start, next: 0)]
             open[start] = true
             while let (current, next) = path.last {
-                let dependencies = images[current].dependencies
+                let dependencies = needs[current]
                 guard next < dependencies.count else {
                     done[current] = true
                     open[current] = false
@@ -68,7 +68,7 @@ struct ImageRelations {
                     continue
                 }
                 path[path.count - 1].next += 1
-                guard let target = index[dependencies[next].image], !done[target] else { continue }
+                guard let target = index[dependencies[next]], !done[target] else { continue }
                 guard !open[target] else { throw circle(path.map(\.image), back: target) }
                 open[target] = true
                 path.append((target, 0))
@@ -81,9 +81,7 @@ struct ImageRelations {
         return error(images[back], "infinite loop detected: \(names.joined(separator: " -> ")).")
     }
 
-    private func error(_ image: DockerfileImage, _ problem: String, hint: String? = nil) -> ConfigError {
-        let place = image.location
-        return ConfigError(
-            file: place.file, line: place.line, rendered: place.rendered, problem: problem, hint: hint)
+    private func error(_ image: ProjectImage, _ problem: String, hint: String? = nil) -> ConfigError {
+        image.location.error(problem, hint: hint)
     }
 }

@@ -117,8 +117,7 @@ enum ImageSpecSection {
         return try fields.list(key)
     }
 
-    private static func mapping(_ key: String, in config: FieldReader) throws(ConfigError) -> [String: ImageSpec.Value]
-    {
+    static func mapping(_ key: String, in config: FieldReader) throws(ConfigError) -> [String: ImageSpec.Value] {
         guard let node = config.node(key) else { return [:] }
         guard let pairs = node.pairs else {
             throw config.error(

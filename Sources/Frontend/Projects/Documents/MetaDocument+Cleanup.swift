@@ -1,4 +1,4 @@
-// `cleanup` of the meta document: two flags matter to building, the rest is checked for its shape only.
+// `cleanup` of the meta document.
 
 extension MetaDocument {
     static func readCleanup(_ meta: FieldReader, into result: inout ProjectMeta) throws(ConfigError) {
@@ -9,15 +9,19 @@ extension MetaDocument {
         ])
         result.cleanupDisabled = try cleanup.bool("disable") ?? false
         result.gitHistoryBasedCleanupDisabled = try cleanup.bool("disableGitHistoryBasedPolicy") ?? false
-        _ = try cleanup.bool("disableKubernetesBasedPolicy")
-        _ = try cleanup.bool("disableBuiltWithinLastNHoursPolicy")
-        _ = try cleanup.int("keepImagesBuiltWithinLastNHours")
+        result.cleanup.disablesKubernetesPolicy = try cleanup.bool("disableKubernetesBasedPolicy") ?? false
+        result.cleanup.disablesRecentPolicy = try cleanup.bool("disableBuiltWithinLastNHoursPolicy") ?? false
+        if let hours = try cleanup.int("keepImagesBuiltWithinLastNHours") {
+            result.cleanup.keepHours = hours
+            result.cleanup.keepHoursLocation = cleanup.node("keepImagesBuiltWithinLastNHours").map(
+                cleanup.source.location)
+        }
         for policy in try cleanup.list("keepPolicies") ?? [] {
-            try checkPolicy(policy, in: cleanup.source)
+            result.cleanup.keepPolicies.append(try keepPolicy(policy, in: cleanup.source))
         }
     }
 
-    private static func checkPolicy(_ node: YAMLNode, in source: ConfigSource) throws(ConfigError) {
+    private static func keepPolicy(_ node: YAMLNode, in source: ConfigSource) throws(ConfigError) -> KeepPolicy {
         let policy = try FieldReader(node, in: source, section: "a keep policy")
         try policy.allow(["references", "imagesPerReference"])
         guard let references = try policy.fields("references") else {
@@ -29,16 +33,22 @@ extension MetaDocument {
         guard branch.isEmpty != tag.isEmpty else {
             throw source.error(references.node, "`references` needs exactly one of `branch` and `tag`.")
         }
-        if let limit = try references.fields("limit") { try checkLimit(limit) }
-        if let images = try policy.fields("imagesPerReference") { try checkLimit(images) }
+        return KeepPolicy(
+            isTag: branch.isEmpty, pattern: branch + tag, references: try keepLimit(try references.fields("limit")),
+            images: try keepLimit(try policy.fields("imagesPerReference")), location: source.location(references.node))
     }
 
-    private static func checkLimit(_ limit: FieldReader) throws(ConfigError) {
+    private static func keepLimit(_ limit: FieldReader?) throws(ConfigError) -> KeepPolicy.Limit? {
+        guard let limit else { return nil }
         try limit.allow(["last", "in", "operator"])
-        _ = try limit.int("last")
-        _ = try limit.string("in")
-        if let name = try limit.string("operator"), !["And", "Or"].contains(name) {
+        let (last, period, name) = (
+            try limit.int("last"), try limit.string("in"), try limit.string("operator") ?? "And"
+        )
+        guard ["And", "Or"].contains(name) else {
             throw limit.error("operator", "`operator` must be And or Or, not \(name).")
         }
+        return KeepPolicy.Limit(
+            last: last, period: period, isOr: name == "Or",
+            location: limit.source.location(limit.node("in") ?? limit.node))
     }
 }

@@ -17,7 +17,7 @@ struct MetaDocument {
         try Self.readBuild(fields, options: options, into: &meta)
         try Self.readCleanup(fields, into: &meta)
         try Self.readWorktree(fields, into: &meta)
-        try Self.checkDeploy(fields)
+        try Self.readDeploy(fields, into: &meta)
         self.meta = meta
     }
 
@@ -69,8 +69,8 @@ struct MetaDocument {
         result.allowFetchOriginBranchesAndTags = try worktree.bool("allowFetchOriginBranchesAndTags") ?? true
     }
 
-    /// Deployment does not matter to building: only the shape is checked.
-    private static func checkDeploy(_ meta: FieldReader) throws(ConfigError) {
+    /// Only the namespace is kept, for the values of charts; of the rest the shape is checked.
+    private static func readDeploy(_ meta: FieldReader, into result: inout ProjectMeta) throws(ConfigError) {
         guard let deploy = try meta.fields("deploy") else { return }
         let names = ["helmChartDir", "helmRelease", "namespace"]
         try deploy.allow(names + ["helmReleaseSlug", "namespaceSlug", "helmChartConfig"])
@@ -78,7 +78,8 @@ struct MetaDocument {
             throw deploy.error(name, "`\(name)` can't be empty.")
         }
         _ = try deploy.bool("helmReleaseSlug")
-        _ = try deploy.bool("namespaceSlug")
+        result.namespace = try deploy.string("namespace")
+        result.namespaceSlug = try deploy.bool("namespaceSlug") ?? true
         guard let chart = try deploy.fields("helmChartConfig") else { return }
         try chart.allow(["appVersion"])
         _ = try chart.string("appVersion")

@@ -47,6 +47,13 @@ package struct Giterminism: Sendable {
     package func allowsUncommittedHelmFile(_ path: String) -> Bool { uncommittedHelmFiles.match(path) }
     package func allowsMount(fromPath path: String) -> Bool { mountPaths.match(path) }
 
+    /// Paths from the project's root, without wildcards, outside which no file may be uncommitted; nil when any may.
+    package var uncommittedRoots: [String]? {
+        let lists = [uncommittedTemplates, uncommittedTemplateFiles, uncommittedDockerfiles, uncommittedIgnoreFiles]
+        let roots = lists.flatMap(\.roots)
+        return allowsUncommittedConfig || roots.contains("") ? nil : roots
+    }
+
     /// Patterns and path are made absolute before they are compared, as far as the folders are known.
     package func allowsSecretFile(_ path: String, home: String?, base: String?) -> Bool {
         let globs = secretFiles.compactMap { PathGlob(RelativePath.expand($0, home: home, base: base)) }

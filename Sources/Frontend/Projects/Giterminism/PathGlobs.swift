@@ -5,6 +5,8 @@ import GoCompat
 /// `**/*`.
 struct PathGlob: Sendable {
     private let patterns: [DoublestarPattern]
+    /// The elements before the first that is no plain name: all that it matches lies at or below this path.
+    let root: String
 
     init?(_ glob: String) {
         var stem = glob[...]
@@ -16,6 +18,10 @@ struct PathGlob: Sendable {
             patterns.append(pattern)
         }
         self.patterns = patterns
+        let names = GoPath.split(glob).prefix {
+            !$0.utf8.contains(where: "*?[]{}\\".utf8.contains) && $0 != "." && $0 != ".."
+        }
+        root = names.joined(separator: "/")
     }
 
     func matches(_ path: String) -> Bool {
@@ -35,6 +41,8 @@ struct PathGlobs: Sendable {
     init(_ globs: [PathGlob]) {
         self.globs = globs
     }
+
+    var roots: [String] { globs.map(\.root) }
 
     func match(_ path: String) -> Bool {
         globs.contains { $0.matches(path) }

@@ -4,13 +4,15 @@ import GoCompat
 enum RelativePath {
     /// `a/./b//c/..` as `a/b`; "" for the folder itself. nil when the path is absolute or leaves its folder.
     static func clean(_ path: String) -> String? {
-        guard let cleaned = cleanClimbing(path), cleaned != "..", !cleaned.hasPrefix("../") else { return nil }
+        guard let cleaned = cleanClimbing(path), cleaned != "..", !cleaned.utf8.starts(with: "../".utf8) else {
+            return nil
+        }
         return cleaned
     }
 
     /// Likewise, but a path that leaves its folder begins with `..`.
     static func cleanClimbing(_ path: String) -> String? {
-        guard !path.hasPrefix("/") else { return nil }
+        guard path.utf8.first != GoPath.slash else { return nil }
         let cleaned = GoPath.clean(path)
         return cleaned == "." ? "" : cleaned
     }

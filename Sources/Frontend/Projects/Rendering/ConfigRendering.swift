@@ -41,9 +41,11 @@ struct ConfigRendering {
     static func keepsLines(_ text: String, _ rendered: String) -> Bool {
         guard text.utf8.count != rendered.utf8.count || !text.utf8.elementsEqual(rendered.utf8) else { return true }
         let newline = UInt8(ascii: "\n")
+        guard text.utf8.count(where: { $0 == newline }) == rendered.utf8.count(where: { $0 == newline }) else {
+            return false
+        }
         let before = text[...].utf8.split(separator: newline, omittingEmptySubsequences: false)
         let after = rendered[...].utf8.split(separator: newline, omittingEmptySubsequences: false)
-        guard before.count == after.count else { return false }
         return zip(before, after).allSatisfy { old, new in
             old.elementsEqual(new) || String(Substring(old)).contains("{{")
         }
@@ -62,12 +64,13 @@ struct ConfigRendering {
             guard let text = try ConfigFile.read(path, in: files.templates, options.limits) else { continue }
             templates.append((String(decoding: path.utf8.dropFirst(prefix), as: UTF8.self), path, text))
         }
-        return templates
+        return try IncludedTemplates(files.includes, directory: folder, limits: options.limits)
+            .around(templates, warn: options.warn)
     }
 
     private func data() -> TemplateValue {
         .map(of: [
-            "Files": .object(TemplateFiles(files: files.templateFiles, options: options)),
+            "Files": .object(TemplateFiles(files: files.templateFiles, includes: files.includes, options: options)),
             "Env": .string(options.environmentName),
             "Commit": .map(of: [
                 "Hash": .string(commit.hash),

@@ -1,7 +1,8 @@
 // `.Files` of a template: Get, Glob, Exists, IsDir.
 import Templates
 
-/// Paths start at the project's root and may climb to the top of its repository. Each lookup is done once in a render.
+/// Paths start at the project's root and may climb to the top of its repository. Each lookup is done once in a render,
+/// and the files of a glob are read only if the template uses their contents.
 final class TemplateFiles: TemplateObject {
     private struct Lookup: Hashable {
         let member: String
@@ -13,13 +14,16 @@ final class TemplateFiles: TemplateObject {
     private static let pathSteps = 500
 
     private let files: any ProjectFiles
+    private let includes: [any IncludedFiles]
     private let options: ProjectOptions
+    /// Of a glob, the list of its paths.
     private var results: [Lookup: TemplateValue] = [:]
     private var contents: [[UInt8]: TemplateValue] = [:]
     private var contentBytes = 0
 
-    init(files: any ProjectFiles, options: ProjectOptions) {
+    init(files: any ProjectFiles, includes: [any IncludedFiles], options: ProjectOptions) {
         self.files = files
+        self.includes = includes
         self.options = options
     }
 
@@ -45,9 +49,9 @@ final class TemplateFiles: TemplateObject {
             throw error as? FunctionFailure ?? FunctionFailure("\(error)")
         }
         results[lookup] = result
-        // A template may change the map that it gets.
-        if case .map(let map) = result { return .map(of: map.entries) }
-        return result
+        guard case .list(let paths) = result else { return result }
+        return lazyContents(
+            paths.items.compactMap { if case .string(let path) = $0 { path } else { nil } }, of: written)
     }
 
     private func find(_ member: String, _ argument: String) throws -> TemplateValue {
@@ -55,9 +59,16 @@ final class TemplateFiles: TemplateObject {
             RelativePath.clean(RelativePath.join(options.pathInRepository, path)) != nil
         else { throw FunctionFailure("the path \(argument) is outside the repository.") }
         switch member {
-        case "Exists": return .bool(try files.exists(path))
+        case "Exists":
+            let exists = try files.exists(path)
+            if !exists, let include = includes.first(where: { $0.contains(path) }) {
+                options.warn?(
+                    "\(include.title(of: path)): .Files.Exists is false for an included file, as in werf. "
+                        + "Test the result of .Files.Glob instead.")
+            }
+            return .bool(exists)
         case "IsDir": return .bool(try files.isDirectory(path))
-        case "Glob": return try glob(argument)
+        case "Glob": return .list(of: try files.glob(argument))
         default:
             guard let value = try content(path) else { throw FunctionFailure("the file \(argument) does not exist.") }
             return value
@@ -77,17 +88,25 @@ final class TemplateFiles: TemplateObject {
         return value
     }
 
-    /// A map from path to content; empty without a match, as in werf.
-    private func glob(_ pattern: String) throws -> TemplateValue {
-        var entries: [String: TemplateValue] = [:]
-        let before = contentBytes
-        for path in try files.glob(pattern) {
-            entries[path] = try content(path)
-            guard contentBytes - before <= options.limits.globBytes else {
-                throw options.limits.templates.exceeded(
-                    "the files matching \(pattern) total more than \(options.limits.globBytes) bytes.")
+    /// A map from path to content; empty without a match, as in werf. A new one each time: a template may change it.
+    private func lazyContents(_ paths: [String], of pattern: String) -> TemplateValue {
+        var bytes = 0
+        let map = TemplateMap(keys: paths) { [self] (path) throws(FunctionFailure) in
+            let before = contentBytes
+            let value: TemplateValue?
+            do {
+                value = try content(path)
+            } catch {
+                throw FunctionFailure("`.Glob`: " + ((error as? FunctionFailure)?.problem ?? "\(error)"))
             }
+            bytes += contentBytes - before
+            guard bytes <= options.limits.globBytes else {
+                throw options.limits.templates.exceeded(
+                    "`.Glob`: the files matching \(pattern) total more than \(options.limits.globBytes) bytes.")
+            }
+            guard let value else { throw FunctionFailure("`.Glob`: the file \(path) does not exist.") }
+            return value
         }
-        return .map(of: entries)
+        return .map(map)
     }
 }

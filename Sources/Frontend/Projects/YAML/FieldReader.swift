@@ -41,6 +41,12 @@ struct FieldReader {
         return scalar.text
     }
 
+    /// nil for "", too: werf can't tell it from an absent field.
+    func nonEmpty(_ key: String) throws(ConfigError) -> String? {
+        guard let text = try string(key), !text.isEmpty else { return nil }
+        return text
+    }
+
     func bool(_ key: String) throws(ConfigError) -> Bool? {
         guard let value = node(key) else { return nil }
         guard case .bool(let bool) = value.scalar?.resolved else { throw wrongType(key, value, "true or false") }

@@ -57,6 +57,7 @@ struct YAMLComposer {
             return YAMLNode(content: .scalar(value), line: line, column: column)
         case .sequence(let sequence):
             var items: [YAMLNode] = []
+            items.reserveCapacity(sequence.count)
             for item in sequence { items.append(try convert(item, depth: depth + 1)) }
             return YAMLNode(content: .sequence(items), line: line, column: column)
         case .mapping(let mapping):
@@ -70,7 +71,8 @@ struct YAMLComposer {
     ) throws(ConfigError) -> [YAMLPair] {
         var pairs: [YAMLPair] = []
         var merged: [YAMLPair] = []
-        var seen: Set<String> = []
+        var seen = Set<String>(minimumCapacity: mapping.count)
+        pairs.reserveCapacity(mapping.count)
         for (key, value) in mapping {
             let place = (line: firstLine - 1 + key.mark.line, column: key.mark.column)
             guard let scalar = key.scalar else {
@@ -86,7 +88,9 @@ struct YAMLComposer {
                 throw source.error(place.line, place.column, "the key `\(scalar.text)` is set twice.")
             }
             pairs.append(
-                YAMLPair(key: scalar.text, keyLine: place.line, keyColumn: place.column, value: converted))
+                YAMLPair(
+                    key: scalar.text, isKeyPlain: scalar.isPlain, keyLine: place.line, keyColumn: place.column,
+                    value: converted))
         }
         for pair in merged where seen.insert(pair.key).inserted { pairs.append(pair) }
         return pairs

@@ -44,6 +44,8 @@ struct YAMLNode: Sendable {
 
 struct YAMLPair: Sendable {
     let key: String
+    /// Written without quotes, so that `yes` is a boolean where keys have types.
+    let isKeyPlain: Bool
     let keyLine: Int
     let keyColumn: Int
     let value: YAMLNode

@@ -58,7 +58,7 @@ struct YAMLScalar: Sendable {
     }
 
     private static func resolve(_ text: String) -> Resolved {
-        if let word = words[text] { return word }
+        if text.utf8.count <= longestWord, let word = words[text] { return word }
         guard let first = text.utf8.first, isNumberStart(first) else { return .string }
         return integer(text) ?? float(text) ?? .string
     }
@@ -117,6 +117,8 @@ struct YAMLScalar: Sendable {
         text = text.dropFirst(digits)
         return digits
     }
+
+    private static let longestWord = 5
 
     private static let words: [String: Resolved] = {
         var words: [String: Resolved] = [:]

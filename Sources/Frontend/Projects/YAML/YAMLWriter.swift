@@ -1,7 +1,7 @@
 // Values ↔ YAML for `toYaml` and `fromYaml`: block style, keys in order, quotes where a reader would err without.
-import Templates
+package import Templates
 
-struct YAMLWriter {
+package struct YAMLWriter {
     /// Levels of lists and maps.
     static let maximumDepth = YAMLComposer.maximumDepth
     private static let stepsPerValue = 4
@@ -10,7 +10,7 @@ struct YAMLWriter {
     private var output = ""
 
     /// Without a line end at the end.
-    static func write(_ value: TemplateValue, _ budget: TemplateBudget) throws(FunctionFailure) -> String {
+    package static func write(_ value: TemplateValue, _ budget: TemplateBudget) throws(FunctionFailure) -> String {
         var writer = YAMLWriter(budget: budget)
         try writer.append(value, indentation: 0, depth: 0)
         while writer.output.utf8.last == UInt8(ascii: "\n") { writer.output.unicodeScalars.removeLast() }
@@ -124,7 +124,7 @@ extension YAMLNode {
         switch content {
         case .sequence(let items): return .list(of: items.map(\.templateValue))
         case .mapping(let pairs):
-            var entries: [String: TemplateValue] = [:]
+            var entries = [String: TemplateValue](minimumCapacity: pairs.count)
             for pair in pairs { entries[pair.key] = pair.value.templateValue }
             return .map(of: entries)
         case .scalar(let scalar):

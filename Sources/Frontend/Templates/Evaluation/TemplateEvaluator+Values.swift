@@ -77,6 +77,7 @@ extension TemplateEvaluator {
         switch value {
         case .map(let map):
             guard arguments.isEmpty else { throw fail(offset, "`.\(name)` is a field and takes no arguments.") }
+            try load(name, of: map, offset)
             return map.entries[name]
         case .object(let object): return try member(name, of: object, arguments, offset)
         case .none: throw fail(offset, "can't evaluate `.\(name)` of a nil value.")
@@ -137,6 +138,7 @@ extension TemplateEvaluator {
         guard function.arguments.contains(arguments.count) else {
             throw fail(offset, "`\(name)` takes \(Self.describe(function.arguments)), not \(arguments.count).")
         }
+        try loadArguments(arguments, of: name, offset)
         do {
             // Even functions that make nothing read their texts.
             for case .string(let text) in arguments {

@@ -16,10 +16,15 @@ final class TemplateEvaluator {
     private(set) var templates: [String: TemplateDefinition]
 
     private var output: [UInt8] = []
-    private var variables: [(name: String, value: TemplateValue)] = []
+    private var variables: [Variable] = []
     private var source = TemplateSource(file: "", text: "")
     private var depth = 0
     private var callDepth = 0
+
+    private struct Variable {
+        let name: String
+        var value: TemplateValue
+    }
 
     /// How a list of nodes was left.
     private enum Flow {
@@ -50,7 +55,7 @@ final class TemplateEvaluator {
     /// Runs a template with variables of its own; its text goes to the output.
     private func execute(_ definition: TemplateDefinition, _ data: TemplateValue) throws(TemplateError) {
         let outer = (variables, source)
-        variables = [("", data)]
+        variables = [Variable(name: "", value: data)]
         source = definition.source
         defer { (variables, source) = outer }
         _ = try walk(definition.nodes, data)
@@ -63,7 +68,7 @@ final class TemplateEvaluator {
         try enter(first.offset)
         defer { depth -= 1 }
         let scope = variables.count
-        defer { variables.removeSubrange(scope...) }
+        defer { leaveScope(scope) }
         for node in nodes {
             try spend(1, node.offset)
             switch node.kind {
@@ -86,7 +91,7 @@ final class TemplateEvaluator {
 
     private func walk(_ branch: TemplateBranch, _ dot: TemplateValue, _ offset: Int) throws(TemplateError) -> Flow {
         let scope = variables.count
-        defer { variables.removeSubrange(scope...) }
+        defer { leaveScope(scope) }
         if branch.kind == .range { return try walkRange(branch, dot) }
         for arm in branch.arms {
             let value = try evaluate(arm.pipeline, dot)
@@ -105,7 +110,7 @@ final class TemplateEvaluator {
         func turn(_ key: TemplateValue, _ item: TemplateValue) throws(TemplateError) -> Bool {
             isEmpty = false
             try spend(1, pipeline.offset)
-            defer { variables.removeSubrange(scope...) }
+            defer { leaveScope(scope) }
             try bind(pipeline, key, item)
             return try walk(body, item) != .leave
         }
@@ -117,7 +122,9 @@ final class TemplateEvaluator {
             }
         case .map(let map):
             try spend(map.entries.count, pipeline.offset)
+            let needsValues = map.loader == nil ? false : try usesValues(pipeline, body)
             for key in map.sortedKeys {
+                if needsValues { try load(key, of: map, pipeline.offset) }
                 // The body may remove keys that are still to come.
                 guard let item = map.entries[key] else { continue }
                 guard try turn(.string(key), item) else { break }
@@ -136,7 +143,7 @@ final class TemplateEvaluator {
         guard let last = pipeline.variables.last else { return }
         let values = pipeline.variables.count == 2 ? [(pipeline.variables[0], key), (last, item)] : [(last, item)]
         for (name, value) in values {
-            if pipeline.assigns { try assign(name, value, pipeline.offset) } else { variables.append((name, value)) }
+            if pipeline.assigns { try assign(name, value, pipeline.offset) } else { declare(name, value) }
         }
     }
 
@@ -200,21 +207,25 @@ final class TemplateEvaluator {
     // MARK: Variables and limits
 
     func value(of name: String, _ offset: Int) throws(TemplateError) -> TemplateValue {
-        guard let variable = variables.last(where: { $0.name == name }) else {
-            throw source.error(offset, "the variable $\(name) is not defined.")
-        }
-        return variable.value
+        variables[try index(of: name, offset)].value
     }
 
     func declare(_ name: String, _ value: TemplateValue) {
-        variables.append((name, value))
+        variables.append(Variable(name: name, value: value))
     }
 
     func assign(_ name: String, _ value: TemplateValue, _ offset: Int) throws(TemplateError) {
-        guard let index = variables.lastIndex(where: { $0.name == name }) else {
-            throw source.error(offset, "the variable $\(name) is not defined.")
-        }
-        variables[index].value = value
+        variables[try index(of: name, offset)].value = value
+    }
+
+    /// By index, because copying a value for each comparison is slow.
+    private func index(of name: String, _ offset: Int) throws(TemplateError) -> Int {
+        for index in variables.indices.reversed() where variables[index].name == name { return index }
+        throw source.error(offset, "the variable $\(name) is not defined.")
+    }
+
+    private func leaveScope(_ count: Int) {
+        if variables.count > count { variables.removeSubrange(count...) }
     }
 
     /// Every `enter` is followed by a `depth -= 1` on all ways out.
@@ -249,6 +260,7 @@ final class TemplateEvaluator {
         case .none: return "<no value>"
         case .string(let text): return text
         default:
+            try loadAll(value, offset)
             do { return try GoFormatter.print(value, budget) } catch { throw source.error(offset, error.problem) }
         }
     }

@@ -10,7 +10,7 @@ package enum GoFloat {
     }
 
     /// As encoding/json writes it; nil for numbers that JSON has not.
-    static func json(_ value: Double) -> String? {
+    package static func json(_ value: Double) -> String? {
         guard value.isFinite else { return nil }
         let size = abs(value)
         guard size != 0, size < 1e-6 || size >= 1e21 else { return format(value, verb: "f", precision: nil) }

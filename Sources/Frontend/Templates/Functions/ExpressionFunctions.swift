@@ -44,7 +44,10 @@ extension BuiltinFunctions {
     private static func prepare(
         _ call: TemplateCall, text index: Int
     ) throws(FunctionFailure) -> (RegularExpression, [Unicode.Scalar]) {
-        let text = Array(try call.string(index).unicodeScalars)
+        let written = try call.string(index)
+        var text: [Unicode.Scalar] = []
+        text.reserveCapacity(written.utf8.count)
+        for scalar in written.unicodeScalars { text.append(scalar) }
         let expression: RegularExpression
         do {
             expression = try RegularExpression(try call.string(0))
@@ -69,9 +72,12 @@ extension BuiltinFunctions {
 
     private static func string(_ text: [Unicode.Scalar], _ start: Int?, _ end: Int?) -> String {
         guard let start, let end else { return "" }
-        var view = String.UnicodeScalarView()
-        view.append(contentsOf: text[start..<end])
-        return String(view)
+        var bytes: [UInt8] = []
+        bytes.reserveCapacity(end - start)
+        for index in start..<end {
+            if text[index].isASCII { bytes.append(UInt8(text[index].value)) } else { bytes += text[index].utf8 }
+        }
+        return String(decoding: bytes, as: UTF8.self)
     }
 
     private static func replaced(_ call: TemplateCall, literal: Bool) throws(FunctionFailure) -> TemplateValue {

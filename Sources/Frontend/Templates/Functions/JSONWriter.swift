@@ -1,4 +1,5 @@
 // Values → JSON as encoding/json writes it: keys in order, no spaces, `<`, `>` and `&` escaped unless told otherwise.
+import GoCompat
 
 struct JSONWriter {
     private let budget: TemplateBudget
@@ -67,30 +68,7 @@ struct JSONWriter {
         try write("\n" + String(repeating: " ", count: indentation * depth))
     }
 
-    private func quoted(_ text: String) -> String {
-        var result = "\""
-        for scalar in text.unicodeScalars {
-            switch scalar {
-            case "\"": result += "\\\""
-            case "\\": result += "\\\\"
-            case "\n": result += "\\n"
-            case "\r": result += "\\r"
-            case "\t": result += "\\t"
-            case "\u{08}": result += "\\b"
-            case "\u{0C}": result += "\\f"
-            case "<", ">", "&": result += escapesMarkup ? Self.escape(scalar) : String(Character(scalar))
-            case "\u{2028}", "\u{2029}": result += Self.escape(scalar)
-            default:
-                if scalar.value < 0x20 { result += Self.escape(scalar) } else { result.unicodeScalars.append(scalar) }
-            }
-        }
-        return result + "\""
-    }
-
-    private static func escape(_ scalar: Unicode.Scalar) -> String {
-        let hex = String(scalar.value, radix: 16)
-        return "\\u" + String(repeating: "0", count: max(4 - hex.utf8.count, 0)) + hex
-    }
+    private func quoted(_ text: String) -> String { GoJSONString.quoted(text, escapesMarkup: escapesMarkup) }
 
     private mutating func write(_ text: String) throws(FunctionFailure) {
         guard output.count + text.utf8.count <= budget.limits.outputBytes else {

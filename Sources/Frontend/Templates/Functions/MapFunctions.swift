@@ -128,8 +128,10 @@ extension BuiltinFunctions {
             for item in list.items { items.append(try deepCopy(item, budget, depth: depth + 1)) }
             return .list(of: items)
         case .map(let map):
-            var entries: [String: TemplateValue] = [:]
-            for (key, item) in map.entries { entries[key] = try deepCopy(item, budget, depth: depth + 1) }
+            var entries = map.entries
+            for index in map.entries.indices {
+                entries.values[index] = try deepCopy(map.entries.values[index], budget, depth: depth + 1)
+            }
             return .map(of: entries)
         default: return value
         }

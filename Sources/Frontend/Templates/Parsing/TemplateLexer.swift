@@ -19,7 +19,7 @@ struct TemplateLexer {
     }
 
     private mutating func run() throws(TemplateError) -> [TemplateToken] {
-        while let start = find("{{", from: offset) {
+        while let start = find(source.delimiters.open, from: offset) {
             let trims = isTrimStart(start + 2)
             addText(upTo: start, trimsRight: trims)
             offset = start + 2 + (trims ? 2 : 0)
@@ -52,10 +52,11 @@ struct TemplateLexer {
         if let trimmed = trimmedEnd(offset) {
             trimsNextText = true
             offset = trimmed
-        } else if starts(with: "}}", at: offset) {
+        } else if starts(with: source.delimiters.close, at: offset) {
             offset += 2
         } else {
-            throw source.error(start, "a comment must end right before the closing braces: `*/}}`.")
+            throw source.error(
+                start, "a comment must end right before the closing braces: `*/\(source.delimiters.close)`.")
         }
     }
 
@@ -69,12 +70,14 @@ struct TemplateLexer {
                 trimsNextText = true
                 return
             }
-            if starts(with: "}}", at: offset) {
+            if starts(with: source.delimiters.close, at: offset) {
                 add(.actionEnd, offset)
                 offset += 2
                 return
             }
-            guard offset < bytes.count else { throw source.error(start, "an action is not closed: `}}` is missing.") }
+            guard offset < bytes.count else {
+                throw source.error(start, "an action is not closed: `\(source.delimiters.close)` is missing.")
+            }
             try readToken()
         }
     }
@@ -156,7 +159,7 @@ struct TemplateLexer {
     /// A word, field or number must be followed by a space or an operator.
     private func checkEnd(of text: String, _ start: Int) throws(TemplateError) {
         guard offset < bytes.count, !Self.isSpace(bytes[offset]) else { return }
-        guard ".,|:=()}".utf8.contains(bytes[offset]) else {
+        guard ".,|:=()}".utf8.contains(bytes[offset]) || starts(with: source.delimiters.close, at: offset) else {
             throw source.error(offset, "an unexpected character after `\(text)`.")
         }
     }
@@ -197,7 +200,7 @@ extension TemplateLexer {
     /// The offset after ` -}}`, when the text at `index` is that.
     private func trimmedEnd(_ index: Int) -> Int? {
         guard index + 3 < bytes.count, Self.isSpace(bytes[index]), bytes[index + 1] == UInt8(ascii: "-"),
-            bytes[index + 2] == UInt8(ascii: "}"), bytes[index + 3] == UInt8(ascii: "}")
+            starts(with: source.delimiters.close, at: index + 2)
         else { return nil }
         return index + 4
     }

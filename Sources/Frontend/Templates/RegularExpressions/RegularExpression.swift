@@ -31,7 +31,7 @@ package struct RegularExpression: Sendable {
     /// Every way through the program begins with `^`: matches begin where the text does.
     private let isAnchored: Bool
     /// Every match begins with a scalar of one of these; nil when a match may be empty.
-    private let firstScalars: [ScalarClass]?
+    private let firstScalars: FirstScalars?
 
     /// What one scalar of a text may cost: each instruction looks at it, and may copy the positions of all groups.
     var workPerScalar: Int { program.count * (1 + slots / 16) }
@@ -43,7 +43,7 @@ package struct RegularExpression: Sendable {
         try compiler.compile(tree)
         program = compiler.program
         isAnchored = Self.isAnchored(program)
-        firstScalars = isAnchored ? nil : Self.firstScalars(program)
+        firstScalars = isAnchored ? nil : Self.firstScalars(program).map(FirstScalars.init)
         slots = 2 * (parser.groups + 1)
         groupNames = parser.groupNames
     }
@@ -96,18 +96,19 @@ package struct RegularExpression: Sendable {
         var current = ThreadList(program.count)
         var next = ThreadList(program.count)
         var best: [Int?]?
+        let unset = [Int?](repeating: nil, count: slots)
         var position = start
         while position <= text.count {
             if best == nil, current.threads.isEmpty, let firstScalars {
                 let from = position
-                while position < text.count, !firstScalars.contains(where: { $0.contains(text[position]) }) {
+                while position < text.count, !firstScalars.contains(text[position]) {
                     position += 1
                 }
                 // What the list has seen belongs to the position that was left.
                 if position > from { current.clear() }
             }
             if best == nil {
-                add(0, Array(repeating: nil, count: slots), at: position, in: text, to: &current)
+                add(0, unset, at: position, in: text, to: &current)
             }
             // With none, an assertion failed here: it may hold further on, unless it is `^`.
             if current.threads.isEmpty, best != nil || isAnchored && position > 0 { break }
@@ -128,6 +129,27 @@ package struct RegularExpression: Sendable {
         return (best, position - start + 1)
     }
 
+    private struct FirstScalars: Sendable {
+        private let classes: [ScalarClass]
+        /// A bit for each ASCII character that may be among them: most of a text is skipped by this alone.
+        private var ascii: UInt128 = 0
+
+        init(_ classes: [ScalarClass]) {
+            self.classes = classes
+            for set in classes {
+                if set.foldsCase || set.negated { ascii = .max }
+                for range in set.ranges where range.lowerBound < 128 {
+                    ascii |= (UInt128.max << range.lowerBound) & (UInt128.max >> (127 - min(range.upperBound, 127)))
+                }
+            }
+        }
+
+        func contains(_ scalar: Unicode.Scalar) -> Bool {
+            if scalar.isASCII, (ascii &>> UInt128(scalar.value)) & 1 == 0 { return false }
+            return classes.contains { $0.contains(scalar) }
+        }
+    }
+
     private struct Thread {
         let instruction: Int
         let slots: [Int?]
@@ -137,6 +159,8 @@ package struct RegularExpression: Sendable {
     private struct ThreadList {
         var threads: [Thread] = []
         var seen: [Bool]
+        /// The stack of `add`, kept for its capacity.
+        var pending: [Thread] = []
 
         init(_ count: Int) {
             seen = Array(repeating: false, count: count)
@@ -152,22 +176,22 @@ package struct RegularExpression: Sendable {
     private func add(
         _ first: Int, _ slots: [Int?], at position: Int, in text: [Unicode.Scalar], to list: inout ThreadList
     ) {
-        var pending = [(first, slots)]
-        while let (instruction, slots) = pending.popLast() {
-            guard !list.seen[instruction] else { continue }
-            list.seen[instruction] = true
-            switch program[instruction] {
-            case .jump(let target): pending.append((target, slots))
-            case .split(let preferred, let other):
-                pending.append((other, slots))
-                pending.append((preferred, slots))
-            case .save(let slot):
-                var saved = slots
-                saved[slot] = position
-                pending.append((instruction + 1, saved))
-            case .assert(let assertion):
-                if holds(assertion, at: position, in: text) { pending.append((instruction + 1, slots)) }
-            case .scalar, .match: list.threads.append(Thread(instruction: instruction, slots: slots))
+        list.pending.append(Thread(instruction: first, slots: slots))
+        while let thread = list.pending.popLast() {
+            var (instruction, slots) = (thread.instruction, thread.slots)
+            while !list.seen[instruction] {
+                list.seen[instruction] = true
+                switch program[instruction] {
+                case .jump(let target): instruction = target
+                case .split(let preferred, let other):
+                    list.pending.append(Thread(instruction: other, slots: slots))
+                    instruction = preferred
+                case .save(let slot):
+                    slots[slot] = position
+                    instruction += 1
+                case .assert(let assertion): if holds(assertion, at: position, in: text) { instruction += 1 }
+                case .scalar, .match: list.threads.append(Thread(instruction: instruction, slots: slots))
+                }
             }
         }
     }

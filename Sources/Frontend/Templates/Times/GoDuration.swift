@@ -1,13 +1,13 @@
 // Durations as Go reads and writes them, "1h15m0.5s"; in nanoseconds.
 
-enum GoDuration {
-    static let second = 1_000_000_000
+package enum GoDuration {
+    package static let second = 1_000_000_000
     private static let units: [String: Int] = [
         "ns": 1, "us": 1000, "µs": 1000, "μs": 1000, "ms": 1_000_000, "s": second, "m": 60 * second, "h": 3600 * second,
     ]
 
     /// nil when the text is no duration, or one of more than 292 years.
-    static func read(_ text: String) -> Int? {
+    package static func read(_ text: String) -> Int? {
         var rest = Array(text.utf8)[...]
         let sign = rest.first
         if sign == UInt8(ascii: "-") || sign == UInt8(ascii: "+") { rest.removeFirst() }

@@ -18,6 +18,7 @@ extension CopyWork: Message {
         fields.flag(11, isLinked)
         fields.flag(12, unpacksArchives)
         fields.flag(13, unpacksRemoteFiles)
+        fields.digests(14, repositories)
     }
 
     package init(from fields: inout FieldReader) throws(MessageError) {
@@ -29,7 +30,8 @@ extension CopyWork: Message {
             owner: try fields.optionalText(7, "owner"), mode: try fields.optionalText(8, "mode"),
             excludes: try fields.texts(9, "excludes"), keepsParents: try fields.flag(10, "keepsParents"),
             isLinked: try fields.flag(11, "isLinked"), unpacksArchives: try fields.flag(12, "unpacksArchives"),
-            unpacksRemoteFiles: try fields.flag(13, "unpacksRemoteFiles"))
+            unpacksRemoteFiles: try fields.flag(13, "unpacksRemoteFiles"),
+            repositories: try fields.blobDigests(14, "repositories"))
     }
 }
 

@@ -1,5 +1,6 @@
 // What a node says of itself, and of the other members of its mesh.
 package import RPC
+package import Stages
 
 package struct NodeCard: Hashable, Sendable {
     /// Orders that may wait on a node.
@@ -26,6 +27,12 @@ package struct NodeCard: Hashable, Sendable {
     package let classSlots: [ClassSlots]
     /// `host:port` of its listener for locks; "" without one.
     package let locksAddress: String
+    /// Those that it has for Stapel stages.
+    package var interpreters: Capabilities = []
+    /// Nil from a node that is too old to announce them.
+    package var platforms: PlatformSupport?
+    /// Of a stopping node: the peer that has taken over the results of its running builds; "" before that.
+    package var successor = ""
 
     /// Stages of a class that it runs at once.
     package func slots(of buildClass: String) -> Int {
@@ -131,6 +138,9 @@ extension NodeCard: Message {
         fields.flag(13, isFull)
         fields.messages(14, classSlots)
         fields.text(15, locksAddress)
+        fields.count(16, interpreters.rawValue)
+        fields.message(17, platforms)
+        fields.text(18, successor)
     }
 
     package init(from fields: inout FieldReader) throws(MessageError) {
@@ -149,6 +159,9 @@ extension NodeCard: Message {
         isFull = try fields.flag(13, "isFull")
         classSlots = try fields.messages(14, "classSlots")
         locksAddress = try fields.text(15, "locksAddress", max: WireName.addressBytesMax)
+        interpreters = Capabilities(rawValue: try fields.count(16, "interpreters")).intersection(.interpreters)
+        platforms = try fields.optionalMessage(17, "platforms")
+        successor = try fields.text(18, "successor", max: WireName.nodeBytesMax)
     }
 }
 

@@ -11,6 +11,7 @@ package protocol NodeServices: Sendable {
     @concurrent func remembered(_ query: StepQuery) async -> RememberedSteps
     @concurrent func lacking(_ query: NeedsQuery) async -> Lacking
     @concurrent func layerBlobs(_ query: LayerQuery) async -> LayerBlobs
+    @concurrent func importChecksum(_ query: ImportQuery) async -> ImportAnswer
     /// The caller is `IncomingCall.current?.peer`; nil for one in this process.
     @concurrent func perform(_ order: ShippedOrder, events: EventQueue) async -> ShardOutcome
     func claim(_ query: ClaimQuery, from peer: PeerIdentity) async -> ClaimAnswers
@@ -18,7 +19,15 @@ package protocol NodeServices: Sendable {
     func release(_ releases: ClaimReleases, from peer: PeerIdentity) async
     func certificate(_ query: CertificateQuery, from peer: PeerIdentity) async -> CertificateAnswer
     func ledger(_ query: LedgerQuery, from peer: PeerIdentity) async -> LedgerAnswer
+    /// Throws `CallError.refused` on a node that can't keep results.
+    @concurrent func takeOver(_ request: HandoverRequest, from peer: PeerIdentity) async throws -> Lacking
     /// Takes no more orders, and takes them again. Throws `CallError.refused` for who may not say so.
     func drain(_ reason: String, for peer: PeerIdentity) async throws
     func resume(_ reason: String, for peer: PeerIdentity) async throws
+}
+
+extension NodeServices {
+    @concurrent package func takeOver(_ request: HandoverRequest, from peer: PeerIdentity) async throws -> Lacking {
+        throw CallError.refused(peer: await card().name, reason: "it has no store")
+    }
 }

@@ -7,8 +7,11 @@ package struct StepQuery: Hashable, Sendable {
     package let steps: [StageDigest]
     /// The class of the build that asks: one of the client's certificate, or of an order that the node was given.
     package let buildClass: String
+    /// A node that does not know the field reports none as warm.
+    package let caches: [CacheUse]
 
-    package init(steps: [StageDigest], buildClass: String) {
+    package init(steps: [StageDigest], buildClass: String, caches: [CacheUse] = []) {
+        self.caches = caches
         self.steps = steps
         self.buildClass = buildClass
     }
@@ -17,19 +20,24 @@ package struct StepQuery: Hashable, Sendable {
 /// Nothing is checked that signatures are for: whoever takes a result looks at its statement.
 package struct RememberedSteps: Hashable, Sendable {
     package let steps: [StageDigest: StatedStep]
+    package let caches: [CacheUse: CacheWarmth]
 
-    package init(steps: [StageDigest: StatedStep]) { self.steps = steps }
+    package init(steps: [StageDigest: StatedStep], caches: [CacheUse: CacheWarmth] = [:]) {
+        (self.steps, self.caches) = (steps, caches)
+    }
 }
 
 extension StepQuery: Message {
     package func write(to fields: inout FieldWriter) {
         fields.digests(1, steps)
         fields.text(2, buildClass)
+        fields.messages(3, caches)
     }
 
     package init(from fields: inout FieldReader) throws(MessageError) {
         steps = try fields.stageDigests(1, "steps")
         buildClass = try fields.text(2, "buildClass", max: WireName.nodeBytesMax)
+        caches = try fields.messages(3, "caches", max: CacheUse.countMax)
     }
 }
 
@@ -122,6 +130,7 @@ extension RememberedSteps: Message {
         }
         fields.messages(1, named)
         for certificate in certificates { fields.data(2, present: certificate) }
+        fields.warmCaches(3, caches)
     }
 
     package init(from fields: inout FieldReader) throws(MessageError) {
@@ -139,6 +148,7 @@ extension RememberedSteps: Message {
             }
         }
         self.steps = steps
+        caches = try fields.warmCaches(3, "caches")
     }
 }
 

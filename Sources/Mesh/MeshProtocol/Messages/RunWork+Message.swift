@@ -41,7 +41,7 @@ extension RunWork: Message {
 
 extension FieldReader {
     /// A case of an enumeration of words that must be there; an unknown one is an error, because it decides what runs.
-    fileprivate mutating func word<Value: RawRepresentable<String>>(
+    mutating func word<Value: RawRepresentable<String>>(
         _ tag: Int, _ name: String
     ) throws(MessageError) -> Value {
         let text = try text(tag, name, max: WireName.nodeBytesMax)
@@ -90,6 +90,21 @@ extension RunMount: Message {
                 fields.count(6, uid)
                 fields.count(7, gid)
             }
+        case .temporary(let id, let target):
+            fields.group(5) { fields in
+                fields.text(1, id)
+                fields.text(2, target)
+            }
+        // The path stays with the client, and the reader rejects the case.
+        case .hostPath: fields.group(6) { _ in }
+        case .ssh(let agent, let target, let mode, let uid, let gid):
+            fields.group(7) { fields in
+                fields.text(1, agent)
+                fields.text(2, target)
+                fields.count(3, mode)
+                fields.count(4, uid)
+                fields.count(5, gid)
+            }
         }
     }
 
@@ -104,6 +119,12 @@ extension RunMount: Message {
                     readOnly: try fields.flag(3, "readOnly"))
             }
         case 4: self = try fields.group(4, "secret", Self.secret)
+        case 5:
+            self = try fields.group(5, "temporary") { fields throws(MessageError) in
+                .temporary(id: try fields.text(1, "id"), target: try fields.text(2, "target"))
+            }
+        case 6: throw MessageError("hostPath", .invalid("is not allowed: a node never mounts its own files"))
+        case 7: self = try fields.group(7, "ssh", Self.ssh)
         case let tag: throw MessageError("", .unknownCase(tag))
         }
     }
@@ -121,6 +142,12 @@ extension RunMount: Message {
             sharing: try fields.word(5, "sharing"), readOnly: try fields.flag(6, "readOnly"),
             mode: try fields.optionalCount(7, "mode"), uid: try fields.optionalCount(8, "uid"),
             gid: try fields.optionalCount(9, "gid"))
+    }
+
+    private static func ssh(_ fields: inout FieldReader) throws(MessageError) -> RunMount {
+        .ssh(
+            agent: try fields.text(1, "agent"), target: try fields.text(2, "target"), mode: try fields.count(3, "mode"),
+            uid: try fields.count(4, "uid"), gid: try fields.count(5, "gid"))
     }
 
     private static func secret(_ fields: inout FieldReader) throws(MessageError) -> RunMount {

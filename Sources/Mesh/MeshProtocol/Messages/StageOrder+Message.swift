@@ -19,6 +19,7 @@ extension StageOrder: Message {
         fields.message(8, origins)
         fields.messages(9, awaited)
         fields.flag(10, ignoresCache)
+        fields.texts(11, existingDirectories)
     }
 
     package init(from fields: inout FieldReader) throws(MessageError) {
@@ -38,6 +39,7 @@ extension StageOrder: Message {
             isRemembered: try fields.flag(7, "isRemembered"), origins: try fields.optionalMessage(8, "origins"),
             awaited: try fields.messages(9, "awaited", max: Manifest.layersMax))
         ignoresCache = try fields.flag(10, "ignoresCache")
+        existingDirectories = try fields.texts(11, "existingDirectories")
     }
 }
 

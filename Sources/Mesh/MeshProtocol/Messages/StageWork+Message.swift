@@ -16,6 +16,7 @@ extension StageWork: Message {
                 fields.text(2, owner)
             }
         case .collect: fields.group(6) { _ in }
+        case .stapel(let stapel): fields.message(7, stapel)
         }
     }
 
@@ -30,6 +31,7 @@ extension StageWork: Message {
                 .makeDirectory(path: try fields.text(1, "path"), owner: try fields.text(2, "owner"))
             }
         case 6: self = try fields.group(6, "collect") { _ in .collect }
+        case 7: self = .stapel(try fields.message(7, "stapel"))
         case let tag: throw MessageError("", .unknownCase(tag))
         }
     }

@@ -33,20 +33,49 @@ struct ProjectImages: Sendable {
     }
 
     func manifest(_ tag: String, of repo: RepoName) async throws -> StoredManifest? {
-        guard let local = try localManifest(tag, of: repo) else { return nil }
+        guard let text = try contents(of: tag, in: repo) else { return nil }
+        if let stages = IndexedStages(stored: text) { return try await index(of: stages, in: repo) }
+        return try await image(text, of: repo)
+    }
+
+    /// Of the manifests that are served for its stages; nil when one of them is gone.
+    private func index(of stages: IndexedStages, in repo: RepoName) async throws -> StoredManifest? {
+        var manifests: [Descriptor] = []
+        for entry in stages.entries {
+            guard let text = try contents(of: entry.stage.description, in: repo),
+                let served = try await image(text, of: repo)
+            else { return nil }
+            manifests.append(EncodedDocument(bytes: served.bytes, mediaType: served.mediaType).descriptor)
+        }
+        let (index, folder) = (stages.index(of: manifests).encoded(), RepoFolder(repo, in: files))
+        if !folder.hasManifest(index.digest) || !store.blobs.contains(index.digest) {
+            try keep(index, for: index.digest, in: folder)
+        }
+        return try StoredManifest(index.bytes, contentType: nil)
+    }
+
+    /// - Parameter text: of a stage's tag, whose first line gives its manifest.
+    private func image(_ text: [UInt8], of repo: RepoName) async throws -> StoredManifest? {
+        guard let line = String(decoding: text, as: UTF8.self).split(separator: "\n").first,
+            line.hasPrefix("manifest "), let local = BlobDigest(hex: line.dropFirst(9))
+        else { return nil }
         guard let served = try await flights.run(local, { try packed(local, of: repo) }) else { return nil }
         return try StoredManifest(store.blobs.read(served, atMost: Manifest.bytesMax), contentType: nil)
     }
 
-    /// The digest that the tag's text gives in its first line.
-    private func localManifest(_ tag: String, of repo: RepoName) throws -> BlobDigest? {
+    /// Nil when the tag is missing or rejected.
+    private func contents(of tag: String, in repo: RepoName) throws -> [UInt8]? {
         guard !repo.text.contains("/"), tag.utf8.count + Self.rejectedSuffix.utf8.count <= ImageReference.tagBytesMax,
-            try !store.tags.contains(tag + Self.rejectedSuffix, of: repo.text),
-            let text = try store.tags.read(tag, of: repo.text),
-            let line = String(decoding: text, as: UTF8.self).split(separator: "\n").first,
-            line.hasPrefix("manifest ")
+            try !store.tags.contains(tag + Self.rejectedSuffix, of: repo.text)
         else { return nil }
-        return BlobDigest(hex: line.dropFirst(9))
+        return try store.tags.read(tag, of: repo.text)
+    }
+
+    /// Clients ask for it by its digest next.
+    private func keep(_ served: EncodedDocument, for local: BlobDigest, in folder: RepoFolder) throws {
+        try store.blobs.write(expecting: served.digest) { try $0.append(served.bytes) }
+        try folder.addManifest(served.digest, served.mediaType)
+        try folder.setPacked(local, served.digest)
     }
 
     /// Nil when a part of the image is gone.
@@ -57,9 +86,7 @@ struct ProjectImages: Sendable {
             let source = try StoredManifest(store.blobs.read(local, atMost: Manifest.bytesMax), contentType: nil)
             guard case .image(let manifest) = source.document else { return nil }
             let served = try packed(manifest, for: folder)
-            try store.blobs.write(expecting: served.digest) { try $0.append(served.bytes) }
-            try folder.addManifest(served.digest, served.mediaType)
-            try folder.setPacked(local, served.digest)
+            try keep(served, for: local, in: folder)
             return served.digest
         } catch StoreError.absentBlob, StoreError.absentLayer, StoreError.notReproducible { return nil }
     }

@@ -17,7 +17,28 @@ package struct ClientSettings: Equatable, Sendable {
     package let slots: Int
     /// Stages are made twice, and compared.
     package let verifies: Bool
+    /// False: no host emulates a step of this client.
+    package let emulates: Bool
+    /// Absolute and cleaned. A `fromPath` at or below one of them is only a cache, so its stages may run on nodes.
+    package let cachePaths: [String]
+    /// Registries whose tokens may go to nodes, as `RepositoryName.registry` has them.
+    package let tokenRegistries: [String]
     package let locks: [RepoLocks]
+    /// The certificate and key come from `Identity.variable`: nothing can be stored beside them.
+    package var isFromEnvironment = false
+
+    /// What stands in for the keys of the same names.
+    package struct Identity: Sendable {
+        package static let variable = "WEFT_MESH_IDENTITY"
+
+        let files: TLSFiles
+        let join: [Endpoint]
+        let buildClass: String
+
+        package init(files: TLSFiles, join: [Endpoint], buildClass: String) {
+            (self.files, self.join, self.buildClass) = (files, join, buildClass)
+        }
+    }
 
     /// Where locks of repos are held: the value of `--synchronization`.
     package struct RepoLocks: Equatable, Sendable {
@@ -30,10 +51,14 @@ package struct ClientSettings: Equatable, Sendable {
         locks.first { $0.repos.contains { $0.matchesInRegistry(repo) } }?.place
     }
 
-    package static func read(_ text: String, from source: SettingsSource) throws(SettingsError) -> Self {
+    /// - Parameter identity: used unless the file names a certificate.
+    package static func read(
+        _ text: String, from source: SettingsSource, identity: Identity? = nil
+    ) throws(SettingsError) -> Self {
         let tree = try SettingsText(file: source.file).tree(text)
         let root = try SectionReader(tree, path: "", table: .client, source: source)
-        let join = try root.required("join", try root.endpoints("join"))
+        let identity = root.value("certificate") == nil ? identity : nil
+        let join = try root.required("join", try root.endpoints("join") ?? identity?.join)
         guard !join.isEmpty else {
             throw root.refuse(
                 "join", root.value("join") ?? root.node, "is empty.", "List at least one node of the mesh as HOST:PORT."
@@ -41,12 +66,40 @@ package struct ClientSettings: Equatable, Sendable {
         }
         let work = try root.inside("work")
         return Self(
-            certificate: try root.required("certificate", try root.file("certificate")),
-            key: try root.required("key", try root.file("key")),
-            authority: try root.required("authority", try root.file("authority")), join: join,
-            buildClass: try root.name("class") ?? "default", workHere: try work.word("here", Work.self) ?? .auto,
+            certificate: try root.required("certificate", try root.file("certificate") ?? identity?.files.certificate),
+            key: try root.required("key", try root.file("key") ?? identity?.files.key),
+            authority: try root.required("authority", try root.file("authority") ?? identity?.files.authority),
+            join: join,
+            buildClass: try root.name("class") ?? identity?.buildClass ?? "default",
+            workHere: try work.word("here", Work.self) ?? .auto,
             slots: try work.integer("slots", in: slotRange) ?? max(1, source.cores),
-            verifies: try work.bool("verify") ?? false, locks: try locks(root))
+            verifies: try work.bool("verify") ?? false, emulates: try work.bool("emulate") ?? true,
+            cachePaths: try cachePaths(work), tokenRegistries: try tokenRegistries(root),
+            locks: try locks(root), isFromEnvironment: identity != nil)
+    }
+
+    private static func cachePaths(_ work: SectionReader) throws(SettingsError) -> [String] {
+        var paths: [String] = []
+        for item in try work.list("cachePaths") ?? [] {
+            let text = try work.text(of: item, "cachePaths")
+            let parts = text.split(separator: "/")
+            guard text.hasPrefix("/"), !parts.contains(".."), !parts.contains(".") else {
+                throw work.refuse(
+                    "cachePaths", item, "has `\(SettingsText.shown(text))`, which is not a plain absolute path.",
+                    "Write it without `~`, `.` and `..`, as in `/home/ci/.cache`.")
+            }
+            paths.append("/" + parts.joined(separator: "/"))
+        }
+        return paths
+    }
+
+    private static func tokenRegistries(_ root: SectionReader) throws(SettingsError) -> [String] {
+        let uploads = try root.inside("uploads")
+        var registries: [String] = []
+        for item in try uploads.list("shareTokens") ?? [] {
+            registries.append(try uploads.registry(item, "shareTokens"))
+        }
+        return registries
     }
 
     private static func locks(_ root: SectionReader) throws(SettingsError) -> [RepoLocks] {

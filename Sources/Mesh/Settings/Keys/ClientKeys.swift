@@ -14,6 +14,15 @@ extension KeyTable {
         DocumentedKey("work.slots", "4", "Maximum concurrent stages on this host. Default: the number of cores."),
         DocumentedKey(
             "work.verify", "false", "Build each stage on two nodes and compare the files, like `--verify`."),
+        DocumentedKey("work.emulate", "true", "Allow emulation of this client's steps, on nodes and on this host."),
+        DocumentedKey(
+            "work.cachePaths", "[/var/cache/ci]",
+            "Stapel `fromPath` mounts at or below these paths are only caches: each host uses its own."),
+        DocumentedKey("uploads", "", "How layers get from nodes to a registry."),
+        DocumentedKey(
+            "uploads.shareTokens", "[registry.example.com]",
+            "Registries for which a node may get a short-lived token for the repo, to upload layers itself. Such a "
+                + "token can also write tags. Default: none."),
         DocumentedKey(
             "locks", "",
             "Lock backend shared by all publishers of a repo, unless `--synchronization` is set. First match wins."

@@ -22,6 +22,10 @@ extension KeyTable {
             "tls.renews", "['client:ci']",
             "With `authorityKey`: clients whose certificates are also renewed, as client:NAME or class:NAME. "
                 + "Default: none, so that a stolen certificate expires soon."),
+        DocumentedKey(
+            "tls.enrollment", "tls/ca",
+            "With `authorityKey`: the CA directory of `weft mesh init`. This node accepts its join tokens, renews "
+                + "the clients that joined, and adds voters. Default: none."),
 
         DocumentedKey("peers", "", "Connections to other nodes and clients: HTTP/2 with mutual TLS."),
         DocumentedKey("peers.listen", "10.0.0.1:5090", "Address to listen on."),
@@ -81,6 +85,14 @@ extension KeyTable {
             "First of the 65536 host IDs that the users of stages are mapped to (`users: own`); higher IDs are "
                 + "mapped from 2147549184. These IDs must not be used for anything else."),
 
+        DocumentedKey("platforms", "", "The platforms that this node announces and accepts steps for."),
+        DocumentedKey(
+            "platforms.emulate", "true", "Accept steps for other platforms, where `qemu-user-static` is installed."),
+        DocumentedKey(
+            "platforms.native", "linux/amd64",
+            "Announce this as the node's own platform, and all others as emulated. The host must run or emulate it. "
+                + "Default: the host's."),
+
         DocumentedKey(
             "classes", "", "Build classes and their permissions. Default: `default`, which may publish anywhere."),
         DocumentedKey("classes[].name", "default", "Class name, as in client certificates."),
@@ -108,11 +120,27 @@ extension KeyTable {
         ),
 
         DocumentedKey(
+            "uploads", "",
+            "Registries that this node uploads layers to for clients. First match wins. Default: none; layers pass "
+                + "through a client."),
+        DocumentedKey("uploads[].registry", "registry.example.com", "HOST[:PORT], as in the clients' `--repo`."),
+        DocumentedKey("uploads[].classes", "[default]", "Classes that the entry is for. Default: all."),
+        DocumentedKey(
+            "uploads[].dockerConfig", "/etc/weft/docker",
+            "Directory of a config.json with the node's credentials; requires `classes`. Default: the node asks the "
+                + "client for a token."),
+        DocumentedKey("uploads[].plainHTTP", "false", "Allow plain HTTP if the registry does not speak TLS."),
+
+        DocumentedKey(
             "ledger", "",
             "The record of published stages. Set the same `voters` on all nodes. Default: no ledger."),
         DocumentedKey(
             "ledger.voters", "[a, b, c]",
             "The 1, 3, 5 or 7 initial voters (etcd members); change them later with `weft mesh voter`."),
+        DocumentedKey(
+            "ledger.bootstrap", "true",
+            "false: this node is or may become a voter, listed in `voters` or not, and never starts a new etcd "
+                + "cluster. `weft mesh init` and `weft mesh join` set it."),
         DocumentedKey(
             "ledger.listen", "10.0.0.1:5095",
             "Voters only: etcd's peer address; same port on all voters. Default: the host of `peers.listen`, 5095."

@@ -30,7 +30,8 @@ extension LedgerSettings {
                 section.node, "`ledger` is set but `peers` is not.",
                 "A standalone node needs no ledger: remove it.")
         }
-        guard voters.contains(node) else {
+        let bootstraps = try section.bool("bootstrap") ?? true
+        guard voters.contains(node) || !bootstraps else {
             try Self.refuseVotersKeys(section, node)
             self = .voters(names: voters, own: nil)
             return
@@ -58,6 +59,7 @@ extension VoterSettings {
         data = try section.folder("data")?.path ?? Self.data(store)
         files = try LedgerFiles(section)
         quota = try section.size("quota", in: Self.quotaRange) ?? Self.usualQuota
+        bootstraps = try section.bool("bootstrap") ?? true
         if !client.isLoopback, let value = section.value("client") {
             throw section.refuse(
                 "client", value, "is \(client), which is reachable from other hosts.",
@@ -103,7 +105,7 @@ extension EtcdSettings {
                 "etcd", section.value("etcd") ?? section.node, "has \(urls.count) addresses.",
                 "List 1 to \(Self.urlsMax) members of your etcd cluster.")
         }
-        for key in ["listen", "client", "data", "quota"] {
+        for key in ["listen", "client", "data", "quota", "bootstrap"] {
             guard let value = section.value(key) else { continue }
             throw section.refuse(
                 key, value, "is only valid with `voters`.", "weft does not manage an external etcd: remove it.")

@@ -21,6 +21,8 @@ package struct VoterSettings: Equatable, Sendable {
     package let files: LedgerFiles
     /// Bytes of the database.
     package let quota: Int
+    /// False: without data the voter waits to be added, and never starts a new etcd cluster.
+    package var bootstraps = true
 }
 
 extension VoterSettings {

@@ -19,11 +19,13 @@ extension NodeSettings {
             try LedgerSettings(section, node: name, peers: peers, store: store)
         }
         let capacity = try CapacitySettings(try root.inside("capacity"))
+        let classes = try BuildClass.all(root, capacity: capacity)
         return Self(
             name: name, zone: try root.name("zone") ?? "default",
             store: store, tls: tls, peers: peers,
             registry: try RegistrySettings(try root.inside("registry"), node: tls),
-            capacity: capacity, classes: try BuildClass.all(root, capacity: capacity),
+            capacity: capacity, platforms: try PlatformSettings(try root.inside("platforms")),
+            classes: classes, uploads: try UploadRule.all(root, classes: classes),
             administrators: try root.certified("administrators"), ledger: ledger, repoNames: try RepoNames(agreed),
             locks: try locks(root, ledger),
             metrics: try root.section("metrics").map { section throws(SettingsError) in
@@ -85,9 +87,10 @@ extension TLSFiles {
         denied = try section.file("denied")
         authorityKey = try section.file("authorityKey")
         renews = try section.certified("renews")
-        if authorityKey == nil, let node = section.value("renews") {
-            throw section.refuse(
-                "renews", node, "requires the CA's private key.", "Also set `authorityKey`.")
+        enrollment = try section.folder("enrollment")?.path
+        for key in ["renews", "enrollment"] where authorityKey == nil {
+            guard let node = section.value(key) else { continue }
+            throw section.refuse(key, node, "requires the CA's private key.", "Also set `authorityKey`.")
         }
     }
 }

@@ -11,8 +11,10 @@ package struct NodeSettings: Equatable, Sendable {
     package let peers: PeerSettings?
     package let registry: RegistrySettings
     package let capacity: CapacitySettings
+    package let platforms: PlatformSettings
     /// At least one, each name once.
     package let classes: [BuildClass]
+    package let uploads: [UploadRule]
     /// Clients, nodes and classes.
     package let administrators: [Principal]
     /// Nil for a mesh without one.
@@ -39,6 +41,8 @@ package struct TLSFiles: Equatable, Sendable {
     package let authorityKey: String?
     /// Clients whose certificates it may renew.
     package let renews: [Principal]
+    /// The CA directory with the join tokens that this node accepts.
+    package var enrollment: String?
 
     package init(
         certificate: String, key: String, authority: String, denied: String? = nil, authorityKey: String? = nil,

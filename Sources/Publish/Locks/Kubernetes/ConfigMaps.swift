@@ -2,22 +2,18 @@
 import FoundationEssentials
 import HTTPTypes
 import Kubernetes
+import Registry
 
 struct ConfigMaps: Sendable {
-    let server: String
     private let namespace: String
-    private let token: KubernetesToken
-    private let exchange: LockExchange
-
-    /// A renewal has to be known before its lease ends.
-    private static let answerTime = Duration.seconds(5)
+    private let client: KubernetesClient
 
     init(_ access: KubernetesAccess, namespace: String, environment: [String: String]) {
-        server = access.server
-        token = access.token
         self.namespace = namespace
-        exchange = LockExchange(tls: access.tls, environment: environment)
+        client = KubernetesClient(access, limits: .locks, environment: environment)
     }
+
+    var server: String { client.server }
 
     /// The whole object; made where it is missing, with its namespace.
     func map(_ name: String) async throws -> AnyJSON {
@@ -60,19 +56,15 @@ struct ConfigMaps: Sendable {
     }
 
     /// Made now, or by somebody else meanwhile.
-    private static func isMade(_ answer: LockExchange.Answer) -> Bool { [200, 201, 409].contains(answer.status) }
+    private static func isMade(_ answer: APIResponse) -> Bool { [200, 201, 409].contains(answer.status) }
 
-    private func trouble(_ answer: LockExchange.Answer, _ what: String) -> LockTrouble {
-        if answer.status == 401 { token.forget() }
+    private func trouble(_ answer: APIResponse, _ what: String) -> LockTrouble {
         let trouble = answer.trouble
         return LockTrouble("permission denied to \(what): \(trouble.reason)", isLasting: trouble.isLasting)
     }
 
-    private func ask(_ method: HTTPRequest.Method, _ path: String, _ body: AnyJSON?) async throws -> LockExchange.Answer
-    {
-        var headers: HTTPFields = [.accept: "application/json"]
-        if let token = try await token.text() { headers[.authorization] = "Bearer " + token }
+    private func ask(_ method: HTTPRequest.Method, _ path: String, _ body: AnyJSON?) async throws -> APIResponse {
         let bytes = try body.map { Array(try JSONEncoder().encode($0)) }
-        return try await exchange.ask(method, server + path, headers, body: bytes, within: Self.answerTime)
+        return try await LockTrouble.catching { try await client.send(method, path, body: bytes) }
     }
 }

@@ -76,6 +76,11 @@ package struct AuthConfig {
         return nil
     }
 
+    /// The value of `auth`.
+    static func encoded(user: String, password: String) -> String {
+        Data("\(user):\(password)".utf8).base64EncodedString()
+    }
+
     /// Go skips line breaks in base64, and Docker drops NUL bytes around the password.
     private static func decoded(_ auth: String) -> Credential? {
         guard let data = Data(base64Encoded: Data(auth.utf8.filter { !"\r\n".utf8.contains($0) })),
@@ -88,7 +93,7 @@ package struct AuthConfig {
 }
 
 /// A key of `auths` or `credHelpers`: `[scheme://]host[/path]`. The most specific sorts first.
-private struct AuthKey: Comparable {
+struct AuthKey: Comparable {
     let text: String
     let host: String
     let path: String

@@ -87,6 +87,6 @@ struct ConfigScanner {
         guard unsigned.first?.isNumber == true || unsigned == "inf" || unsigned == "nan" else {
             throw error("expected a value")
         }
-        return .otherScalar
+        return .otherScalar(word)
     }
 }

@@ -9,8 +9,8 @@ enum ConfigValue: Equatable, Sendable {
     case null
     case bool(Bool)
     case string(String)
-    /// A number or a date: no setting that is read has such a value.
-    case otherScalar
+    /// A number or a date, as written: no setting that is read has such a value.
+    case otherScalar(String)
     case array([ConfigValue])
     /// In the order of the file. In JSON a key may repeat.
     case table([Member])

@@ -1,4 +1,5 @@
 // Asks a `docker-credential-NAME` program, as Docker's client does: the host on its input, JSON on its output.
+import GoCompat
 import Linux
 
 struct CredentialHelper {
@@ -14,16 +15,7 @@ struct CredentialHelper {
 
     /// Nil when the helper knows nobody for `host`.
     func credential(for host: String) async throws -> Credential? {
-        guard !name.isEmpty, name.utf8.allSatisfy(Self.isNameByte) else {
-            throw CredentialError.helper(
-                name: name, reason: "its name may contain only letters, digits, dashes, dots and underscores")
-        }
-        let (status, output) = try await run(asking: host)
-        guard status == .exited(0) else {
-            // The words that docker's client library compares with.
-            if output.contains("credentials not found in native keychain") { return nil }
-            throw CredentialError.helper(name: name, reason: "it \(status.text)")
-        }
+        guard let output = try await run("get", input: host) else { return nil }
         let user: String
         let secret: String
         do {
@@ -37,13 +29,36 @@ struct CredentialHelper {
         return user == Self.tokenUser ? .identityToken(secret) : .password(user: user, password: secret)
     }
 
-    private func run(asking host: String) async throws -> (ExitStatus, String) {
+    func store(user: String, password: String, for server: String) async throws {
+        let fields = [("ServerURL", server), ("Username", user), ("Secret", password)]
+        let input = "{" + fields.map { "\"\($0)\":" + GoJSONString.quoted($1) }.joined(separator: ",") + "}"
+        guard try await run("store", input: input) != nil else {
+            throw CredentialError.helper(name: name, reason: "it did not store the login")
+        }
+    }
+
+    /// Asks first: helpers disagree on how to answer the erasure of what they lack. False when it has no such login.
+    func erase(_ server: String) async throws -> Bool {
+        guard try await credential(for: server) != nil else { return false }
+        return try await run("erase", input: server) != nil
+    }
+
+    /// The helper's output; nil when it says that it has no such login.
+    private func run(_ action: String, input: String) async throws -> String? {
+        guard !name.isEmpty, name.utf8.allSatisfy(Self.isNameByte) else {
+            throw CredentialError.helper(
+                name: name, reason: "its name may contain only letters, digits, dashes, dots and underscores")
+        }
         do {
             let program = "docker-credential-" + name
-            let command = try user?.command(program, ["get"]) ?? Command(user: program, ["get"])
+            let command = try user?.command(program, [action]) ?? Command(user: program, [action])
             let (status, bytes) = try await command.output(
-                input: Array(host.utf8), bytesMax: Self.answerBytesMax, timeout: timeout)
-            return (status, String(decoding: bytes, as: UTF8.self))
+                input: Array(input.utf8), bytesMax: Self.answerBytesMax, timeout: timeout)
+            let output = String(decoding: bytes, as: UTF8.self)
+            if status == .exited(0) { return output }
+            // The words that docker's client library compares with.
+            if output.contains("credentials not found in native keychain") { return nil }
+            throw CredentialError.helper(name: name, reason: "it \(status.text)")
         } catch let error as CommandError { throw CredentialError.helper(name: name, reason: error.description) }
     }
 

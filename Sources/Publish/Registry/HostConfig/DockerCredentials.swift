@@ -2,6 +2,7 @@
 import Images
 import Linux
 package import SystemPackage
+import Tasks
 
 /// Reads the files at each lookup, so that a login during a long build counts.
 ///

@@ -8,9 +8,12 @@ package enum DigestFormat {
 
     /// What werf keeps in the label `werf-stage-content-digest` of a stage that it built: the digest of a stage that
     /// would follow it with no inputs of its own (Digests.md#stage-digest).
-    package static func content(of digest: StageDigest, rule: NameRule) -> StageDigest {
+    package static func content(of digest: StageDigest, rule: NameRule, commits: [String]? = nil) -> StageDigest {
         var parts = rule.platform.map { [$0] } ?? []
-        parts += [version, rule.keyword + "-content", "", digest.hex, ""]
+        parts += [version, (rule.contentKeyword ?? rule.keyword) + "-content", "", digest.hex, word(for: commits)]
         return StageDigest(of: parts)
     }
+
+    /// werf's next-stage dependencies.
+    static func word(for commits: [String]?) -> String { commits.map(JoinedHash.sha256) ?? "" }
 }

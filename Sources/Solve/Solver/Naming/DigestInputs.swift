@@ -55,6 +55,7 @@ extension Namer {
             inputs.append(DigestInput(input.label, repeatsLabel ? Array(words.dropFirst()) : words))
         }
         if let previous = rule.previous { inputs.append(DigestInput("built on", [self.digest(of: previous) ?? ""])) }
+        if let commits = rule.previousCommits, !commits.isEmpty { inputs.append(DigestInput("commits below", commits)) }
         if let base = rule.base { inputs.append(DigestInput("base", [text(base)])) }
         return DigestInputs(digest: digest, inputs: inputs)
     }

@@ -15,8 +15,13 @@ extension DigestInputs {
     /// words are, and belong together when their labels differ in numbers only and their texts begin alike.
     package func changes(since old: DigestInputs) -> [InputChange] {
         guard digest != old.digest else { return [] }
+        let changes = differences(from: old)
+        return changes.isEmpty ? [.reordered] : changes
+    }
+
+    /// Also under one digest: a Stapel stage lists inputs that only its record covers.
+    package func differences(from old: DigestInputs) -> [InputChange] {
         let (gone, come) = Self.unmatched(old.inputs, inputs) { Self.identity($0) }
-        guard !gone.isEmpty || !come.isEmpty else { return [.reordered] }
         var waiting = Dictionary(grouping: gone, by: Self.kind).mapValues { $0[...] }
         var changes: [InputChange] = []
         for input in come {

@@ -12,17 +12,19 @@ struct NamingWave {
         inputs.removeAll()
         texts.removeAll()
         for rule in rules {
-            for word in rule.inputs.lazy.flatMap(\.words) { inputs.add(namer.text(word)) }
+            if rule.inputsHash == nil {
+                for word in rule.inputs.lazy.flatMap(\.words) { inputs.add(namer.text(word)) }
+            }
             inputs.endText()
         }
         for (rule, inputs) in zip(rules, inputs.blobDigests()) {
             if let platform = rule.platform { texts.add(platform) }
             texts.add(DigestFormat.version)
             texts.add(rule.keyword)
-            texts.add(hexOf: inputs)
+            texts.add(hexOf: rule.inputsHash ?? inputs)
             if let previous = rule.previous {
                 texts.add(namer.digest(of: previous) ?? "")
-                texts.add("")
+                texts.add(DigestFormat.word(for: rule.previousCommits))
             }
             if let base = rule.base { texts.add(namer.text(base)) }
             texts.endText()

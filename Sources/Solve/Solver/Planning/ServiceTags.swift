@@ -5,6 +5,7 @@ package enum ServiceTags {
     package static let managedImagePrefix = "managed-image-"
     package static let metadataPrefix = "meta-"
     package static let customTagPrefix = "custom-tag-meta-"
+    package static let importPrefix = "import-metadata-"
 
     /// The tag that says "this image name is managed": written once per name.
     package static func managedImage(_ name: String) -> String {
@@ -35,8 +36,14 @@ package enum ServiceTags {
     }
 
     /// werf hashes what the id reads as: the name, or its slug where it had to become one.
-    private static func metadataID(_ name: String) -> String {
-        let id = escapes.reduce(managedImageID(name)) { $0.replacing($1.value, with: $1.key) }
-        return JoinedHash.murmur([id == nameless ? "" : id])
+    package static func metadataID(_ name: String) -> String { JoinedHash.murmur([unescaped(managedImageID(name))]) }
+
+    /// Nil unless `tag` is a `managed-image-` tag. A name that had to become a slug stays one.
+    package static func managedImageName(ofTag tag: String) -> String? {
+        tag.hasPrefix(managedImagePrefix) ? unescaped(String(tag.dropFirst(managedImagePrefix.count))) : nil
+    }
+
+    private static func unescaped(_ id: String) -> String {
+        id == nameless ? "" : escapes.reduce(id) { $0.replacing($1.value, with: $1.key) }
     }
 }

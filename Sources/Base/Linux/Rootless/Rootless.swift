@@ -1,0 +1,76 @@
+// The state of a process that runs for a user other than root, as root of a user namespace.
+import CLinux
+import Glibc
+import Synchronization
+
+// Safety: argument arrays live until the child is started.
+
+package final class Rootless: Sendable {
+    /// Who runs this process, as the host sees it.
+    package let user: UserAccount
+    package let users: IDMap
+    package let groups: IDMap
+    /// In memory, for what root keeps in /run/weft. It may not exist yet.
+    package let stateDirectory: String
+    /// The socket of a process outside the namespace, which answers one request at a time.
+    private let spawnServer: Mutex<Handle>
+
+    static let state = Mutex<Result<Rootless, HostProblem>?>(nil)
+
+    /// Nil unless `enter` has succeeded. It does not change once the process has a second thread.
+    package static var current: Rootless? { state.withLock { try? $0?.get() } }
+
+    package static var isActive: Bool { current != nil }
+
+    /// Why `enter` failed.
+    package static var problem: HostProblem? {
+        state.withLock { if case .failure(let problem) = $0 { problem } else { nil } }
+    }
+
+    init(user: UserAccount, users: IDMap, groups: IDMap, stateDirectory: String, spawnServer: Handle) {
+        (self.user, self.users, self.groups, self.stateDirectory) = (user, users, groups, stateDirectory)
+        self.spawnServer = Mutex(spawnServer)
+    }
+
+    /// Every user may create names in /dev/shm, so the directory must prove to be this one's.
+    package func makeStateDirectory() throws {
+        let status = try? {
+            try Kernel.ensureDirectory(stateDirectory)
+            return try Kernel.status(try FileName(stateDirectory), at: Kernel.workingDirectory)
+        }()
+        guard let status, status.kind == .directory, status.owner == 0, status.permissions & 0o022 == 0 else {
+            throw HostProblem(
+                cause: "\(stateDirectory) is not a directory that only \(user.name) can write to",
+                cure: "set XDG_RUNTIME_DIR to one that is")
+        }
+    }
+
+    /// Starts a child of this process with the user's own IDs and mounts. Inside the namespace, ssh would read root's
+    /// home, root's files would belong to nobody, and setuid programs would gain nothing. Gives its ID, or -errno.
+    func spawnOutside(
+        _ arguments: CStrings, _ environment: CStrings, streams: [CInt], _ attachment: Command.Attachment
+    ) -> CInt {
+        spawnServer.withLock { server in
+            unsafe linux_spawn_through(
+                server.raw, arguments.pointers, environment.pointers, streams, attachment == .sameGroup ? 0 : 1,
+                attachment == .boundToThread ? 1 : 0)
+        }
+    }
+}
+
+// What the kernel forbids in a user namespace, as clauses for errors.
+extension Rootless {
+    package static let deviceLimit =
+        "the kernel does not let a rootless build create device files: build as root"
+
+    package var idLimit: String {
+        "a rootless build has only the UIDs up to \(users.count - 1) and the GIDs up to \(groups.count - 1): give "
+            + "\(user.name) more subordinate IDs in /etc/subuid and /etc/subgid, or build as root"
+    }
+
+    /// Nil when both IDs are mapped.
+    package func limit(for owner: FileOwner) -> String? {
+        owner.uid < users.count && owner.gid < groups.count
+            ? nil : "\(owner.uid):\(owner.gid) is not mapped; \(idLimit)"
+    }
+}

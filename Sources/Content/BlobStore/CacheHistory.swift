@@ -1,0 +1,92 @@
+// Which steps used each cache mount of the store, when, and how long they took.
+package import Digests
+import SystemPackage
+
+package struct CacheHistory: Hashable, Sendable {
+    /// Times are milliseconds.
+    package struct Step: Hashable, Sendable {
+        package let name: BlobDigest
+        /// Unix time.
+        package var usedAt: Int64
+        package var firstRun: Int64?
+        /// A moving average.
+        package var laterRuns: Int64?
+    }
+
+    /// Of one cache; the least recently used is dropped.
+    package static let stepsMax = 256
+    /// Weight of the newest run: 1 in so many.
+    private static let decay: Int64 = 4
+
+    /// The name of the cache's directory.
+    package let directory: BlobDigest
+    /// The most recently used last.
+    package private(set) var steps: [Step] = []
+
+    package init(directory: BlobDigest) { self.directory = directory }
+
+    /// - Parameter duration: nil for a run that failed, which may still have filled the cache.
+    package mutating func record(_ name: BlobDigest, at now: Int64, duration: Int64?) {
+        var step = steps.firstIndex { $0.name == name }.map { steps.remove(at: $0) } ?? Step(name: name, usedAt: 0)
+        step.usedAt = max(now, 0)
+        if let duration = duration.map({ max($0, 0) }) {
+            if step.firstRun == nil {
+                step.firstRun = duration
+            } else {
+                step.laterRuns = step.laterRuns.map { $0 + (duration - $0) / Self.decay } ?? duration
+            }
+        }
+        steps = steps.suffix(Self.stepsMax - 1) + [step]
+    }
+
+    /// The directory, then a line for each step; `-` is a duration that is not known.
+    var encoded: [UInt8] {
+        let lines = steps.map { step in
+            ([step.name.hex] + [step.usedAt, step.firstRun, step.laterRuns].map { $0.map(String.init) ?? "-" })
+                .joined(separator: " ")
+        }
+        return Array(([directory.hex] + lines).joined(separator: "\n").utf8)
+    }
+
+    init?(encoded: [UInt8]) {
+        let lines = String(decoding: encoded, as: UTF8.self).split(separator: "\n")
+        guard let first = lines.first, let directory = BlobDigest(hex: first) else { return nil }
+        self.directory = directory
+        for line in lines.dropFirst().suffix(Self.stepsMax) {
+            let words = line.split(separator: " ")
+            let times = words.dropFirst().map { Int64($0).map { max($0, 0) } }
+            guard words.count == 4, let name = BlobDigest(hex: words[0]), let usedAt = times[0] else { return nil }
+            steps.append(Step(name: name, usedAt: usedAt, firstRun: times[1], laterRuns: times[2]))
+        }
+    }
+}
+
+/// The files lie beside the caches. Of two steps that end at once one may be missing from a history: it is an estimate.
+package struct CacheHistories: Sendable {
+    private let path: FilePath
+    private let work: WorkArea
+    private let record: SealedRecord
+
+    private static let lineBytesMax = 128
+
+    init(path: FilePath, work: WorkArea, log: @escaping @Sendable (String) -> Void) {
+        (self.path, self.work) = (path, work)
+        record = SealedRecord(
+            kind: "cache-history", version: 1, bytesMax: (CacheHistory.stepsMax + 1) * Self.lineBytesMax, log: log)
+    }
+
+    /// Nil when there is none, and when garbage collection has removed the cache.
+    package func read(_ key: BlobDigest) -> CacheHistory? {
+        guard let history = record.read(file(key)).flatMap(CacheHistory.init(encoded:)), hasCache(history.directory)
+        else { return nil }
+        return history
+    }
+
+    package func write(_ key: BlobDigest, _ history: CacheHistory) throws {
+        try Disk.replace(file(key), with: record.sealed(history.encoded), draft: work.temporaryPath("history"))
+    }
+
+    package func hasCache(_ directory: BlobDigest) -> Bool { Disk.modified(path.appending(directory.hex)) != nil }
+
+    private func file(_ key: BlobDigest) -> FilePath { path.appending(key.hex + ".history") }
+}

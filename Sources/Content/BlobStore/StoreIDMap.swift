@@ -1,0 +1,81 @@
+// The record of the subordinate IDs that own the files of a rootless store.
+import Glibc
+import Linux
+import SystemPackage
+
+/// Under another map the same files have other owners, and for root its opaque directories hide nothing: either would give
+/// wrong images. A store of root's has no record.
+struct StoreIDMap: Equatable {
+    private static let fileName = "id-map"
+    private static let header = "weft id-map 1"
+    private static let bytesMax = 16 << 10
+
+    /// `IDMap.words` of each.
+    let users: [String]
+    let groups: [String]
+
+    init(users: [String], groups: [String]) { (self.users, self.groups) = (users, groups) }
+
+    init?(text: String) {
+        let lines = text.split(separator: "\n").map { $0.split(separator: " ").map(String.init) }
+        guard text.hasPrefix(Self.header + "\n"), lines.count == 3, lines[1].first == "uid", lines[2].first == "gid",
+            lines.dropFirst().allSatisfy({ $0.count > 1 && $0.count % 3 == 1 })
+        else { return nil }
+        self.init(users: Array(lines[1].dropFirst()), groups: Array(lines[2].dropFirst()))
+    }
+
+    var text: String { "\(Self.header)\nuid \(users.joined(separator: " "))\ngid \(groups.joined(separator: " "))\n" }
+
+    /// Whether every ID of `older` means the same here: ranges were appended, or the last one has grown.
+    func extends(_ older: StoreIDMap) -> Bool {
+        [(users, older.users), (groups, older.groups)].allSatisfy { new, old in
+            guard new.count >= old.count, new.starts(with: old.dropLast()),
+                let before = old.last.flatMap({ UInt32($0) }), let now = UInt32(new[old.count - 1])
+            else { return false }
+            return now >= before
+        }
+    }
+
+    static func isRecorded(in root: FilePath) -> Bool { Disk.status(root.appending(fileName)) != nil }
+
+    /// Throws unless this process sees the store's files with the owners that they were given. Gives the record that is to
+    /// be written, if any. A process that is neither root nor rootless unpacks and mounts nothing, and may use any store.
+    static func check(_ root: FilePath) throws -> StoreIDMap? {
+        guard geteuid() == 0 else { return nil }
+        let path = root.appending(fileName)
+        let own = Rootless.current.map { StoreIDMap(users: $0.users.words, groups: $0.groups.words) }
+        // Before the record is read: another process writes it before its first layer.
+        let isUsed = own != nil && !isRecorded(in: root) && hasFilesWithOwners(root)
+        let text = try Disk.read(path, atMost: bytesMax).map { String(decoding: $0, as: UTF8.self) }
+        let elsewhere = "choose another store with --backend-storage-path"
+        switch (own, text) {
+        case (nil, nil): return nil
+        case (let own?, nil):
+            guard isUsed else { return own }
+            throw HostProblem(cause: "the store \(root) has layers of builds by root", cure: elsewhere)
+        case (nil, _?):
+            throw HostProblem(
+                cause: "the store \(root) belongs to rootless builds", cure: "run weft as its owner, or \(elsewhere)")
+        case (let own?, let text?):
+            if let recorded = StoreIDMap(text: text), own.extends(recorded) { return own == recorded ? nil : own }
+            throw HostProblem(
+                cause: "the store \(root) was filled under other subordinate IDs than /etc/subuid and /etc/subgid give "
+                    + "now (see \(path))",
+                cure: "restore those ranges, remove the store as root, or \(elsewhere)")
+        }
+    }
+
+    func write(in root: FilePath, work: WorkArea) throws {
+        try Disk.replace(root.appending(Self.fileName), with: Array(text.utf8), draft: work.temporaryPath("record"))
+    }
+
+    private static func hasFilesWithOwners(_ root: FilePath) -> Bool {
+        func entries(_ name: String) -> [FilePath] {
+            let directory = root.appending(name)
+            let names = try? Kernel.names(in: Kernel.openDirectory(FileName(directory.string)))
+            return names?.map { directory.appending($0.text) } ?? []
+        }
+        return entries("layers").contains { Disk.isDirectory($0.appending(LayerFolder.filesName)) }
+            || !entries("caches").isEmpty
+    }
+}

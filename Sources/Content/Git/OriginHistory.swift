@@ -1,0 +1,116 @@
+// The branches and tags of `origin`, with every commit that they reach.
+import FileTrees
+import Linux
+
+package struct OriginHistory: Sendable {
+    package struct Reference: Sendable {
+        package let name: String
+        package let isTag: Bool
+        package let commit: String
+        /// Unix seconds: an annotated tag's own, otherwise the committer's.
+        package let time: Int64
+    }
+
+    /// Without tags of trees and blobs.
+    package let references: [Reference]
+    /// Each before its parents.
+    package let commits: [(id: String, time: Int64, parents: [String])]
+}
+
+extension Repository {
+    private static let tagBytesMax = 16 << 20
+    private static let peeledSuffix = "^{}"
+
+    /// Nil when the clone is shallow and stays so.
+    ///
+    /// - Parameter fetches: asks `origin` and fetches its objects, without changing a reference of the clone. Otherwise the
+    ///   clone's `origin/*` and tags are taken as they are.
+    package func originHistory(fetches: Bool, unshallows: Bool) throws -> OriginHistory? {
+        if try isStillShallow(), !(fetches && unshallows) { return nil }
+        let tips = try fetches ? fetchOrigin() : localTips()
+        guard try !isStillShallow() else { return nil }
+        let input = Self.lines(tips.values)
+        let listed = try git.withoutFetching().run(
+            ["rev-list", "--topo-order", "--parents", "--timestamp", "--stdin"], in: workTree, input: input)
+        let commits = try Self.words(listed).map { words in
+            guard words.count >= 2, let time = Int64(words[0]) else {
+                throw GitError.unexpectedOutput(command: "rev-list", words.joined(separator: " "))
+            }
+            return (id: words[1], time: time, parents: Array(words.dropFirst(2)))
+        }
+        let times = Dictionary(commits.map { ($0.id, $0.time) }) { first, _ in first }
+        let references = try tips.filter { !$0.key.hasSuffix(Self.peeledSuffix) }.compactMap {
+            (path, object) -> OriginHistory.Reference? in
+            let commit = tips[path + Self.peeledSuffix] ?? object
+            guard let time = times[commit] else { return nil }
+            let name = path.utf8.split(separator: UInt8(ascii: "/"), maxSplits: 2).last.map {
+                String(decoding: $0, as: UTF8.self)
+            }
+            return OriginHistory.Reference(
+                name: name ?? path, isTag: path.utf8.starts(with: "refs/tags/".utf8), commit: commit,
+                time: try (commit == object ? nil : taggerTime(object)) ?? time)
+        }
+        return OriginHistory(references: references, commits: commits)
+    }
+
+    private func isStillShallow() throws -> Bool {
+        try git.run(["rev-parse", "--is-shallow-repository"], in: workTree).starts(with: "true".utf8)
+    }
+
+    /// Object IDs by `refs/heads/NAME`, `refs/tags/NAME` and `refs/tags/NAME^{}`.
+    private func fetchOrigin() throws -> [String: String] {
+        guard let url = try GitConfig(git, in: workTree)["remote.origin.url"].map({ RemoteURL($0) }) else {
+            throw GitError.fetchFailed(url: "origin", message: "the repository has no such remote")
+        }
+        let remote = git.forRemotes()
+        let tips = Self.tips(try remote.listRemote(["--heads", "--tags", "origin"], from: url, in: workTree))
+        guard !tips.isEmpty else { return tips }
+        try withFetchLock(commonDirectory) {
+            let arguments = (try isStillShallow() ? ["--unshallow"] : []) + ["--refmap=", "--stdin", "origin"]
+            let wanted = tips.filter { !$0.key.hasSuffix(Self.peeledSuffix) }.values
+            try remote.fetch(arguments, from: url, in: workTree, input: Self.lines(wanted))
+        }
+        return tips
+    }
+
+    private func localTips() throws -> [String: String] {
+        let answer = try git.ask(["show-ref", "--dereference"], in: workTree)
+        // 1: there is no reference.
+        guard answer.status == .exited(0) || answer.status == .exited(1) else {
+            throw git.failure(["show-ref"], answer, in: workTree)
+        }
+        let origin = "refs/remotes/origin/"
+        var tips: [String: String] = [:]
+        for (path, object) in Self.tips(answer.output) {
+            if path.utf8.starts(with: "refs/tags/".utf8) {
+                tips[path] = object
+            } else if path.utf8.starts(with: origin.utf8), path != origin + "HEAD" {
+                tips["refs/heads/" + String(decoding: path.utf8.dropFirst(origin.utf8.count), as: UTF8.self)] = object
+            }
+        }
+        return tips
+    }
+
+    private func taggerTime(_ tag: String) throws -> Int64? {
+        guard let id = ObjectID(tag) else { return nil }
+        let bytes = try objects.object(id, type: "tag", limitBytes: Self.tagBytesMax)
+        // The header is `object`, `type`, `tag`, and perhaps `tagger NAME <MAIL> SECONDS ZONE`.
+        return Self.words(bytes).prefix(4).first { $0.first == "tagger" }?.dropLast().last.flatMap { Int64($0) }
+    }
+
+    private static func tips(_ listing: [UInt8]) -> [String: String] {
+        Dictionary(words(listing).filter { $0.count == 2 }.map { ($0[1], $0[0]) }) { first, _ in first }
+    }
+
+    private static func lines(_ objects: some Sequence<String>) -> [UInt8] {
+        Set(objects).sorted().flatMap { Array($0.utf8) + [UInt8(ascii: "\n")] }
+    }
+
+    private static func words(_ output: [UInt8]) -> [[String]] {
+        output.split(separator: UInt8(ascii: "\n")).map { line in
+            line.split { $0 == UInt8(ascii: " ") || $0 == UInt8(ascii: "\t") }.map {
+                String(decoding: $0, as: UTF8.self)
+            }
+        }
+    }
+}

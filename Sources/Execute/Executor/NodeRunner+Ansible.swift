@@ -1,0 +1,53 @@
+// The Ansible tasks of a Stapel stage: the host's Ansible runs them inside the container, started by CAnsible's runner.
+import CAnsible
+import Fetching
+import Linux
+import Sandbox
+import Stages
+import SystemPackage
+
+// Safety: the runner's paths and texts are constant C strings, and indexes are below their count.
+
+extension NodeRunner {
+    /// The runner's ROOT.
+    private static let ansibleRoot = HostInterpreter.directory + "/ansible"
+    private static let shell = "/bin/sh"
+
+    func ansibleProcess(_ commands: StapelCommands, _ place: StagePlace) async throws -> HostInterpreter {
+        let installation: AnsibleInstallation
+        do { installation = try AnsibleInstallation.find() } catch { throw BuildingError("\(error)") }
+        let root = Self.ansibleRoot
+        var ansible = HostInterpreter(arguments: [Self.shell, root + "/runner/python.sh", "--play"])
+        for (target, source) in try await installation.mounts(for: commands.items) {
+            try ansible.mount(source, at: root + "/" + target)
+        }
+        try ansible.mount(try Self.writeRunner(place).string, at: root + "/runner")
+        let tasks = "[" + commands.items.joined(separator: ",") + "]"
+        try ansible.mount(content: Array(tasks.utf8), at: root + "/tasks.json", place)
+        // On disk, as downloads and archives pass through it; for every user, as tasks may become any.
+        let temporary = try place.makeFolder("ansible-tmp")
+        try HostFolder.setMode(temporary, 0o1777)
+        try ansible.mount(temporary.string, at: root + "/tmp", readOnly: false)
+        return ansible
+    }
+
+    /// Ansible starts every module through it.
+    func requireShellForAnsible(in root: String) throws {
+        guard (try? RootDirectory(path: root).openFile(Self.shell)) == nil else { return }
+        throw BuildingError(
+            "Ansible needs \(Self.shell) in the image: choose a base that has a shell, or use `shell` in place of `ansible`"
+        )
+    }
+
+    private static func writeRunner(_ place: StagePlace) throws -> FilePath {
+        let runner = try place.makeFolder("ansible-runner")
+        for index in 0..<ansible_runner_count() {
+            let path = runner.appending(unsafe String(cString: ansible_runner_path(index)))
+            try HostFolder.make(path.removingLastComponent())
+            try HostFolder.setMode(path.removingLastComponent(), 0o755)
+            let text = unsafe String(cString: ansible_runner_text(index))
+            try Kernel.writeFile(try FileName(path.string), Array(text.utf8), mode: 0o755)
+        }
+        return runner
+    }
+}

@@ -1,0 +1,51 @@
+// A Stapel stage: files are written without a container, then its commands run in one.
+import Fetching
+import Reports
+import Sandbox
+import Solver
+import Stages
+
+extension NodeRunner {
+    func stapel(
+        _ work: StapelWork, _ order: StageOrder, on lower: [String], _ place: StagePlace,
+        report: @escaping @Sendable (BuildEvent) -> Void
+    ) async throws {
+        // Files are written with the owners that they have on disk, so not through the mount that a step's users see.
+        if !work.emptied.isEmpty || !work.git.isEmpty || !work.imports.isEmpty {
+            try await place.withRoot(on: lower) { merged in
+                let root = try RootDirectory(path: merged)
+                for path in work.emptied { try root.removeContent(at: path) }
+                for files in work.git { try await write(files, to: root, order, place) }
+                if !work.imports.isEmpty { try await importFiles(work.imports, order, merged, place, report: report) }
+            }
+        }
+        guard let commands = work.commands else { return }
+        let interpreter =
+            switch commands.language {
+            case .ansible: try await ansibleProcess(commands, place)
+            case .bash: try StaticBash.interpreter(for: commands, on: order.programPlatform, place)
+            }
+        defer { withExtendedLifetime(interpreter) {} }
+        let process = commands.process(arguments: interpreter.arguments, overrides: interpreter.environment)
+        try await place.withRoot(on: lower, for: place.users) { merged in
+            guard commands.language == .ansible else {
+                return try await run(process, order, merged, place, adding: interpreter.mounts, report: report)
+            }
+            try requireShellForAnsible(in: merged)
+            try await AnsibleFailure.explaining(report) { report in
+                try await run(process, order, merged, place, adding: interpreter.mounts, report: report)
+            }
+        }
+    }
+
+    private func write(_ files: GitFiles, to root: RootDirectory, _ order: StageOrder, _ place: StagePlace) async throws
+    {
+        var request = GitFileWriter.Request(directory: files.directory)
+        (request.removed, request.owner, request.group) = (files.removed, files.owner, files.group)
+        (request.isSingleFile, request.isPatch) = (files.isSingleFile, files.isPatch)
+        if !files.context.isEmpty {
+            request.source = try await self.root(of: .context, patterns: files.context, order, place) { _ in }
+        }
+        try GitFileWriter.apply(request, to: root) { try Task.checkCancellation() }
+    }
+}

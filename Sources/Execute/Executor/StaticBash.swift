@@ -1,0 +1,76 @@
+// The host's statically linked bash, which runs Stapel's shell stages on any base.
+import Fetching
+import Images
+import Linux
+import Sandbox
+package import Stages
+import SystemPackage
+
+package enum StaticBash {
+    /// These two are where werf has them.
+    private static let program = HostInterpreter.directory + "/stapel/embedded/bin/bash"
+    private static let script = HostInterpreter.directory + "/shell/script.sh"
+    private static let locales = HostInterpreter.directory + "/stapel/locale"
+
+    package static func find() -> String? {
+        Command.find("bash-static", in: "/usr/local/bin:/usr/bin:/bin")
+    }
+
+    static func interpreter(for commands: StapelCommands, on platform: Platform?, _ place: StagePlace) throws
+        -> HostInterpreter
+    {
+        guard let path = find() else {
+            throw BuildingError("shell stages need the package bash-static: install it (apt-get install bash-static)")
+        }
+        var bash = HostInterpreter(arguments: [program, "-e", script])
+        try bash.mount(path, at: program)
+        var preamble = platform.map { machineVariables(of: $0, environment: commands.environment) } ?? []
+        // glibc reads C.UTF-8 from files, and bash warns where the base has none. Programs of the image must not see
+        // LOCPATH, so it is unset again.
+        let locale = "/usr/lib/locale/C.utf8"
+        if (try? Kernel.realPath(FilePath(locale))) != nil,
+            !commands.environment.contains(where: { $0.hasPrefix("LOCPATH=") })
+        {
+            try bash.mount(locale, at: locales + "/C.UTF-8")
+            bash.environment = ["LOCPATH=" + locales]
+            preamble.append("unset LOCPATH")
+        }
+        // In the line that werf leaves empty, so that errors have werf's line numbers.
+        let lines = ["#!\(program) -e", preamble.joined(separator: "; ")] + commands.items
+        try bash.mount(content: lines.flatMap { Array($0.utf8) + [UInt8(ascii: "\n")] }, at: script, place)
+        return bash
+    }
+
+    /// Assignments for the shell variables that name the architecture which bash was compiled for. Like bash, they leave those
+    /// of the environment alone. The values are those of Debian's bash for `platform`.
+    static func machineVariables(of platform: Platform, environment: [String]) -> [String] {
+        guard platform.architecture != HostPlatforms.host.architecture else { return [] }
+        let (machine, vendor, system) =
+            switch platform.architecture {
+            case "amd64": ("x86_64", "pc", "linux-gnu")
+            case "386": ("i686", "pc", "linux-gnu")
+            case "arm64": ("aarch64", "unknown", "linux-gnu")
+            case "arm":
+                ("arm", "unknown", ["v5", "v6"].contains(platform.variant) ? "linux-gnueabi" : "linux-gnueabihf")
+            case "ppc64le": ("powerpc64le", "unknown", "linux-gnu")
+            case "ppc64": ("powerpc64", "unknown", "linux-gnu")
+            case "s390x": ("s390x", "ibm", "linux-gnu")
+            case "mips64le": ("mips64el", "unknown", "linux-gnuabi64")
+            case "mips64": ("mips64", "unknown", "linux-gnuabi64")
+            case "loong64": ("loongarch64", "unknown", "linux-gnu")
+            default: (platform.architecture, "unknown", "linux-gnu")
+            }
+        return [("HOSTTYPE", machine), ("OSTYPE", system), ("MACHTYPE", "\(machine)-\(vendor)-\(system)")]
+            .filter { name, _ in !environment.contains { $0.hasPrefix(name + "=") } }.map { "\($0)=\($1)" }
+    }
+}
+
+extension Capabilities {
+    /// The interpreters that are installed on this host.
+    package static var ofHost: Capabilities {
+        var found: Capabilities = []
+        if StaticBash.find() != nil { found.insert(.bash) }
+        if (try? AnsibleInstallation.find()) != nil { found.insert(.ansible) }
+        return found
+    }
+}

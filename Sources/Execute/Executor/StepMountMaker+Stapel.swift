@@ -1,0 +1,38 @@
+// Stapel's `tmp_dir` and `fromPath` mounts.
+import Fetching
+import Linux
+import Sandbox
+import Solver
+import Stages
+import SystemPackage
+
+extension StepMountMaker {
+    func addTemporary(_ id: String, at target: String, to set: inout StepMountSet) throws {
+        let key = TemporaryDirectories.Key(buildClass: runner.scope.buildClass, id: id)
+        guard let lease = try runner.temporaries.take(key, mustExist: order.existingDirectories.contains(id)) else {
+            throw BuildingError(
+                "the tmp_dir at \(target), with what earlier stages wrote to it, was lost in a restart, a disconnect "
+                    + "or a failed attempt of this stage: build again")
+        }
+        set.temporaries.append(lease)
+        try bind(lease.path.string, at: target, to: &set)
+    }
+
+    func addHostPath(_ path: String, at target: String, to set: inout StepMountSet) throws {
+        guard runner.scope == .owner else { throw BuildingError("a node never mounts its own files: \(target)") }
+        do {
+            if (try? Kernel.realPath(FilePath(path))) == nil {
+                _ = try Kernel.ensureDirectoryAndParents(FilePath(path), mode: 0o755)
+            }
+            try bind(path, at: target, to: &set)
+        } catch {
+            throw BuildingError("cannot mount fromPath \(path): \(error)")
+        }
+    }
+
+    private func bind(_ path: String, at target: String, to set: inout StepMountSet) throws {
+        let handle = try RootDirectory(path: "/").openFile(path).handle
+        set.files.append(handle)
+        set.mounts.append(.bind(handle.descriptor, at: target, readOnly: false))
+    }
+}

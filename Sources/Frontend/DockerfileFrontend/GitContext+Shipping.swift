@@ -1,0 +1,43 @@
+// The files of a git context by name and by digest, for step keys and for other nodes.
+import Digests
+import FileTrees
+import Git
+import GitMappings
+import Stages
+
+extension GitContext {
+    /// The `ContextName`. Only files that a filter makes are read.
+    func name(_ hashes: BlobHashes) throws -> String {
+        var filtered = try hashes.digests(of: files.filter(\.isFiltered), from: contents).makeIterator()
+        var name = ContextName()
+        for (file, path) in zip(files, paths) {
+            let digest = file.isFiltered ? filtered.next() : nil
+            name.add(
+                path: path, kind: file.kind.shipped, content: digest?.blob.rawBytes ?? file.id.bytes,
+                isGit: digest == nil)
+        }
+        for entry in try generatedFiles().map(\.entry) {
+            name.add(path: entry.path, kind: entry.kind, content: entry.digest.rawBytes, isGit: false)
+        }
+        return name.finish()
+    }
+
+    func shipped(_ hashes: BlobHashes) throws -> (files: [ShippedFile], folders: [ContextFolder]) {
+        let digests = try hashes.digests(of: files, from: contents)
+        let times = times()
+        let shipped = files.indices.map { index in
+            ShippedFile(files[index], at: paths[index], digest: digests[index], time: times.files[index], in: contents)
+        }
+        return (shipped + (try generatedFiles()), ContextFolder.sorted(times.directories))
+    }
+
+    private func generatedFiles() throws -> [ShippedFile] {
+        guard let generated else { return [] }
+        return try generated.contents().compactMap { file, content in
+            content.digest.map {
+                let entry = ContextEntry(path: file.path, kind: file.kind.shipped, digest: $0.blob)
+                return ShippedFile(entry: entry, source: .onDisk(file, generated))
+            }
+        }
+    }
+}

@@ -1,0 +1,67 @@
+// What ADD of a git repository copies: a checkout of one commit, or of a directory in it.
+import Fetching
+import FileTrees
+import Git
+import GoCompat
+import Stages
+import SystemPackage
+
+struct AddedRepository {
+    let source: RepositorySource
+    let repository: Repository
+
+    /// Asks the remote for every reference but a commit that is here, as BuildKit does.
+    init(_ source: RepositorySource, in remotes: RemoteCache, token: [UInt8]?) throws {
+        let reference = source.reference
+        let revision: RemoteRevision =
+            reference.isEmpty ? .defaultBranch : ObjectID(reference) != nil ? .commit(reference) : .reference(reference)
+        let auth = token.map { BasicAuth(username: "x-access-token", password: String(decoding: $0, as: UTF8.self)) }
+        self.source = source
+        repository = try remotes.open(RemoteURL(source.url), at: revision, auth: auth)
+        try verifyChecksum()
+    }
+
+    private var title: String { "\(RemoteURL(source.url)) at \(repository.head)" }
+
+    private func isNamed(_ reference: Repository.Reference) -> Bool {
+        ["", "refs/heads/", "refs/tags/"].contains { $0 + source.reference == reference.name }
+    }
+
+    private func verifyChecksum() throws {
+        if repository.head.hex.hasPrefix(source.checksum) { return }
+        if try repository.referencesToHead().contains(where: { isNamed($0) && $0.id.hex.hasPrefix(source.checksum) }) {
+            return
+        }
+        throw BuildingError(
+            "ADD: \(title) does not match the checksum \(source.checksum). If the reference was meant to move, update the checksum"
+        )
+    }
+
+    /// - Parameter scratch: makes a directory that lasts as long as the build.
+    func context(scratch: () throws -> FilePath, warn: @escaping @Sendable (String) -> Void) throws -> GitContext {
+        let commit = try repository.files(of: repository.head, warn: warn)
+        let scope = PathBytes(source.subdirectory.utf8)
+        guard let node = try commit.tree.node(at: scope), !node.kind.hasContent else {
+            throw BuildingError(
+                "ADD: \(title) has no directory \(source.subdirectory). Name a directory; links are not followed")
+        }
+        let files = try commit.tree.listing(scope: scope) { _ in source.takesSubmodules }.files
+        // Git checks out no such path: in the image it would be another repository's configuration and hooks.
+        if let file = files.first(where: Self.isInGitDirectory) {
+            throw BuildingError("ADD: \(title) has the path \(GoPath.text(file.path)), which git does not allow")
+        }
+        let paths = files.map { GoPath.relative($0.path, to: scope) }
+        guard source.keepsGitDirectory else { return try GitContext(files, at: paths, of: commit) }
+        let references = try repository.referencesToHead().filter {
+            $0.name.hasPrefix("refs/tags/") || source.reference.isEmpty || isNamed($0)
+        }
+        let directory = try scratch()
+        try repository.writeGitDirectory(into: directory, references: references, origin: RemoteURL(source.url))
+        return try GitContext(
+            files, at: paths, of: commit, generated: AddedFiles(project: directory, context: "", paths: [".git"]))
+    }
+
+    private static func isInGitDirectory(_ file: TreeFile) -> Bool {
+        file.path.split(separator: GoPath.slash).contains { $0.count == 4 && GoPath.text($0).lowercased() == ".git" }
+    }
+}

@@ -1,0 +1,77 @@
+// Files of any commit as the context of a step, under a key that stands in place of patterns.
+package import Digests
+import Fetching
+package import FileTrees
+package import Git
+import GoCompat
+import Stages
+import Synchronization
+package import SystemPackage
+
+/// Calls that give a context block.
+package final class GitContexts: Sendable {
+    private let makers = Mutex<[[String]: @Sendable () throws -> GitContext]>([:])
+
+    package init() {}
+
+    /// The key of a context. Its files are listed at each use, so that the lists of many images take no memory.
+    ///
+    /// - Parameter id: equal only for equal contexts.
+    @discardableResult
+    package func register(_ id: BlobDigest, _ make: @escaping @Sendable () throws -> GitContext) -> [String] {
+        let key = GitContextKey.of(id)
+        makers.withLock { $0[key] = make }
+        return key
+    }
+
+    /// Nil for patterns that are no key.
+    package func context(_ patterns: [String]) throws -> GitContext? { try makers.withLock { $0[patterns] }?() }
+}
+
+/// A class, because Swift 6.3 miscompiles `GitContexts.context` for a large value (Testing.md#the-release-binary).
+package final class GitContext: Sendable {
+    /// As a checkout brings them, by their paths in the repository.
+    package let files: [TreeFile]
+    /// The path of each in the context.
+    package let paths: [PathBytes]
+    package let contents: CommitFiles
+    /// Files on this disk that belong to it, after those of the commit: the `.git` of ADD --keep-git-dir.
+    package let generated: AddedFiles?
+    private let workTree: FilePath?
+
+    /// - Parameter workTree: a checkout of the commit, whose times the files get; without one they are of now.
+    package init(
+        _ files: [TreeFile], at paths: [PathBytes], of commit: CommitFiles, workTree: FilePath? = nil,
+        generated: AddedFiles? = nil
+    ) throws {
+        self.generated = generated
+        (self.files, self.paths, contents, self.workTree) = (try commit.checkedOut(files), paths, commit, workTree)
+    }
+
+    /// Unix seconds of each file, and of the directories that hold them: that of the newest file below.
+    package func times() -> (files: [Int64], directories: [PathBytes: Int64]) {
+        let times =
+            workTree.map { CheckoutTimes(workTree: $0).times(of: files.map(\.path)) }
+            ?? Array(repeating: CheckoutTimes.now, count: files.count)
+        var directories: [PathBytes: Int64] = [:]
+        for (path, time) in zip(paths, times) {
+            var directory = path
+            while !directory.isEmpty {
+                directory.removeSubrange((directory.lastIndex(of: GoPath.slash) ?? 0)...)
+                guard time > directories[directory] ?? .min else { break }
+                directories[directory] = time
+            }
+        }
+        return (times, directories)
+    }
+
+    /// `directory` is made.
+    package func write(into directory: FilePath) throws {
+        let times = times()
+        try Materialiser.write(
+            files, at: paths, from: contents, into: directory, times: times.files, folders: times.directories)
+        guard let generated else { return }
+        let files = try generated.files()
+        try Materialiser.write(files, of: generated, into: directory, times: files.map { _ in CheckoutTimes.now })
+    }
+}

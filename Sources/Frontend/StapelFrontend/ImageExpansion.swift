@@ -1,0 +1,152 @@
+// One request for the next stage of a Stapel image: gathers what the stage's digest is made of.
+import Digests
+import DockerfileStages
+import Images
+import Projects
+import Reports
+import Solver
+import Stages
+import StapelStages
+import Tasks
+
+struct ImageExpansion: Sendable {
+    let image: StapelImage
+    let request: ExpansionRequest
+    let mappings: [OpenMapping]
+    let settings: StapelSettings
+    let world: any StapelWorld
+
+    /// Checksums and sources of one stage that are asked for at once.
+    static let importsAtOnce = 16
+    /// The MD5 of no bytes.
+    private static let emptyChecksum = "d41d8cd98f00b204e9800998ecf8427e"
+
+    var platform: Platform { settings.platforms[request.image].target }
+
+    /// The publication of the stage below; nil for `from`, and in a dry run above a stage that would be built.
+    var below: PublishedStage? { request.chosen[request.stages.count - 1] }
+
+    /// Nil for a stage that is empty.
+    func draft(_ kind: StageKind) async throws -> StageDraft? {
+        if let stage = kind.userStage {
+            return .user(kind, stage, of: image, dependencies: try await dependencies(of: stage))
+        }
+        if let position = kind.position {
+            let needs = neededImages
+            return .dependencies(
+                kind, of: image, imports: try await checksums(of: imports(at: position)),
+                dependencies: image.dependencies.filter { $0.position == position }.map {
+                    ($0, SourceImage(published($0.image, needs)))
+                })
+        }
+        switch kind {
+        case .from: return try await from()
+        case .gitArchive: return .gitArchive(of: image, areFiles: mappings.map(\.files.isFile))
+        case .gitCache: return try await gitCache()
+        case .gitLatestPatch: return try await latestPatch()
+        default: return image.docker.map(StageDraft.dockerInstructions)
+        }
+    }
+
+    func stage(_ draft: StageDraft) -> Stage {
+        let index = StageIndex(image: request.image, number: request.stages.count - 1)
+        var stage = draft.stage(
+            of: image.name, platform: platform.nameInDigests,
+            below: request.stages.last.map { ($0, index, below?.labels) },
+            commits: mappings.map { ($0.hash, $0.files.commit) })
+        let service = StageLabel.service(
+            project: settings.project, builder: settings.builder, commit: settings.commit.hash, dependencies: [])
+        stage.labels.merge(service) { own, _ in own }
+        stage.labels["werf.io/base-image-id"] = below.map { .text($0.facts.imageID.description) }
+        stage.ignoresCache = settings.noCache.covers(name: draft.kind.rawValue.lowercased())
+        return stage
+    }
+
+    private func from() async throws -> StageDraft {
+        switch image.base {
+        case .image(let name): .from(image, base: SourceImage(published(name, neededImages)))
+        case .external(let name) where image.fromLatest:
+            .from(
+                image,
+                latestID: try await placed(image.location.description) {
+                    try await world.id(named: name, for: platform)
+                }.description)
+        case .external, .scratch: .from(image)
+        }
+    }
+
+    // MARK: Git
+
+    /// For each mapping, the commit whose files the stage below has.
+    var recordedCommits: [MappingCommit] {
+        let last = request.stages.lastIndex { $0.rule.commitLabels != nil }
+        let labels = last.flatMap { request.chosen[$0]?.labels }
+        // The selection rule chooses no stage that lacks one of these labels.
+        return mappings.map { mapping in
+            labels.flatMap { MappingCommit(labels: $0, mapping: mapping.hash) } ?? mapping.files.commit
+        }
+    }
+
+    private func dependencies(of stage: UserStage) async throws -> [DependencyChecksum?] {
+        var checksums: [DependencyChecksum?] = []
+        for mapping in mappings {
+            let patterns = mapping.config.stageDependencies[stage] ?? []
+            let checksum = patterns.isEmpty ? nil : try await mapping.files.checksum(ofDependencies: patterns)
+            for pattern in checksum?.unmatched ?? [] {
+                world.warn(
+                    "\(mapping.config.location): `\(pattern)` in stageDependencies.\(stage.rawValue) matches no file "
+                        + "below \(mapping.config.files.add)")
+            }
+            checksums.append(checksum)
+        }
+        return checksums
+    }
+
+    // MARK: Other images
+
+    /// Places in `request.dependencies`, by the image's name.
+    var neededImages: [String: Int] { Dictionary(image.needs.enumerated().map { ($1, $0) }) { first, _ in first } }
+
+    /// An image that lacks `stage` gives its last one, as in werf.
+    func published(_ name: String, stage: UserStage? = nil, _ needs: [String: Int]) -> PublishedStage {
+        guard let place = needs[name] else { preconditionFailure("\(name) is not among the image's needs") }
+        return stage.flatMap { request.dependencyStages[place][$0.rawValue] } ?? request.dependencies[place]
+    }
+
+    func imports(at position: ImportPosition) -> [(item: StapelImport, source: SourceImage)] {
+        let needs = neededImages
+        return image.imports.filter { $0.position == position }.map { item in
+            switch item.source {
+            case .image(let name): (item, SourceImage(published(name, stage: item.stage, needs)))
+            case .external(let reference): (item, SourceImage(external: reference))
+            }
+        }
+    }
+
+    private func checksums(of imports: [(item: StapelImport, source: SourceImage)]) async throws -> [ResolvedImport] {
+        guard !settings.hashesImportSources else {
+            return imports.map { ResolvedImport($0, source: $1, checksum: nil) }
+        }
+        return try await mapBounded(imports, atOnce: Self.importsAtOnce) { item, source in
+            let question = ImportSource(
+                image: source.reference, stageID: source.stageID,
+                id: item.sourceID(contentDigest: source.contentDigest, platform: platform.nameInDigests),
+                selection: item.selection, platform: platform)
+            let checksum = try await placed(item.location.description) {
+                try await world.imports.checksum(of: question)
+            }
+            if checksum.werf == Self.emptyChecksum {
+                world.warn("\(item.location): the import of \(item.files.add) from \(item.sourceName) matches no file")
+            }
+            return ResolvedImport(item, source: source, checksum: checksum)
+        }
+    }
+}
+
+extension SourceImage {
+    init(_ stage: PublishedStage) {
+        self.init(
+            reference: stage.facts.name, stageID: stage.id.description,
+            contentDigest: stage.labels[StageLabel.contentDigestName] ?? stage.id.digest.hex)
+    }
+}

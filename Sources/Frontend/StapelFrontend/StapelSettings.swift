@@ -1,0 +1,66 @@
+// What the Stapel frontend is told of the build, and what it asks the world for.
+package import Digests
+package import DockerfileStages
+package import FileTrees
+package import Images
+package import Projects
+package import Stages
+package import StapelStages
+
+package struct StapelSettings: Sendable {
+    package var project: String
+    /// `weft-VERSION`.
+    package var builder: String
+    package var repo: String
+    package var commit: CommitFacts
+    /// By image number.
+    package var platforms: [ImagePlatforms]
+    package var noCache = NoCache.nothing
+    /// `WERF_EXPERIMENTAL_IMPORT_BY_SOURCE_IMAGE_TAG`: imports count by their source and not by its files.
+    package var hashesImportSources = false
+    /// Differs in every build.
+    package var buildID = ""
+    /// Where a relative `fromPath`, and one that begins with `~`, start.
+    package var currentDirectory = "/"
+    package var homeDirectory = "/"
+    /// A `fromPath` at or below one of these is only a cache.
+    package var cachePaths: [String] = []
+    /// Nothing is built, so no base image and no config is read.
+    package var isDryRun = false
+    /// What earlier builds learned from git.
+    package var gitResults: StoredTexts?
+    /// For a dry run: by image number, the labels with the commits that it had in this host's last build.
+    package var lastBuildLabels: @Sendable (Int) -> [String: String] = { _ in [:] }
+
+    package init(project: String, builder: String, repo: String, commit: CommitFacts, platforms: [ImagePlatforms]) {
+        self.project = project
+        self.builder = builder
+        self.repo = repo
+        self.commit = commit
+        self.platforms = platforms
+    }
+}
+
+package protocol StapelWorld: Sendable {
+    var git: any GitSources { get }
+    var imports: any ImportChecksums { get }
+    /// Names the SSH agent; nil without one.
+    var sshAgent: String? { get }
+
+    /// An image of a registry, or `REPO:TAG` of a stage.
+    func image(named name: String, for platform: Platform) async throws -> BaseImage
+    /// What `fromLatest` hashes.
+    func id(named name: String, for platform: Platform) async throws -> BlobDigest
+    func config(of stage: StageID) async throws -> ImageConfig
+    func warn(_ text: String)
+}
+
+extension StapelSettings {
+    /// What a `fromPath` stands for: a path of this host, or a cache.
+    package func mount(ofPath written: String, at target: String) -> RunMount {
+        let isInHome = written == "~" || written.hasPrefix("~/")
+        let path = isInHome ? homeDirectory + written.dropFirst() : written
+        return .hostPath(path: PathText.absolute(path, from: currentDirectory), target: target, build: buildID)
+            .replacingHostPath(in: cachePaths)
+    }
+}

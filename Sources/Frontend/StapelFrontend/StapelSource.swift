@@ -1,0 +1,91 @@
+// Gives the solver the stages of Stapel images, one at a time: each digest depends on the stage that was chosen below.
+import Digests
+import DockerfileStages
+import Images
+package import Projects
+import Reports
+package import Solver
+package import Stages
+import StapelStages
+import Synchronization
+
+package final class StapelSource: Frontend {
+    /// By image number.
+    private let images: [Int: StapelImage]
+    private let byName: [String: StapelImage]
+    private let settings: StapelSettings
+    private let world: any StapelWorld
+    private let opened = Mutex<[Int: [OpenMapping]]>([:])
+
+    /// Throws for a mistake that would otherwise show when the image is nearly built.
+    package init(images: [Int: StapelImage], settings: StapelSettings, world: any StapelWorld) throws(ConfigError) {
+        for number in images.keys.sorted() { _ = try images[number]?.docker?.changes(of: ContainerConfig()) }
+        self.images = images
+        byName = Dictionary(images.values.map { ($0.name, $0) }) { first, _ in first }
+        self.settings = settings
+        self.world = world
+    }
+
+    package func expand(_ request: ExpansionRequest) async throws -> Expansion {
+        guard let image = images[request.image] else { preconditionFailure("image \(request.image) is not Stapel") }
+        let expansion = ImageExpansion(
+            image: image, request: request, mappings: try await mappings(of: request.image, image),
+            settings: settings, world: world)
+        var kinds = image.stageKinds[...]
+        if let name = (request.deferred ?? request.stages.last)?.title.name {
+            kinds = kinds.drop { $0.rawValue != name }
+            guard request.deferred == nil else {
+                var stages = try await expansion.build(declared: inheritedMounts(of: image))
+                if settings.isDryRun, let kind = kinds.first, let last = stages.indices.last {
+                    stages[last].changedFiles = try await expansion.changedFiles(of: kind)
+                }
+                return answer(stages, kinds, request)
+            }
+            kinds = kinds.dropFirst()
+        }
+        while let kind = kinds.first {
+            if let draft = try await expansion.draft(kind) { return answer([expansion.stage(draft)], kinds, request) }
+            kinds = kinds.dropFirst()
+        }
+        return answer([], kinds, request)
+    }
+
+    /// - Parameter kinds: from that of the last of `stages` on.
+    private func answer(_ stages: [Stage], _ kinds: ArraySlice<StageKind>, _ request: ExpansionRequest) -> Expansion {
+        let last = StageIndex(image: request.image, number: request.stages.count + stages.count - 1)
+        return Expansion(stages: stages, next: kinds.count > 1 ? .after(last) : .done(last: last))
+    }
+
+    /// werf's stages have no record. They are reused as werf reuses them.
+    package func isCurrent(
+        _ stage: Stage, at index: StageIndex, commit: String, dependencies: [PublishedStage]
+    ) async -> Bool { true }
+
+    package func isAncestor(_ question: AncestryQuestion) async throws -> Bool {
+        try await world.git.isAncestor(question)
+    }
+
+    /// Opened before the first stage, so that a mapping without files fails before anything is built.
+    private func mappings(of number: Int, _ image: StapelImage) async throws -> [OpenMapping] {
+        if let known = opened.withLock({ $0[number] }) { return known }
+        var mappings: [OpenMapping] = []
+        for mapping in image.git {
+            mappings.append(
+                OpenMapping(config: mapping, hash: mapping.parametersHash, files: try await world.git.open(mapping)))
+        }
+        opened.withLock { [mappings] in $0[number] = mappings }
+        return mappings
+    }
+
+    /// Those of the Stapel images below it, the nearest first.
+    private func inheritedMounts(of image: StapelImage) -> [StapelMount] {
+        sequence(first: image) { [byName] in if case .image(let name) = $0.base { byName[name] } else { nil } }
+            .dropFirst().flatMap(\.mounts)
+    }
+}
+
+struct OpenMapping: Sendable {
+    let config: GitMapping
+    let hash: String
+    let files: any MappedFiles
+}

@@ -1,0 +1,101 @@
+// Exchanges a join token and a certificate request for the certificates of a node or client.
+import CommandSupport
+import Digests
+import Gossip
+import MeshAdmin
+import NodeState
+import PKI
+import PeerConnections
+import Settings
+import Transport
+
+struct Enroller: Sendable {
+    /// Addresses in a config's `join`.
+    private static let nodesMax = 8
+
+    let directory: EnrollmentDirectory
+    let authority: MeshAuthority
+    let settings: NodeSettings
+    let view: MeshView
+    let denied: DeniedPeers
+
+    /// Blocks on the directory's lock and on the disk. A rejected request does not use up the token.
+    func enroll(
+        _ request: EnrollRequest, with token: JoinToken
+    ) throws -> (response: EnrollResponse, peer: CertifiedPeer) {
+        try directory.update { state in
+            let now = Clock.seconds
+            let record = try state.check(token, now: now)
+            let grant = record.grant
+            let (wanted, address) = try Self.parse(request, grant.role)
+            let subject = try rule.subject(
+                grant, name: wanted.subject.name, isFixed: request.isNameFixed, host: address)
+            let seconds = grant.certificateDays.map { Int64(Int16(clamping: $0)) * MeshAuthority.day }
+            let issued = try authority.issue(
+                subject, to: wanted.publicKey, seconds: seconds ?? PeerRole.node.lifetime, now: now)
+            if let reason = denied.current.isDenied(issued.peer) {
+                throw JoinRejection(.denied, "`\(subject.name)` is revoked: \(reason)")
+            }
+            let ledger = grant.role == .voter ? try ledgerFiles(subject, request, now) : nil
+            try directory.record(issued)
+            state.use(record, name: subject.name, address: address == nil ? nil : request.address)
+            let response = EnrollResponse(
+                certificate: issued.pem, ledger: ledger, nodes: nodes(but: subject.name),
+                config: grant.role == .client ? [:] : SharedConfig.values(of: settings))
+            return (response, issued.peer)
+        }
+    }
+
+    private static func parse(_ request: EnrollRequest, _ role: JoinRole) throws -> (CertificateRequest, HostAddress?) {
+        guard let wanted = try? CertificateRequest(der: Hexadecimal.bytes(request.request) ?? []) else {
+            throw JoinRejection(.body, "the certificate request is malformed, or not signed with its key")
+        }
+        guard role != .client else { return (wanted, nil) }
+        guard let endpoint = request.address.flatMap({ Endpoint($0) }), !endpoint.isWildcard,
+            let host = try? HostAddress(endpoint.host)
+        else { throw JoinRejection(.body, "a node needs an address that its peers can connect to") }
+        return (wanted, host)
+    }
+
+    private func ledgerFiles(
+        _ voter: CertificateSubject, _ request: EnrollRequest, _ now: Int64
+    ) throws -> EnrollResponse.Ledger {
+        guard let ledger = try directory.files.ledgerAuthority() else {
+            throw UsageError("\(directory.files.path) has no CA of the ledger")
+        }
+        do {
+            let der = request.ledgerRequest.flatMap { Hexadecimal.bytes($0) } ?? []
+            return .init(certificate: try ledger.issue(to: voter, request: der, now: now), authority: ledger.pem)
+        } catch { throw JoinRejection(.body, "\(error)") }
+    }
+
+    private var rule: AdmissionRule {
+        let rows = view.rows
+        let hosts = rows.filter(\.state.isPresent).compactMap { row in
+            Endpoint(row.card.peerAddress).map { ($0.host, row.name.text) }
+        }
+        let rights = (settings.registry.push + settings.registry.pull).flatMap(\.who)
+        let reserved = (settings.administrators + (settings.tls?.renews ?? []) + rights).compactMap {
+            switch $0 {
+            case .client(let name), .node(let name): name
+            case .user, .ofClass, .anyone: String?.none
+            }
+        }
+        return AdmissionRule(
+            own: settings.name,
+            holder: { name in
+                rows.contains { $0.name.text == name }
+                    ? .node
+                    : PeerRole.allCases.first {
+                        CertificateFiles.exists(directory.files.entry($0, name).files.certificate)
+                    }
+            }, reserved: Set(reserved), hosts: Dictionary(hosts) { first, _ in first })
+    }
+
+    /// This node, then voters: they are meant to stay.
+    private func nodes(but name: String) -> [String] {
+        let rows = view.rows.filter { $0.state.isPresent && ![name, settings.name].contains($0.name.text) }
+        let others = (rows.filter(\.card.isVoter) + rows.filter { !$0.card.isVoter }).map(\.card.peerAddress)
+        return Array(([settings.peers?.advertise.description].compactMap(\.self) + others).prefix(Self.nodesMax))
+    }
+}

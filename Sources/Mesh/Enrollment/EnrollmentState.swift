@@ -1,0 +1,96 @@
+// The join tokens of a mesh and what came of them, as a value: which token is good, and who may become a voter.
+import CommandSupport
+import Transport
+
+/// What the holder of a token gets.
+package struct JoinGrant: Codable, Hashable, Sendable {
+    package let role: JoinRole
+    package let buildClass: String
+    /// The only name that it may take, even one that is in use. Nil: any free one.
+    package let name: String?
+    /// Lifetime of the certificate; nil: that of a node's.
+    package let certificateDays: Int?
+
+    package init(role: JoinRole, buildClass: String, name: String? = nil, certificateDays: Int? = nil) {
+        (self.role, self.buildClass, self.name, self.certificateDays) = (role, buildClass, name, certificateDays)
+    }
+}
+
+package struct TokenRecord: Codable, Hashable, Sendable {
+    let hash: String
+    package let grant: JoinGrant
+    /// Unix seconds: the last one in which it is valid.
+    package let expires: Int64
+    package internal(set) var usesLeft: Int
+
+    /// For logs and for revoking it; not secret.
+    package var id: String { String(hash.prefix(12)) }
+}
+
+/// Why a host is not let in.
+struct JoinRejection: Error, Equatable, CustomStringConvertible {
+    let reason: Refusals.Reason
+    let description: String
+
+    init(_ reason: Refusals.Reason, _ description: String) { (self.reason, self.description) = (reason, description) }
+}
+
+package struct EnrollmentState: Codable, Equatable, Sendable {
+    static let currentVersion = 1
+    package static let lifetimeMax = Duration.seconds(7 * 86_400)
+    package static let usesMax = 1_000
+    static let tokensMax = 1_000
+    /// Seconds for which an expired token is kept, so that its holder is told that it has expired.
+    static let retention: Int64 = 7 * 86_400
+    private static let seedsMax = 16
+    private static let advice = "; create another with `weft mesh token create` on the first node"
+
+    var version = Self.currentVersion
+    package private(set) var tokens: [TokenRecord] = []
+    var growth = VoterGrowth()
+    /// Peer addresses of nodes that joined, voters first: the first node has no others in its config.
+    private(set) var seeds: [String] = []
+
+    mutating func add(_ token: JoinToken, _ grant: JoinGrant, uses: Int, seconds: Int64, now: Int64) throws {
+        tokens.removeAll { $0.expires + Self.retention < now }
+        if tokens.count >= Self.tokensMax { tokens.removeAll { $0.expires < now || $0.usesLeft <= 0 } }
+        guard tokens.count < Self.tokensMax else {
+            throw UsageError("there are \(Self.tokensMax) valid join tokens, which is the limit: revoke some")
+        }
+        tokens.append(TokenRecord(hash: token.hash, grant: grant, expires: now + seconds, usesLeft: uses))
+    }
+
+    /// False when there is none with this ID.
+    package mutating func revoke(_ id: String) -> Bool {
+        let count = tokens.count
+        tokens.removeAll { $0.id == id }
+        return tokens.count < count
+    }
+
+    /// Hashes are compared, so the time that this takes says nothing about a secret.
+    func check(_ token: JoinToken, now: Int64) throws(JoinRejection) -> TokenRecord {
+        let hash = token.hash
+        guard let record = tokens.first(where: { $0.hash == hash }) else {
+            throw JoinRejection(.tokenUnknown, "the join token is unknown: it is mistyped or was revoked" + Self.advice)
+        }
+        guard now <= record.expires else {
+            throw JoinRejection(
+                .tokenExpired, "the join token \(record.id) expired at \(Clock.text(record.expires))" + Self.advice)
+        }
+        guard record.usesLeft > 0 else {
+            throw JoinRejection(.tokenUsedUp, "the join token \(record.id) is used up" + Self.advice)
+        }
+        return record
+    }
+
+    /// - Parameter address: a node's peer address.
+    mutating func use(_ record: TokenRecord, name: String, address: String?) {
+        for index in tokens.indices where tokens[index].hash == record.hash { tokens[index].usesLeft -= 1 }
+        let isVoter = record.grant.role == .voter
+        growth.candidates.removeAll { $0 == name }
+        if isVoter { growth.candidates.append(name) }
+        guard let address else { return }
+        seeds.removeAll { $0 == address }
+        seeds = Array((isVoter ? [address] + seeds : seeds + [address]).prefix(Self.seedsMax))
+    }
+}

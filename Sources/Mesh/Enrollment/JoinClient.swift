@@ -1,0 +1,103 @@
+// The joining host's side: it verifies the node against the token's fingerprint, and only then shows the token.
+import CommandSupport
+import Digests
+import FoundationEssentials
+import HTTPMessages
+import HTTPTypes
+import Logging
+package import NodeState
+package import PKI
+import PeerConnections
+import Settings
+import TLS
+import Transport
+
+package struct JoinClient {
+    /// The keys were made in this process, and have not left it.
+    package struct Enrolled {
+        package let issued: IssuedCertificate
+        package let key: NodeKey
+        package let ledgerKeyPEM: String?
+        package let response: EnrollResponse
+    }
+
+    private static let timeout = Duration.seconds(15)
+    /// Characters of a node's error that are shown.
+    private static let shownMax = 500
+
+    private let node: PeerAddress
+    private let token: JoinToken
+    package let authority: AuthorityCertificate
+    /// This host's address, as the node says that it saw it.
+    package let ownAddress: String
+
+    /// Fetches the CA certificate that the token pins. The token's secret is not sent.
+    package init(_ node: PeerAddress, _ token: JoinToken) async throws {
+        (self.node, self.token) = (node, token)
+        let found: AuthorityResponse = try await Self.post(
+            AuthorityQuery(fingerprint: token.fingerprint), to: node, JoinPath.authority, trusting: nil)
+        guard let authority = try? AuthorityCertificate(pem: found.authority),
+            authority.fingerprint == token.fingerprint
+        else {
+            throw UsageError("cannot join \(node): its CA is not the one that the token pins. The token was not sent")
+        }
+        (self.authority, ownAddress) = (authority, found.caller)
+    }
+
+    /// - Parameter address: a node's peer address.
+    package func enroll(name: String, isNameFixed: Bool, address: String?) async throws -> Enrolled {
+        let key = NodeKey()
+        let subject = try CertificateSubject(name: name, role: token.role.certified)
+        let ledger = token.role == .voter ? try LedgerKeyRequest(subject) : nil
+        let request = EnrollRequest(
+            token: token.text, request: Hexadecimal.text(try CertificateRequest(subject, key: key).der),
+            isNameFixed: isNameFixed, address: address, ledgerRequest: ledger.map { Hexadecimal.text($0.der) })
+        let response: EnrollResponse = try await Self.post(request, to: node, JoinPath.enroll, trusting: authority)
+        let granted = try CertificateFile(pem: response.certificate, what: "the new certificate").leaf.subject
+        guard granted.role == subject.role, (ledger == nil) == (response.ledger == nil), !response.nodes.isEmpty,
+            response.nodes.allSatisfy({ Endpoint($0) != nil })
+        else { throw UsageError("cannot join \(node): its response does not match the request") }
+        let issued = try MeshAuthority.received(pem: response.certificate, for: granted, key: key, by: authority)
+        return Enrolled(issued: issued, key: key, ledgerKeyPEM: ledger?.keyPEM, response: response)
+    }
+
+    /// - Parameter authority: nil: the node is not verified.
+    private static func post<Value: Decodable>(
+        _ message: some Encodable, to node: PeerAddress, _ path: String, trusting authority: AuthorityCertificate?
+    ) async throws -> Value {
+        var tls = TLSSettings(
+            side: .client, protocols: [TLSSettings.joinProtocol], identity: nil,
+            authorities: Array((authority?.pem ?? "").utf8))
+        tls.verifiesServer = authority != nil
+        var logger = Logger(label: "join")
+        logger.logLevel = .error
+        do {
+            let connection = try await PeerConnection.connect(
+                to: node.host, port: node.port, tls: PeerTLS(context: try TLSContext(tls), name: node.tlsName),
+                deadline: timeout, logger: logger)
+            defer { connection.close() }
+            let (head, body) = try await connection.exchange(
+                .peer(.post, path), body: Body(Array(try JSONEncoder().encode(message))), deadline: timeout)
+            let bytes = try await body.bytes(atMost: JoinPath.responseBytesMax)
+            guard head.status == .ok else {
+                let text = String(decoding: bytes.filter { (0x20...0x7E).contains($0) }.prefix(shownMax), as: UTF8.self)
+                throw UsageError("cannot join \(node): \(text)")
+            }
+            guard let value = try? JSONDecoder().decode(Value.self, from: Data(bytes)) else {
+                throw UsageError("cannot join \(node): its response is malformed")
+            }
+            return value
+        } catch let failure as TransportFailure {
+            throw UsageError("cannot join \(node): \(explanation(failure))")
+        }
+    }
+
+    private static func explanation(_ failure: TransportFailure) -> String {
+        let advice = "use the address that `weft mesh init` printed"
+        switch failure {
+        case .tls(.noCommonProtocol), .tls(.refusedByPeer): return "it does not accept join tokens: \(advice)"
+        case .tls(.expired), .tls(.notYetValid): return "\(failure)"
+        default: return "\(failure); \(advice), and check that its node runs"
+        }
+    }
+}

@@ -1,0 +1,60 @@
+// What a joining host and the first node say to each other, as JSON over `TLSSettings.joinProtocol`.
+package import TLS
+
+enum JoinPath {
+    /// Asked over a connection that is not verified yet, so the query holds no secret.
+    static let authority = "/weft/join/authority"
+    static let enroll = "/weft/join/enroll"
+    static let requestBytesMax = 64 << 10
+    static let responseBytesMax = 1 << 20
+}
+
+struct AuthorityQuery: Codable {
+    let fingerprint: String
+}
+
+struct AuthorityResponse: Codable {
+    /// PEM.
+    let authority: String
+    /// The address that the query came from.
+    let caller: String
+}
+
+struct EnrollRequest: Codable {
+    let token: String
+    /// PKCS#10 in hexadecimal: the name, a node's address, and the public key. Role and classes come from the token.
+    let request: String
+    /// False: a name that is in use gets a number, and a token's own name takes its place.
+    let isNameFixed: Bool
+    /// A node's peer address, `HOST:PORT`.
+    let address: String?
+    /// A voter's request for its certificate of the ledger.
+    let ledgerRequest: String?
+}
+
+package struct EnrollResponse: Codable, Sendable {
+    package struct Ledger: Codable, Sendable {
+        package let certificate: String
+        package let authority: String
+    }
+
+    /// PEM, followed by the CA's.
+    package let certificate: String
+    /// Only for a voter.
+    package let ledger: Ledger?
+    /// Peer addresses of running nodes.
+    package let nodes: [String]
+    /// Only for a node: `SharedConfig` of the first node.
+    package let config: [String: String]
+}
+
+extension TLSSettings {
+    /// For a node's peers listener: hosts without a certificate may connect, for joining only.
+    package func acceptingTokens(_ accepts: Bool) -> Self {
+        guard accepts else { return self }
+        var settings = self
+        settings.protocols.append(Self.joinProtocol)
+        settings.anonymousProtocol = Self.joinProtocol
+        return settings
+    }
+}

@@ -1,0 +1,86 @@
+// What the first node answers to hosts without a certificate: its CA certificate, and certificates for join tokens.
+import CommandSupport
+import FoundationEssentials
+package import HTTPMessages
+import HTTPTypes
+import Linux
+package import Logging
+import MeshAdmin
+package import NodeState
+import PKI
+package import PeerConnections
+package import Settings
+package import Transport
+
+package struct JoinService: HTTPService {
+    private let peers: any HTTPService
+    private let enroller: Enroller
+    private let refusals: Refusals
+    private let logger: Logger
+
+    /// - Parameter peers: answers everybody who has a certificate.
+    package init(
+        before peers: any HTTPService, _ directory: EnrollmentDirectory, _ settings: NodeSettings, _ view: MeshView,
+        denied: DeniedPeers, refusals: Refusals, logger: Logger
+    ) throws {
+        enroller = Enroller(
+            directory: directory, authority: try directory.files.authority(), settings: settings, view: view,
+            denied: denied)
+        (self.peers, self.refusals, self.logger) = (peers, refusals, logger)
+    }
+
+    package func answer(_ request: ServedRequest) async -> ServedResponse {
+        guard request.caller.certificate == nil else { return await peers.answer(request) }
+        do {
+            switch (request.head.method, String(request.path)) {
+            case (.post, JoinPath.authority): return try authority(await Self.body(of: request), request.caller)
+            case (.post, JoinPath.enroll): return try await enroll(Self.body(of: request), request.caller)
+            default: throw JoinRejection(.certificateMissing, "a client certificate is required")
+            }
+        } catch let rejection as JoinRejection {
+            refusals.note(rejection.reason, of: request.caller.address, rejection.description)
+            return .text(.forbidden, rejection.description)
+        } catch {
+            logger.error("cannot process a join request", metadata: ["reason": "\(error)"])
+            return .text(.internalServerError, "the node can't issue certificates: see its log")
+        }
+    }
+
+    private func authority(_ query: AuthorityQuery, _ caller: Caller) throws -> ServedResponse {
+        try requireOwn(query.fingerprint)
+        return try Self.json(AuthorityResponse(authority: enroller.authority.certificate.pem, caller: caller.host))
+    }
+
+    private func enroll(_ request: EnrollRequest, _ caller: Caller) async throws -> ServedResponse {
+        guard let token = try? JoinToken(request.token) else {
+            throw JoinRejection(.tokenUnknown, "the join token is malformed")
+        }
+        try requireOwn(token.fingerprint)
+        // Without the lock first: only the holder of a good token gets a thread.
+        let record = try enroller.directory.read().check(token, now: Clock.seconds)
+        let (response, peer) = try await onOwnThread { [enroller] _ in try enroller.enroll(request, with: token) }
+        logger.notice(
+            "a host joined with a token",
+            metadata: [
+                "peer": "\(peer.name)", "role": "\(token.role.rawValue)", "class": "\(record.grant.buildClass)",
+                "token": "\(record.id)", "from": "\(caller.host)", "serial": "\(peer.serial)",
+            ])
+        return try Self.json(response)
+    }
+
+    private func requireOwn(_ fingerprint: String) throws(JoinRejection) {
+        guard fingerprint != enroller.authority.certificate.fingerprint else { return }
+        throw JoinRejection(.tokenForeign, "the join token is of another mesh: check the address and the token")
+    }
+
+    private static func body<Value: Decodable>(of request: ServedRequest) async throws(JoinRejection) -> Value {
+        guard let bytes = try? await request.body.bytes(atMost: JoinPath.requestBytesMax),
+            let value = try? JSONDecoder().decode(Value.self, from: Data(bytes))
+        else { throw JoinRejection(.body, "the join request is malformed, or over \(JoinPath.requestBytesMax) bytes") }
+        return value
+    }
+
+    private static func json(_ value: some Encodable) throws -> ServedResponse {
+        ServedResponse(HTTPResponse(status: .ok), body: .bytes(Array(try JSONEncoder().encode(value))))
+    }
+}

@@ -1,0 +1,41 @@
+// The keys of a node's config that must be the same on all nodes, which a joining node takes from the first one.
+import Settings
+
+/// Voters enforce `classes`: one that joined without them would let every class publish anywhere.
+package enum SharedConfig {
+    package static let keys = ["classes", "administrators", "uploads", "ledger.voters", "ledger.repos"]
+
+    /// YAML by key path, as `ConfigText` takes it.
+    static func values(of settings: NodeSettings) -> [String: String] {
+        var values = [
+            "administrators": list(settings.administrators),
+            "classes": settings.classes.map { text(of: $0, settings.capacity) }.joined(),
+        ]
+        if case .voters(let names, _) = settings.ledger { values["ledger.voters"] = list(names) }
+        let repos = settings.repoNames.groups.map { "- name: '\($0[0])'\n  aliases: \(list($0.dropFirst()))\n" }
+        if !repos.isEmpty { values["ledger.repos"] = repos.joined() }
+        // Credentials stay on their host.
+        let uploads = settings.uploads.filter { $0.dockerConfig == nil }.map { rule in
+            "- registry: '\(rule.registry)'\n  plainHTTP: \(rule.allowsPlainHTTP)\n"
+                + (rule.classes.map { "  classes: \(list($0))\n" } ?? "")
+        }
+        if !uploads.isEmpty { values["uploads"] = uploads.joined() }
+        return values
+    }
+
+    /// None of the items can contain a quote.
+    package static func list(_ items: some Sequence<some CustomStringConvertible>) -> String {
+        "[" + items.map { "'\($0)'" }.joined(separator: ", ") + "]"
+    }
+
+    private static func text(of item: BuildClass, _ capacity: CapacitySettings) -> String {
+        var lines = [
+            "name: '\(item.name)'", "network: \(item.network.rawValue)", "users: \(item.users.rawValue)",
+            "publish: \(list(item.publish))", "processes: \(item.processes)", "time: \(TimeSpan(item.time))",
+            "reuse: \(list(item.reuse))",
+        ]
+        // Without a limit of its own, a class has the memory of each host.
+        if item.memory < capacity.memory { lines.append("memory: \(ByteSize(bytes: item.memory))") }
+        return "- " + lines.joined(separator: "\n  ") + "\n"
+    }
+}

@@ -1,0 +1,76 @@
+// A client's certificate, key and nodes as one line of text, for a secret variable of a CI system.
+import CommandSupport
+import FoundationEssentials
+import Linux
+import PKI
+import Settings
+import Synchronization
+
+package struct MeshIdentity: Codable {
+    private static let prefix = "weft-identity-1."
+    private static let bytesMax = 32 << 10
+    /// By the variable's text. The handles keep the memory files open that the paths name.
+    private static let loaded = Mutex<[String: (identity: ClientSettings.Identity, files: [Handle])]>([:])
+
+    /// PEM: the client's, then the CA's.
+    private let certificate: String
+    private let key: String
+    private let join: [String]
+
+    package init(certificate: String, key: String, join: [String]) {
+        (self.certificate, self.key, self.join) = (certificate, key, join)
+    }
+
+    /// Only characters that CI systems can mask in logs.
+    package func text() throws -> String { Self.prefix + (try JSONEncoder().encode(self).base64EncodedString()) }
+
+    static func advice(_ client: CertifiedPeer) -> String {
+        "replace $\(ClientSettings.Identity.variable): run `weft mesh token create client --name \(client.name)` on the "
+            + "first node, then `weft mesh join --print-identity`"
+    }
+
+    /// Nil without the variable. The key stays in memory: the paths are those of this process's descriptors.
+    static func load(from environment: [String: String]) throws -> ClientSettings.Identity? {
+        let text = (environment[ClientSettings.Identity.variable] ?? "").filter { !$0.isWhitespace }
+        guard !text.isEmpty else { return nil }
+        return try loaded.withLock { loaded in
+            let entry = try loaded[text] ?? Self(text).open()
+            loaded[text] = entry
+            return entry.identity
+        }
+    }
+
+    private init(_ text: String) throws {
+        guard text.hasPrefix(Self.prefix) else { throw Self.invalid("it does not begin with `\(Self.prefix)`") }
+        guard text.utf8.count <= Self.bytesMax else { throw Self.invalid("it is longer than \(Self.bytesMax) bytes") }
+        guard let data = Data(base64Encoded: String(text.dropFirst(Self.prefix.count))),
+            let value = try? JSONDecoder().decode(Self.self, from: data)
+        else { throw Self.invalid("it is truncated or damaged") }
+        self = value
+    }
+
+    private func open() throws -> (identity: ClientSettings.Identity, files: [Handle]) {
+        let nodes = join.compactMap { Endpoint($0) }
+        guard let file = try? CertificateFile(pem: certificate, what: ""), let authority = file.above.first,
+            (try? AuthorityCertificate(pem: authority))?.hasSigned(file.leafDER) == true, file.leaf.role == .client,
+            (try? NodeKey(pem: key))?.publicKey == file.leaf.publicKey, let buildClass = file.leaf.classes.first,
+            !nodes.isEmpty, nodes.count == join.count
+        else { throw Self.invalid("its certificate, key or addresses are damaged") }
+        guard file.leaf.validity(at: Clock.seconds) != .expired else {
+            throw UsageError(
+                "the certificate of \(file.leaf.name) has expired, at \(Clock.text(file.leaf.notAfter)); "
+                    + Self.advice(file.leaf))
+        }
+        let files = try [certificate, key, authority].map { try Kernel.memoryFile(holding: Array($0.utf8)) }
+        let paths = files.map { "/proc/self/fd/\($0.raw)" }
+        let tls = TLSFiles(certificate: paths[0], key: paths[1], authority: paths[2])
+        return (ClientSettings.Identity(files: tls, join: nodes, buildClass: buildClass), files)
+    }
+
+    /// Never shows the text: it holds a private key.
+    private static func invalid(_ why: String) -> UsageError {
+        UsageError(
+            "$\(ClientSettings.Identity.variable) is not a mesh identity: \(why). Set it to the output of "
+                + "`weft mesh join ADDRESS TOKEN --print-identity`")
+    }
+}

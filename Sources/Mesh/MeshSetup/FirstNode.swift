@@ -1,0 +1,118 @@
+// The node on which a mesh begins: `weft mesh init` creates its CA and ledger, and it issues all join tokens.
+import CommandSupport
+package import Enrollment
+import FoundationEssentials
+import LedgerRPC
+import Ledgers
+import MeshAccess
+import MeshAdmin
+import PKI
+import Settings
+import SystemPackage
+import VoterSupervisor
+
+package struct FirstNode {
+    private let settings: NodeSettings
+    package let enrollment: EnrollmentDirectory
+    /// Where hosts join.
+    package let address: String
+
+    package var name: String { settings.name }
+
+    /// - Parameter directory: that of `weft mesh init`; nil: the default.
+    package init(directory: String?) throws {
+        let config = (directory.map { FilePath($0) } ?? NodeInstallation.usualDirectory)
+            .appending(NodeInstallation.configName)
+        let advice = "run this as root on the host where `weft mesh init` ran, with the same --dir"
+        guard CertificateFiles.exists(config) else { throw UsageError("cannot read \(config): \(advice)") }
+        settings = try SettingsFile.node(config.string)
+        guard let path = settings.tls?.enrollment, let peers = settings.peers else {
+            throw UsageError("the node of \(config) does not issue join tokens: \(advice)")
+        }
+        (enrollment, address) = (EnrollmentDirectory(FilePath(path)), peers.advertise.description)
+    }
+
+    package func createToken(
+        _ grant: JoinGrant, uses: Int, lifetime: Duration
+    ) throws -> (token: JoinToken, record: TokenRecord) {
+        try Self.require(grant.buildClass, in: settings)
+        if let name = grant.name { try MeshName.check(name) }
+        return try enrollment.createToken(grant, uses: uses, lifetime: lifetime)
+    }
+
+    private static func require(_ buildClass: String, in settings: NodeSettings) throws {
+        guard settings.buildClass(buildClass) == nil else { return }
+        throw UsageError(
+            "--class=\(buildClass): `classes` in the node's config has only "
+                + settings.classes.map(\.name).joined(separator: ", "))
+    }
+
+    /// Returns when the node runs and the ledger is open. A failure removes what was written, so that it can be retried.
+    package static func create(
+        _ options: NodeOptions, meshName: String, buildClass: String
+    ) async throws -> (node: FirstNode, service: NodeService) {
+        try NodeInstallation.requireRoot()
+        let name = options.name ?? HostNetwork.hostName
+        let node = try NodeInstallation(
+            options, host: options.address.map(HostAddress.init) ?? HostNetwork.defaultAddress())
+        let own = NodeInstallation.authorityName
+        let text = try node.configText(
+            name: name, isVoter: true,
+            [
+                "tls.authorityKey": "\(own)/\(MeshAuthority.keyFileName)", "tls.enrollment": own,
+                "tls.denied": "\(own)/\(DenyList.fileName)", "administrators": "['node:\(name)', 'client:admin']",
+            ])
+        let settings = try await node.check(text)
+        try require(buildClass, in: settings)
+        guard settings.administrators.contains(.node(name)) else {
+            throw UsageError("`administrators` in --extra-config must include 'node:\(name)', which adds the voters")
+        }
+        let subject = try CertificateSubject(name: name, role: .node, classes: [buildClass], addresses: [node.host])
+        let authority = try MeshAuthority.create(name: meshName, now: Clock.seconds)
+        try ClientConfig.prepare(node.directory)
+        var service = node.service
+        do {
+            try write(node, text, subject, authority, meshName)
+            if case .voters(_, let voter?) = settings.ledger { try voter.beginLedger() }
+            try await service.start()
+            let epoch = EpochKey.draw()
+            try await NodeStartup(service, node).wait(for: "the ledger") { client in
+                let voters = LedgerVoters(client.links, join: client.join)
+                _ = try await voters.find()
+                _ = try await voters.initialise(epoch)
+                _ = try await voters.repos()
+            }
+        } catch {
+            await service.abort()
+            remove(node, settings)
+            throw error
+        }
+        return (try FirstNode(directory: node.directory.string), service)
+    }
+
+    private static func write(
+        _ node: NodeInstallation, _ text: String, _ subject: CertificateSubject, _ authority: MeshAuthority,
+        _ meshName: String
+    ) throws {
+        let (now, key) = (Clock.seconds, NodeKey())
+        let enrollment = EnrollmentDirectory(node.directory.appending(NodeInstallation.authorityName))
+        try authority.write(to: enrollment.files.path, replaces: false)
+        try CertificateFiles.write(DenyList.heading, to: enrollment.files.denied, isSecret: false, replaces: false)
+        _ = try enrollment.files.makeLedgerAuthority(meshName).issue(to: subject, in: node.directory, now: now)
+        let issued = try authority.issue(subject, to: key.publicKey, seconds: subject.role.lifetime, now: now)
+        try enrollment.record(issued)
+        try node.write(text, ClientConfig(issued: issued, key: key, authority: authority.certificate), nodes: [])
+    }
+
+    /// `check` has seen that no mesh was there before.
+    private static func remove(_ node: NodeInstallation, _ settings: NodeSettings) {
+        let names = [
+            NodeInstallation.configName, NodeInstallation.authorityName, ClientConfig.fileName,
+            AuthorityCertificate.fileName, LedgerAuthority.certificateFileName, LedgerFile.name, LedgerFile.keyName,
+            "\(settings.name).pem", "\(settings.name).key",
+        ]
+        for path in names.map(node.directory.appending) + [FilePath(settings.store).appending("ledger")] {
+            try? FileManager.default.removeItem(atPath: path.string)
+        }
+    }
+}

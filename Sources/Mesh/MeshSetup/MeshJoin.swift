@@ -1,0 +1,129 @@
+// `weft mesh join`: exchanges a token for a certificate, and sets this host up as the node or client that it names.
+import CommandSupport
+package import Enrollment
+import FoundationEssentials
+import Linux
+import MeshAccess
+import MeshAdmin
+import MeshProtocol
+import NodeState
+package import PKI
+import PeerConnections
+import Settings
+import SystemPackage
+
+package struct MeshJoin {
+    private let node: PeerAddress
+    package let token: JoinToken
+
+    /// - Parameter address: `HOST` or `HOST:PORT` of the first node.
+    package init(address: String, token: String) throws {
+        let bare = (try? HostAddress(address))?.endpoint(port: MeshPorts.peers)
+        guard let endpoint = Endpoint(bare ?? address), !address.hasPrefix("weft-") || (try? JoinToken(address)) == nil
+        else {
+            throw UsageError("the first argument must be the first node's address, as in 10.0.0.1:\(MeshPorts.peers)")
+        }
+        node = PeerAddress(host: endpoint.host, port: endpoint.port)
+        self.token = try JoinToken(token)
+    }
+
+    // MARK: Clients
+
+    /// Nothing is written: the key is only in the text.
+    package func identity(name: String?) async throws -> (peer: CertifiedPeer, text: String) {
+        let enrolled = try await JoinClient(node, token).enroll(
+            name: name ?? "ci", isNameFixed: name != nil, address: nil)
+        let identity = MeshIdentity(
+            certificate: enrolled.issued.pem, key: try enrolled.key.pem(), join: enrolled.response.nodes)
+        return (enrolled.issued.peer, try identity.text())
+    }
+
+    package func asClient(
+        name: String?, directory: String?, replaces: Bool
+    ) async throws -> (peer: CertifiedPeer, config: String) {
+        let home = ProcessInfo.processInfo.environment["HOME"].flatMap { $0.isEmpty ? nil : $0 + "/.weft" }
+        guard let directory = (directory ?? home).map(NodeInstallation.absolute) else {
+            throw UsageError("$HOME is not set: pass a directory for the client's config with --dir")
+        }
+        guard !CertificateFiles.exists(directory.appending(NodeInstallation.configName)) else {
+            throw UsageError("\(directory) belongs to a node: pass another directory with --dir")
+        }
+        let config = directory.appending(ClientConfig.fileName)
+        for path in [config, directory.appending(AuthorityCertificate.fileName)] where CertificateFiles.exists(path) {
+            guard replaces else { throw AuthorityError.exists(path: path.string) }
+        }
+        try ClientConfig.prepare(directory)
+        let user = UserAccount(id: UserAccount.effectiveID)?.name ?? "user"
+        let client = try await JoinClient(node, token)
+        let enrolled = try await client.enroll(
+            name: name ?? HostNetwork.meshName("\(user)-\(HostNetwork.hostName)"), isNameFixed: name != nil,
+            address: nil)
+        try ClientConfig(issued: enrolled.issued, key: enrolled.key, authority: client.authority)
+            .write(to: directory, join: enrolled.response.nodes)
+        return (enrolled.issued.peer, config.string)
+    }
+
+    // MARK: Nodes
+
+    /// Returns when the first node has it as a member, unless the service is manual.
+    package func asNode(
+        _ options: NodeOptions
+    ) async throws -> (peer: CertifiedPeer, address: String, service: NodeService) {
+        try NodeInstallation.requireRoot()
+        let given = try options.address.map(HostAddress.init)
+        let client = try await JoinClient(node, token)
+        let host = try NodeInstallation(options, host: given ?? Self.ownAddress(seenAs: client.ownAddress))
+        let (wanted, isVoter) = (options.name ?? HostNetwork.hostName, token.role == .voter)
+        _ = try await host.check(host.configText(name: wanted, isVoter: isVoter, [:]))
+        try ClientConfig.prepare(host.directory)
+        let enrolled = try await client.enroll(name: wanted, isNameFixed: options.name != nil, address: host.address)
+        try write(enrolled, client.authority, to: host)
+        let name = enrolled.issued.peer.name
+        var service = host.service
+        guard service.kind != .manual else { return (enrolled.issued.peer, host.address, service) }
+        do {
+            try await service.start()
+            try await NodeStartup(service, host).wait(for: "the mesh") { [node, address = host.address] client in
+                let rows = try await client.links.node(at: node).desk.members().rows
+                guard !rows.contains(where: { $0.name == name && $0.state == .alive }) else { return }
+                throw UsageError("\(node) does not list \(name) as alive; can it connect to \(address)?")
+            }
+        } catch {
+            throw UsageError(
+                "\(error)\nThis host has joined as \(name) and needs no other token. Correct the cause, then run "
+                    + (service.kind == .systemd
+                        ? "`systemctl restart weft-node`" : "`weft node --config \(host.config)`"))
+        }
+        return (enrolled.issued.peer, host.address, service)
+    }
+
+    /// The text is from a connection that was not verified: it only chooses among this host's own addresses.
+    private static func ownAddress(seenAs text: String) throws -> HostAddress {
+        guard let address = try? HostAddress(String(text.trimmingPrefix("::ffff:"))), HostNetwork.isOwn(address) else {
+            throw UsageError("this host is behind NAT: pass the address at which other nodes reach it with --address")
+        }
+        return address
+    }
+
+    private func write(_ enrolled: JoinClient.Enrolled, _ authority: AuthorityCertificate, to host: NodeInstallation)
+        throws
+    {
+        let response = enrolled.response
+        var files = [(DenyList.fileName, DenyList.heading)]
+        if let ledger = response.ledger, let key = enrolled.ledgerKeyPEM {
+            files += [
+                (LedgerFile.keyName, key), (LedgerFile.name, ledger.certificate),
+                (LedgerAuthority.certificateFileName, ledger.authority),
+            ]
+        }
+        for (name, text) in files {
+            try CertificateFiles.write(
+                text, to: host.directory.appending(name), isSecret: name == LedgerFile.keyName, replaces: true)
+        }
+        var values = response.config.filter { SharedConfig.keys.contains($0.key) }
+        values["peers.join"] = SharedConfig.list(response.nodes)
+        try host.write(
+            host.configText(name: enrolled.issued.peer.name, isVoter: token.role == .voter, values),
+            ClientConfig(issued: enrolled.issued, key: enrolled.key, authority: authority), nodes: response.nodes)
+    }
+}

@@ -1,0 +1,115 @@
+// A node's directory on its host: the config is planned and checked before anything is written or a token is used.
+import CommandSupport
+import Enrollment
+import FoundationEssentials
+import Linux
+import MeshAccess
+import MeshAdmin
+import NodeDaemon
+import PKI
+import Sandbox
+import Settings
+import SystemPackage
+
+/// What `weft mesh init` and `weft mesh join` are told about the node; nil stands for the default.
+package struct NodeOptions {
+    package var name: String?
+    package var address: String?
+    package var port: Int?
+    package var directory: String?
+    package var store: String?
+    /// A file whose top-level keys are added to the config.
+    package var extraConfig: String?
+    package var service: NodeService.Kind?
+
+    package init() {}
+}
+
+struct NodeInstallation {
+    static let usualDirectory: FilePath = "/etc/weft"
+    static let configName = "node.yaml"
+    /// Within the first node's directory.
+    static let authorityName = "ca"
+
+    let directory: FilePath
+    let host: HostAddress
+    let port: Int
+    let service: NodeService
+    private let store: FilePath?
+    private let extra: ExtraConfig?
+
+    init(_ options: NodeOptions, host: HostAddress) throws {
+        directory = options.directory.map(Self.absolute) ?? Self.usualDirectory
+        (self.host, port) = (host, options.port ?? MeshPorts.peers)
+        store = options.store.map(Self.absolute)
+        extra = try options.extraConfig.map(ExtraConfig.init)
+        service = try NodeService(options.service, config: directory.appending(Self.configName))
+        guard host != .ip([0, 0, 0, 0]), host != .ip(Array(repeating: 0, count: 16)) else {
+            throw UsageError("--address=\(host): peers cannot connect to that; pass one address of this host")
+        }
+    }
+
+    static func absolute(_ path: String) -> FilePath {
+        FilePath(FileManager.default.currentDirectoryPath).pushing(FilePath(path)).lexicallyNormalized()
+    }
+
+    static func requireRoot() throws {
+        guard UserAccount.effectiveID != 0 else { return }
+        throw UsageError("setting up a node needs root: use sudo. Any user can join with a client token")
+    }
+
+    var address: String { host.endpoint(port: port) }
+    var config: FilePath { directory.appending(Self.configName) }
+
+    /// - Parameter more: YAML by key path. A top-level key of the extra config replaces all that would be below it.
+    func configText(name: String, isVoter: Bool, _ more: [String: String]) throws -> String {
+        let node = try PeerOperand("\(name)=\(host)")
+        let plan = try MeshPlan(
+            nodes: ["\(name)=\(host)"], clients: [], port: port, voters: isVoter ? 1 : 0, renewer: nil, nodeClasses: [])
+        var values = try plan.values(of: node).merging(more) { $1 }
+        if isVoter { values["ledger.bootstrap"] = "false" }
+        if let store { values["store"] = "'" + store.string.replacing("'", with: "''") + "'" }
+        if case .ip(let bytes) = host, !HostNetwork.isOwn(host) {
+            // Behind NAT, as with the public address of a cloud host.
+            values["peers.listen"] = bytes.count == 4 ? "0.0.0.0:\(port)" : "'[::]:\(port)'"
+            values["peers.advertise"] = "'\(address)'"
+        }
+        guard let extra else { return MeshPlan.config(of: node, values) }
+        return MeshPlan.config(of: node, values.filter { !extra.replaces($0.key) }) + "\n" + extra.text
+    }
+
+    /// Throws the first reason why a node with this config would not start here.
+    func check(_ text: String) async throws -> NodeSettings {
+        let names = [Self.configName, ClientConfig.fileName, AuthorityCertificate.fileName, Self.authorityName]
+        for path in names.map(directory.appending) where CertificateFiles.exists(path) {
+            throw UsageError(
+                "\(path) already exists: this host belongs to a mesh. Nothing was changed. To start over, stop its "
+                    + "node and delete \(directory) and the store's `ledger` directory")
+        }
+        let settings: NodeSettings
+        do { settings = try SettingsFile.node(planned: text, at: config.string) } catch let error as SettingsError {
+            throw extra?.locate(error, in: text) ?? error
+        }
+        let ledger = FilePath(settings.store).appending("ledger")
+        guard !CertificateFiles.exists(ledger) else {
+            throw UsageError("\(ledger) holds the ledger of an earlier mesh: delete it, or pass another --store")
+        }
+        try await service.requireStopped()
+        var listeners = [
+            ("peers", settings.peers?.listen), ("registry", settings.registry.listen), ("metrics", settings.metrics),
+        ].map { ($0 + ".listen", $1) }
+        if case .voters(_, let own?) = settings.ledger {
+            listeners += [("ledger.listen", own.listen), ("ledger.client", own.client)]
+        }
+        for case (let key, let endpoint?) in listeners { try HostNetwork.requireFree(endpoint, key) }
+        try NodeRequirements.check(settings)
+        _ = try NodeUsers.areOwn(settings, tryingIn: HostProbes.nearestExisting(settings.store)) { _ in }
+        return settings
+    }
+
+    /// The node's config, and the client config for builds on its host, which ask their own node first.
+    func write(_ text: String, _ client: ClientConfig, nodes: [String]) throws {
+        try client.write(to: directory, join: [address] + nodes)
+        try CertificateFiles.write(text, to: config, isSecret: false, replaces: false)
+    }
+}

@@ -1,0 +1,34 @@
+// What the node with `tls.enrollment` does beyond the others: it accepts join tokens, and adds voters to the ledger.
+import Enrollment
+import Gossip
+import HTTPMessages
+import MeshProtocol
+import NodeState
+import PeerConnections
+import RPC
+import RemoteExecution
+import Settings
+import SystemPackage
+
+extension NodeProcess {
+    private var enrollment: EnrollmentDirectory? { settings.tls?.enrollment.map { EnrollmentDirectory(FilePath($0)) } }
+
+    func acceptingTokens(_ service: any HTTPService) throws -> any HTTPService {
+        guard let enrollment else { return service }
+        return try JoinService(
+            before: service, enrollment, settings, view, denied: trust.denied, refusals: refusals, logger: logger)
+    }
+
+    /// The changes are an administrator's: `administrators` has to list this node, here and on the other voters.
+    func growLedger() async {
+        guard let enrollment else { return }
+        let own = PeerIdentity(name: settings.name, role: .node, classes: [])
+        let grower = VoterGrower(enrollment, view, logger) { [host, links, view] name, query in
+            if name == own.name { return await host.ledger(query, from: own) }
+            guard let address = view.address(of: name) else { throw NodeTrouble("\(name) is not a member of the mesh") }
+            return try await links.node(at: address).desk.ledger(query)
+        }
+        gossip.member.tell(.join(grower.seeds))
+        await grower.run()
+    }
+}

@@ -1,0 +1,69 @@
+// Why no node of a mesh works for a client.
+
+package enum MeshOutage: Hashable, Sendable {
+    /// Nodes reject the client's certificate, for this reason.
+    case rejected(String)
+    /// A line for each address of the config.
+    case unreachable([String])
+    /// No node that answers has the class in its config; they have `known`.
+    case unknownClass(String, known: [String])
+    /// A line for each node.
+    case noCapacity([String])
+
+    /// A node that answers.
+    package struct Node: Sendable {
+        let name: String
+        /// Nil when it accepts the client's work.
+        let refusal: String?
+        /// Empty for a node that builds every class.
+        let classes: [String]
+
+        package init(name: String, refusal: String?, classes: [String]) {
+            (self.name, self.refusal, self.classes) = (name, refusal, classes)
+        }
+    }
+
+    /// Nil when one of `nodes` accepts work. `failures` are of the addresses that do not answer.
+    package init?(nodes: [Node], failures: [(address: PeerAddress, error: any Error)], buildClass: String) {
+        let lines = failures.map { "\($0.address): \($0.error)" }
+        if nodes.isEmpty {
+            self = Self.rejection(in: failures.map(\.error)).map(Self.rejected) ?? .unreachable(lines)
+        } else if nodes.contains(where: { $0.refusal == nil }) {
+            return nil
+        } else if nodes.allSatisfy({ !$0.classes.isEmpty && !$0.classes.contains(buildClass) }) {
+            self = .unknownClass(buildClass, known: Set(nodes.flatMap(\.classes)).sorted())
+        } else {
+            self = .noCapacity(nodes.map { "\($0.name): \($0.refusal ?? "")" }.sorted() + lines)
+        }
+    }
+
+    /// The first reason for which a node rejected this host's certificate.
+    package static func rejection(in failures: [any Error]) -> String? {
+        failures.lazy.compactMap { ($0 as? NodeTrouble)?.rejection }.first
+    }
+
+    /// Equal for outages that differ only in what single nodes say.
+    package var summary: String {
+        switch self {
+        case .rejected(let reason): "the mesh rejects this client's certificate (\(reason))"
+        case .unreachable: "no mesh node is reachable"
+        case .unknownClass(let name, _): "no reachable mesh node has the class `\(name)`"
+        case .noCapacity: "no mesh node accepts work"
+        }
+    }
+
+    /// Indented lines, each after a line break.
+    package var details: String {
+        let lines =
+            switch self {
+            case .rejected: ["ask the mesh's administrator to lift the revocation or to issue another certificate"]
+            case .unreachable(let lines), .noCapacity(let lines): lines
+            case .unknownClass(let name, let known):
+                [
+                    "the nodes have: \(known.joined(separator: ", "))",
+                    "add `\(name)` to `classes` in their configs, or use a certificate and a `class` of one of those",
+                ]
+            }
+        return lines.map { "\n  " + $0 }.joined()
+    }
+}

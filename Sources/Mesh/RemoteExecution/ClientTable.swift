@@ -1,0 +1,71 @@
+// The clients that are connected to a node: which results they use, and whether they know who takes these over.
+import NodeState
+import RPC
+import Synchronization
+
+/// Everything is about the caller of the current RPC; calls of nodes are ignored.
+final class ClientTable: Sendable {
+    struct Connection: Hashable, Sendable {
+        let name: String
+        let linkedAt: Duration
+    }
+
+    typealias Results = ResultsInUse<Connection>.Results
+
+    private struct State {
+        var calls: [Connection: IncomingCall] = [:]
+        var results = ResultsInUse<Connection>()
+        var successor = ""
+        var informed: Set<Connection> = []
+    }
+
+    private let start = ContinuousClock.now
+    private let state = Mutex(State())
+
+    private func caller(in state: inout State) -> Connection? {
+        guard let call = IncomingCall.current, call.peer.role == .client else { return nil }
+        let connection = Connection(name: call.peer.name, linkedAt: call.linkedAt)
+        state.calls[connection] = call
+        return connection
+    }
+
+    func use(_ results: Results, of buildClass: String) {
+        state.withLock { state in
+            if let caller = caller(in: &state) { state.results.use(results, of: buildClass, by: caller) }
+        }
+    }
+
+    func inherit(_ results: Results, of buildClass: String) {
+        state.withLock { $0.results.inherit(results, of: buildClass, now: start.duration(to: .now)) }
+    }
+
+    /// Drops the clients that have been away for too long to come back.
+    func expire() {
+        state.withLock { state in
+            for (connection, call) in state.calls where call.disconnectedFor ?? .zero > LastingStages.absenceMax {
+                state.calls[connection] = nil
+                state.results.forget(connection)
+            }
+            state.results.expire(now: start.duration(to: .now))
+        }
+    }
+
+    /// Empty without a connected client: nobody would learn where they went.
+    var resultsInUse: [String: Results] {
+        state.withLock { $0.calls.values.contains { $0.disconnectedFor == nil } ? $0.results.byClass : [:] }
+    }
+
+    func announce(successor: String) { state.withLock { $0.successor = successor } }
+
+    /// For the node's card, which every build reads once a second.
+    func successorForCaller() -> String {
+        state.withLock { state in
+            if let caller = caller(in: &state), !state.successor.isEmpty { state.informed.insert(caller) }
+            return state.successor
+        }
+    }
+
+    var areAllInformed: Bool {
+        state.withLock { state in state.calls.allSatisfy { $1.disconnectedFor != nil || state.informed.contains($0) } }
+    }
+}

@@ -1,0 +1,71 @@
+// `uploads` of a node's config: the registries that it may upload layers to, and with which credentials.
+import Images
+
+package struct UploadRule: Equatable, Sendable {
+    /// As `RepositoryName.registry` has it.
+    package let registry: String
+    /// Nil: every class.
+    package let classes: [String]?
+    /// The directory of the node's own `config.json`; nil: the node has no credentials for these classes.
+    package let dockerConfig: String?
+    package let allowsPlainHTTP: Bool
+
+    package func applies(to registry: String, buildClass: String) -> Bool {
+        registry == self.registry && classes?.contains(buildClass) != false
+    }
+
+    static func all(_ root: SectionReader, classes: [BuildClass]) throws(SettingsError) -> [UploadRule] {
+        var rules: [UploadRule] = []
+        for section in try root.sections("uploads") ?? [] {
+            let rule = try UploadRule(section, known: classes.map(\.name))
+            if rules.contains(where: { $0.registry == rule.registry && $0.allowsPlainHTTP != rule.allowsPlainHTTP }) {
+                throw section.refuse(
+                    "plainHTTP", section.value("plainHTTP") ?? section.node,
+                    "differs from an earlier entry for \(rule.registry).", "Give both entries the same value.")
+            }
+            rules.append(rule)
+        }
+        return rules
+    }
+
+    private init(_ section: SectionReader, known: [String]) throws(SettingsError) {
+        registry = try section.registry(try section.required("registry", section.value("registry")), "registry")
+        classes = try section.names("classes")
+        allowsPlainHTTP = try section.bool("plainHTTP") ?? false
+        if let unknown = classes?.first(where: { !known.contains($0) }) {
+            throw section.refuse(
+                "classes", section.value("classes") ?? section.node,
+                "names `\(unknown)`, which is not a class in this file.",
+                "Defined classes are \(known.joined(separator: ", ")).")
+        }
+        let directory = try section.folder("dockerConfig")
+        dockerConfig = directory?.path
+        guard let directory else { return }
+        guard classes != nil else {
+            throw section.refuse(
+                "dockerConfig", directory.node, "requires `classes`.",
+                "List the classes whose layers are uploaded with these credentials.")
+        }
+        guard section.source.exists(directory.path + "/config.json") else {
+            throw section.refuse(
+                "dockerConfig", directory.node,
+                "names \(SettingsText.shown(directory.path)), which has no config.json.",
+                "Create it with `weft cr login --docker-config DIRECTORY \(registry)`.")
+        }
+    }
+}
+
+extension SectionReader {
+    /// `HOST[:PORT]`, normalized as in the names of images.
+    func registry(_ item: SettingsNode, _ key: String) throws(SettingsError) -> String {
+        let text = try text(of: item, key)
+        let hint = "Write it as in `registry.example.com` or `10.0.0.9:5000`, without a scheme or a path."
+        // Not shown: a password may stand in it.
+        guard !text.contains("@") else { throw refuse(key, item, "contains a user name or password.", hint) }
+        // Without a dot or a port the host would be read as a namespace of Docker Hub.
+        guard text == "localhost" || text.contains(".") || text.contains(":"), Endpoint(registry: text) != nil,
+            let name = try? RepositoryName(text + "/repo")
+        else { throw refuse(key, item, "has `\(SettingsText.shown(text))`, which is not a registry.", hint) }
+        return name.registry
+    }
+}

@@ -1,0 +1,111 @@
+// Reads the images of a build report that weft or werf wrote, as JSON or as an env file (Helm.md#from-a-build-report).
+import CommandSupport
+import Digests
+import FoundationEssentials
+import Images
+import Linux
+package import Reports
+import SystemPackage
+import YAML
+
+package enum ReportedImages {
+    private struct Report: Decodable {
+        let images: [String: Entry]?
+
+        enum CodingKeys: String, CodingKey { case images = "Images" }
+    }
+
+    private struct Entry: Decodable {
+        let name: String
+        let reference: String
+        let digest: String
+        let isFinal: Bool?
+
+        enum CodingKeys: String, CodingKey {
+            case name = "WerfImageName"
+            case reference = "DockerImageName"
+            case digest = "DockerImageDigest"
+            case isFinal = "Final"
+        }
+    }
+
+    private static let bytesMax = 64 << 20
+
+    /// All images, final or not, as werf takes them; ordered by name.
+    package static func read(_ path: BuildReportPath) throws -> [ChartImage] {
+        let bytes: [UInt8]
+        do { bytes = try Kernel.readAll(Handle.open(path: path.path), limit: bytesMax) } catch let error as SystemError
+        {
+            let reason = error.reason == .fileTooLarge ? "it is larger than \(bytesMax) bytes" : "\(error.reason)"
+            throw UsageError(
+                "can't read the build report \(path.path): \(reason); write it with weft build --save-build-report")
+        }
+        do { return try parse(bytes, path.format) } catch {
+            throw UsageError("the build report \(path.path): \(error)")
+        }
+    }
+
+    static func parse(_ bytes: [UInt8], _ format: BuildReportPath.Format) throws(UsageError) -> [ChartImage] {
+        guard var text = YAMLText.decode(bytes) else { throw UsageError("it is not UTF-8") }
+        if text.unicodeScalars.first == "\u{FEFF}" { text.unicodeScalars.removeFirst() }
+        let entries = try (format == .json ? json(text) : env(text)).sorted { $0.name < $1.name }
+        guard !entries.isEmpty else { throw UsageError("it has no images") }
+        for (first, second) in zip(entries, entries.dropFirst()) where first.name == second.name {
+            throw UsageError("it has two images named \(PrintableText.quoted(first.name))")
+        }
+        return try entries.map { entry throws(UsageError) in
+            let digest = BlobDigest(entry.digest)
+            guard digest != nil || entry.digest.isEmpty else {
+                throw UsageError("\(PrintableText.quoted(entry.digest)) is not a sha256 digest")
+            }
+            return try ChartImage(
+                name: entry.name, isFinal: entry.isFinal ?? true, reference: entry.reference, digest: digest)
+        }
+    }
+
+    private static func json(_ text: String) throws(UsageError) -> [Entry] {
+        func place(_ keys: [any CodingKey]) -> String {
+            keys.isEmpty ? "the top level" : PrintableText.escaped(keys.map(\.stringValue).joined(separator: "."))
+        }
+        do {
+            return Array((try JSONDecoder().decode(Report.self, from: Data(text.utf8)).images ?? [:]).values)
+        } catch DecodingError.keyNotFound(let key, let context) {
+            throw UsageError("\(place(context.codingPath + [key])) is missing")
+        } catch DecodingError.typeMismatch(_, let context), DecodingError.valueNotFound(_, let context) {
+            throw UsageError("\(place(context.codingPath)) has the wrong type")
+        } catch {
+            throw UsageError("it is not valid JSON; an env report must be named *.env")
+        }
+    }
+
+    /// Of a repeated key the last value counts, as in a shell.
+    private static func env(_ text: String) throws(UsageError) -> [Entry] {
+        var values: [String: String] = [:]
+        for (number, written) in text.split(omittingEmptySubsequences: false, whereSeparator: \.isNewline).enumerated()
+        {
+            let line = trimmed(written)
+            if line.isEmpty || line.hasPrefix("#") { continue }
+            guard let sign = line.firstIndex(of: "=") else { throw UsageError("line \(number + 1) is not NAME=VALUE") }
+            values[String(trimmed(line[..<sign]))] = String(trimmed(line[sign...].dropFirst()))
+        }
+        let suffix = "DOCKER_IMAGE_NAME"
+        return try values.keys.filter { $0.hasSuffix("_" + suffix) }.sorted().map { key throws(UsageError) in
+            let prefix = String(key.dropLast(suffix.count))
+            func value(_ name: String) throws(UsageError) -> String {
+                guard let value = values[prefix + name] else {
+                    throw UsageError("\(PrintableText.escaped(prefix + name)) is missing")
+                }
+                return value
+            }
+            return Entry(
+                name: try value("WERF_IMAGE_NAME"), reference: try value(suffix),
+                digest: try value("DOCKER_IMAGE_DIGEST"), isFinal: values[prefix + "FINAL"].map { $0 == "true" })
+        }
+    }
+
+    private static func trimmed(_ text: Substring) -> Substring {
+        var rest = text.drop(while: \.isWhitespace)
+        while rest.last?.isWhitespace == true { rest.removeLast() }
+        return rest
+    }
+}

@@ -1,0 +1,24 @@
+// The limits of requests to a lock server or a ConfigMap, and their failures as those of a lock.
+import Registry
+
+extension APIClient.Limits {
+    /// A ConfigMap has at most 1 MiB, and its JSON some more. A renewal has to be known before its lease ends.
+    static let locks = Self(
+        responseBytesMax: 4 << 20, connectTimeout: .seconds(5), responseTimeout: .seconds(5), idleTimeout: .seconds(15))
+}
+
+extension APIResponse {
+    /// For an unexpected status. A 3xx or 4xx other than these says that the request was wrong.
+    var trouble: LockTrouble {
+        LockTrouble(text, isLasting: (300..<500).contains(status) && ![408, 425, 429].contains(status))
+    }
+}
+
+extension LockTrouble {
+    /// Throws `LockTrouble` in place of `APIFailure`.
+    static func catching(_ request: () async throws -> APIResponse) async throws -> APIResponse {
+        do {
+            return try await request()
+        } catch let failure as APIFailure { throw LockTrouble(failure.description, isLasting: failure.isPermanent) }
+    }
+}

@@ -1,0 +1,35 @@
+// What builds and cleanups need of a repo to coordinate, and a registry as such a repo.
+package import Registry
+
+package protocol CleanupTagStore: Sendable {
+    func listing() async throws -> TagPages
+    func exists(_ tag: String) async throws -> Bool
+    /// - Parameter stages: tags of stages and indexes; in marks also the digests of their manifests.
+    func put(_ tag: CleanupTag, stages: [String]) async throws
+    /// Nil when the tag holds nothing: not yet, or not any more.
+    func stages(at tag: CleanupTag) async throws -> [String]?
+}
+
+extension MarkerImages: CleanupTagStore {
+    private static let stagesLabel = "weft.stages"
+
+    package func listing() async throws -> TagPages {
+        do {
+            return try await client.tagPages(of: repository)
+        } catch let error as RegistryError where error.isNotFound {
+            return TagPages(names: [], pageCount: 0)
+        }
+    }
+
+    package func exists(_ tag: String) async throws -> Bool { try await client.digest(at: tag, of: repository) != nil }
+
+    /// The tag is a label, too: registries delete by digest, so no two of these tags may share a manifest.
+    package func put(_ tag: CleanupTag, stages: [String]) async throws {
+        let name = tag.description
+        try await put(name, labels: ["weft.tag": name, Self.stagesLabel: stages.joined(separator: " ")])
+    }
+
+    package func stages(at tag: CleanupTag) async throws -> [String]? {
+        try await labels(at: tag.description)?[Self.stagesLabel]?.split(separator: " ").map(String.init)
+    }
+}

@@ -1,0 +1,22 @@
+// Pauses between listings until a registry shows a tag that was written.
+
+struct ListingBackoff {
+    private let clock: any Clock<Duration>
+    private var waited = Duration.zero
+    private var delay = Duration.milliseconds(100)
+
+    private static let delayMax = Duration.seconds(4)
+
+    init(_ clock: any Clock<Duration>) { self.clock = clock }
+
+    /// Throws after `Agreement.tagLagMax`.
+    mutating func wait(for subject: String) async throws {
+        guard waited < Agreement.tagLagMax else {
+            throw PublishingError(
+                "the registry does not show \(subject) after \(Agreement.tagLagMax.components.seconds) s, so builds "
+                    + "and a cleanup can't see each other. Check the registry, and try again")
+        }
+        try await clock.sleep(for: delay)
+        (waited, delay) = (waited + delay, min(delay * 2, Self.delayMax))
+    }
+}

@@ -1,0 +1,68 @@
+// The `import-metadata-` tags of a repo (Tags.md#service-tags).
+package import Digests
+import Registry
+import Reports
+import Solver
+package import Stages
+
+/// What the tag of one import says.
+package struct ImportMetadata: Equatable, Sendable {
+    package var checksum: ImportChecksum
+    /// Whose files were hashed: `ImportSource.stageID` of the build that wrote the tag.
+    package var sourceStageID: String
+
+    private static let checksumLabel = "checksum"
+    private static let stageLabel = "source-stage-id"
+    private static let exactLabel = "weft.import-digest"
+
+    package init(_ checksum: ImportChecksum, sourceStageID: String) {
+        (self.checksum, self.sourceStageID) = (checksum, sourceStageID)
+    }
+
+    /// Nil without a checksum: werf writes such a tag again, too.
+    init?(labels: [String: String]) {
+        guard let werf = labels[Self.checksumLabel], !werf.isEmpty else { return nil }
+        self.init(
+            ImportChecksum(werf: werf, exact: labels[Self.exactLabel].flatMap { BlobDigest($0) }),
+            sourceStageID: labels[Self.stageLabel] ?? "")
+    }
+
+    func labels(id: String) -> [String: String] {
+        var labels = ["import-source-id": id, Self.stageLabel: sourceStageID, Self.checksumLabel: checksum.werf]
+        labels[Self.exactLabel] = checksum.exact?.description
+        return labels
+    }
+}
+
+/// `id` is werf's importSourceID.
+package protocol ImportTags: Sendable {
+    /// By the build's last listing of the repo, without a request.
+    func isListed(import id: String) async -> Bool
+    func isListed(_ stage: StageID) async -> Bool
+    /// Nil when the tag is missing or broken.
+    func metadata(ofImport id: String) async throws -> ImportMetadata?
+    /// False when the registry does not allow it.
+    func put(_ metadata: ImportMetadata, ofImport id: String) async throws -> Bool
+}
+
+extension RegistryRepo: ImportTags {
+    package var importTags: (any ImportTags)? { self }
+
+    package func isListed(import id: String) async -> Bool { await seen.contains(ServiceTags.importPrefix + id) }
+
+    package func isListed(_ stage: StageID) async -> Bool { await seen.listing?.contains(stage) ?? false }
+
+    package func metadata(ofImport id: String) async throws -> ImportMetadata? {
+        try await markers.labels(at: ServiceTags.importPrefix + id).flatMap(ImportMetadata.init(labels:))
+    }
+
+    package func put(_ metadata: ImportMetadata, ofImport id: String) async throws -> Bool {
+        let tag = ServiceTags.importPrefix + id
+        do {
+            return try await markers.put(tag, labels: metadata.labels(id: id))
+        } catch let error as RegistryError where error.isForbidden {
+            report(.warning("the tag \(tag) was not written, so other hosts compute this checksum again: \(error)"))
+            return false
+        }
+    }
+}

@@ -1,0 +1,117 @@
+// One cleanup or purge: inventory, policy, guard, deletions.
+import Images
+package import Publishing
+import Registry
+package import SystemPackage
+
+package struct CleanupRun: Sendable {
+    package let reader: InventoryReader
+    package var deleter: any ManifestDeleter
+    package let meta: MetaRepo
+    private let home: FilePath
+    package var isDryRun = false
+    /// Deleting every image is the intent, and no sign of a mistake.
+    package var isPurge = false
+    package var onDeleted: @Sendable (Deletion) -> Void = { _ in }
+    package var onWarning: @Sendable (String) -> Void = { _ in }
+
+    package struct Outcome: Sendable {
+        package let plan: CleanupPlan
+        /// In a dry run, what would go.
+        package let deleted: [Deletion]
+        /// Of deletions. The next run tries them again.
+        package let failures: [any Error]
+    }
+
+    /// - Parameters:
+    ///   - markers: of the primary repo.
+    ///   - home: werf's home directory.
+    package init(_ reader: InventoryReader, markers: MarkerImages, home: FilePath) {
+        (self.reader, self.home) = (reader, home)
+        meta = MetaRepo(reader.repos.service, of: markers)
+        deleter = DistributionDeleter(reader.client)
+    }
+
+    /// Throws only before the first deletion.
+    ///
+    /// - Parameter makePolicy: called after the listing, so that a history which it fetches has the commits of all builds
+    ///   that the listing shows.
+    package func run(_ makePolicy: () async throws -> CleanupPolicy) async throws -> Outcome {
+        let names = try await meta.primary.listing().names
+        try await meta.verify(among: names)
+        // A run's tag would create a repo that does not exist.
+        if isDryRun || names.isEmpty {
+            let plan = try await firstPlan(makePolicy).plan
+            let deleted = Array(plan.batches.joined())
+            if isDryRun || deleted.isEmpty { return Outcome(plan: plan, deleted: deleted, failures: []) }
+        }
+        // The run's own tags must be deleted, too.
+        if !names.isEmpty { try await deleter.prepare(reader.repos.primary) }
+        let id = CleanupID(start: meta.primary.now(), nonce: String(UInt64.random(in: 1 << 63 ... .max), radix: 16))
+        let marks = CleanupMarks(id, in: meta.primary, now: meta.primary.now)
+        let (deletionGuard, lockFile) = (DeletionGuard(marks), CleanupLockFile(id, home: home))
+        // No build reads a run tag there: it shows whether the listing is cut short (InventoryReader.requireGone).
+        let metaMarks = meta.isSeparate ? CleanupMarks(id, in: meta.markers, now: meta.primary.now) : nil
+        let plan: CleanupPlan
+        do {
+            try await marks.begin()
+            let first = try await firstPlan(makePolicy)
+            for repository in Set(first.plan.batches.joined().map(\.repository)).subtracting([reader.repos.primary]) {
+                try await deleter.prepare(repository)
+            }
+            if !isPurge, !first.plan.batches.isEmpty, !first.plan.inventory[meta.repository].tags.isEmpty {
+                try await metaMarks?.begin()
+            }
+            plan = try await deletionGuard.narrow(first.plan) { earlier, pinned in
+                var policy = first.policy
+                policy.pinned = pinned
+                return policy.plan(try await inventory(reusing: earlier.inventory), within: earlier)
+            }
+        } catch {
+            await end(metaMarks, in: meta.repository, lockFile)
+            await end(marks, in: reader.repos.primary, lockFile).forEach(lockFile.remove)
+            throw error
+        }
+        await end(metaMarks, in: meta.repository, lockFile)
+        let (deleted, failures) = await PlanExecutor(deletionGuard.limiting(deleter), concurrency: reader.concurrency)
+            .run(plan, onDeleted: onDeleted)
+        if !failures.contains(where: DeletionGuard.isInDoubt) {
+            await end(marks, in: reader.repos.primary, lockFile).forEach(lockFile.remove)
+        }
+        return Outcome(plan: plan, deleted: deleted, failures: failures)
+    }
+
+    private func firstPlan(_ makePolicy: () async throws -> CleanupPolicy) async throws
+        -> (policy: CleanupPolicy, plan: CleanupPlan)
+    {
+        var inventory = try await inventory(reusing: nil)
+        let policy = try await makePolicy()
+        if !isPurge { try policy.check(inventory, project: meta.primary.project, markerTag: meta.markerTag) }
+        try await reader.resolve(policy.inUse, in: &inventory)
+        return (policy, policy.plan(inventory))
+    }
+
+    /// The first build with --meta-repo may write its marker at any time.
+    private func inventory(reusing earlier: Inventory?) async throws -> Inventory {
+        let inventory = try await reader.read(reusing: earlier)
+        try await meta.verify(among: inventory.primary.tags.keys.sorted())
+        return inventory
+    }
+
+    /// Returns the runs that have no tag left. A failure here harms no image, and a later run deletes the tags.
+    @discardableResult
+    private func end(_ marks: CleanupMarks?, in repository: RepositoryName, _ lockFile: CleanupLockFile) async
+        -> [CleanupID]
+    {
+        guard let marks else { return [] }
+        do {
+            return try await marks.end(isDead: lockFile.isDead) { tag in
+                guard let digest = try await reader.client.digest(at: tag, of: repository) else { return }
+                try await deleter.delete(Deletion(id: .init(repository: repository, digest: digest), tags: [tag]))
+            }
+        } catch {
+            onWarning("\(CleanupTag.prefix) tags are left in \(repository) for the next cleanup: \(error)")
+            return []
+        }
+    }
+}

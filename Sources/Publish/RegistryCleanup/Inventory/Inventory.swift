@@ -1,0 +1,116 @@
+// Everything that a cleanup knows of its repos: each tag, its manifest, and the labels that link it to others.
+package import Digests
+package import Images
+import Stages
+
+/// The repositories of one cleanup.
+package struct CleanupRepos: Sendable {
+    package var primary: RepositoryName
+    package var final: RepositoryName?
+    /// Where service tags are, beside those in the primary repo: `--meta-repo`.
+    package var service: RepositoryName?
+    package var caches: [RepositoryName]
+
+    package init(
+        primary: RepositoryName, final: RepositoryName? = nil, service: RepositoryName? = nil,
+        caches: [RepositoryName] = []
+    ) {
+        (self.primary, self.final, self.service, self.caches) = (primary, final, service, caches)
+    }
+
+    /// Each once, in the order of listing. A build writes to the primary repo first, so a stage that an earlier listing
+    /// names is in the primary repo's listing.
+    var all: [RepositoryName] {
+        var seen: Set = [primary]
+        return ([final, service].compactMap(\.self) + caches).filter { seen.insert($0).inserted } + [primary]
+    }
+
+    func hasServiceTags(_ repository: RepositoryName) -> Bool { repository == primary || repository == service }
+}
+
+package struct TaggedManifest: Hashable, Sendable {
+    package let kind: TagKind
+    package let digest: BlobDigest
+    /// The config's digest, where the config was read.
+    package var imageID: BlobDigest?
+    /// The config's `created`, in unix milliseconds.
+    package var created: Int64?
+    /// Only those of `CleanupLabel`.
+    package var labels: [String: String]
+
+    package init(
+        tag: String, digest: BlobDigest, imageID: BlobDigest? = nil, created: Int64? = nil,
+        labels: [String: String] = [:]
+    ) {
+        (kind, self.digest, self.imageID, self.created) = (TagKind(tag), digest, imageID, created)
+        self.labels = labels.filter { CleanupLabel.isNeeded($0.key) }
+    }
+}
+
+package struct RepoInventory: Sendable {
+    package var tags: [String: TaggedManifest] = [:]
+    /// The entries of each index that is tagged, in use, or an entry of such an index.
+    package var indexes: [BlobDigest: [BlobDigest]] = [:]
+    /// Rejected stages that are listed and have no manifest to delete.
+    package var dangling: Set<String> = []
+
+    package init() {}
+}
+
+package struct Inventory: Sendable {
+    package let repos: CleanupRepos
+    private var contents: [RepositoryName: RepoInventory] = [:]
+
+    package init(_ repos: CleanupRepos) { self.repos = repos }
+
+    package subscript(repository: RepositoryName) -> RepoInventory {
+        get { contents[repository] ?? RepoInventory() }
+        set { contents[repository] = newValue }
+    }
+
+    package var primary: RepoInventory { self[repos.primary] }
+
+    /// The tags of the repos that hold service tags.
+    var serviceTags: [(repository: RepositoryName, tag: String, manifest: TaggedManifest)] {
+        repos.all.filter(repos.hasServiceTags).flatMap { repository in
+            self[repository].tags.filter { !$0.value.kind.isStageOrIndex }.map { (repository, $0.key, $0.value) }
+        }
+    }
+
+    /// The names of the `managed-image-` tags.
+    package var managedImages: Set<String> {
+        Set(serviceTags.compactMap { if case .managedImage(let name) = $0.manifest.kind { name } else { nil } })
+    }
+
+    /// The tags that a `custom-tag-meta-` tag names, each with its stage.
+    var customTags: [String: String] {
+        var stages: [String: String] = [:]
+        for (_, _, marker) in serviceTags where marker.kind == .customTagMarker {
+            if let tag = marker.labels[CleanupLabel.customTag] { stages[tag] = marker.labels[CleanupLabel.stage] }
+        }
+        return stages
+    }
+
+    var rejectedStages: Set<String> {
+        Set(primary.tags.values.compactMap { if case .rejectedMarker(let stage) = $0.kind { stage } else { nil } })
+    }
+}
+
+/// The labels that cleanup reads (Tags.md#labels).
+enum CleanupLabel {
+    static let parentImageID = "werf.io/base-image-id"
+    static let importSourcePrefix = "werf-import-source-stage-id-"
+    static let importChecksumPrefix = "werf-import-checksum-"
+    static let customTag = "tag"
+    static let stage = "stage-id"
+    static let sourceStage = "source-stage-id"
+    static let checksum = "checksum"
+
+    private static let names: Set = [
+        parentImageID, customTag, stage, sourceStage, checksum, StageLabel.parentName, StageLabel.contentDigestName,
+        StageLabel.projectName, InputRecord.label,
+    ]
+    private static let prefixes = [importSourcePrefix, importChecksumPrefix, StageLabel.dependencyPrefix]
+
+    static func isNeeded(_ name: String) -> Bool { names.contains(name) || prefixes.contains(where: name.hasPrefix) }
+}

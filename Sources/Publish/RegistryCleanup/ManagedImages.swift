@@ -1,0 +1,52 @@
+// The `managed-image-` tags: images whose stages cleanup keeps by git history, whether or not werf.yaml has them.
+import Images
+package import Publishing
+import Registry
+import Solver
+
+package struct ManagedImages: Sendable {
+    private let meta: MetaRepo
+    private let deleter: VendorDeleters
+    /// The primary repo's tags, and the meta repo's. Cleanup reads both.
+    private var listings: [(markers: MarkerImages, tags: [String])]
+
+    private static let tagLabel = "weft.tag"
+
+    /// Lists the repos.
+    package init(_ meta: MetaRepo, deleter: VendorDeleters) async throws {
+        (self.meta, self.deleter) = (meta, deleter)
+        listings = [(meta.primary, try await meta.primary.tags())]
+        try await meta.verify(among: listings[0].tags)
+        if meta.isSeparate { listings.append((meta.markers, try await meta.markers.tags())) }
+    }
+
+    /// Sorted. The nameless image has the empty name.
+    package var names: [String] { Set(listings.flatMap(\.tags).compactMap(ServiceTags.managedImageName)).sorted() }
+
+    package func add(_ name: String) async throws {
+        let tag = ServiceTags.managedImage(name)
+        guard listings.last?.tags.contains(tag) != true else { return }
+        try await meta.ensureMarker()
+        try await meta.markers.put(tag, labels: [:])
+    }
+
+    /// A name that is not managed is no error.
+    package func remove(_ name: String) async throws {
+        let tag = ServiceTags.managedImage(name)
+        for (markers, tags) in listings where tags.contains(tag) {
+            let (client, repository) = (markers.client, markers.repository)
+            try await deleter.authenticate()
+            // Markers written in one millisecond share a manifest, and deleting it would take the others too.
+            guard try await markers.put(tag, labels: [Self.tagLabel: tag]) else {
+                throw CleanupError("\(repository):\(tag) is immutable, so it cannot be deleted")
+            }
+            let written = try await client.manifest(.tag(tag), of: repository)
+            // A replica may still serve the manifest that the tag had before.
+            guard case .image(let image) = try written.decoded(),
+                try ImageConfig(try await client.document(image.config, of: repository)).config.labels[Self.tagLabel]
+                    == tag
+            else { throw CleanupError("\(repository):\(tag) changed while it was being deleted: try again") }
+            try await deleter.delete(Deletion(id: .init(repository: repository, digest: written.digest), tags: [tag]))
+        }
+    }
+}

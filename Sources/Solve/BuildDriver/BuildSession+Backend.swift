@@ -1,0 +1,92 @@
+// What a build runs on: this host alone, or with the nodes of its mesh.
+import Digests
+import DockerfileFrontend
+import Executor
+import Fetching
+import FoundationEssentials
+import Images
+import MeshAccess
+import NodeState
+import Projects
+import Publishing
+import Reports
+import Sandbox
+import Scheduling
+import Settings
+import Solver
+import Stages
+
+extension BuildSession {
+    /// Publications and pulls at once.
+    private static let transfersMax = 8
+
+    private static var slots: Int { max(4, ProcessInfo.processInfo.activeProcessorCount * 2) }
+
+    /// What the solver runs on.
+    struct Backend {
+        let supply: LayerSupply
+        let repo: any RejectingRepo
+        var nodes: Coordinator.Nodes
+        let importChecksums: any ImportChecksums
+        let isVerified: Bool
+        /// Hears which nodes have a layer.
+        var note: @Sendable ([BlobDigest: [Scheduler.NodeID]]) -> Void = { _ in }
+        /// `work.cachePaths` of the client's config.
+        var cachePaths: [String] = []
+    }
+
+    func withBackend(
+        _ reading: Reading, _ mode: BuildRequest.Mode,
+        _ body: @escaping @Sendable (Backend) async throws -> BuildOutcome
+    ) async throws -> BuildOutcome {
+        let client = try parts.openMesh()
+        if let client { return try await client.run { try await withMesh(client, reading, mode, body) } }
+        if let obstacle = parts.obstacle, mode == .build { throw LocalExecution.missingMesh(obstacle) }
+        let supply = try parts.supply(opened.project)
+        let (runner, repo) = (parts.runner(reading.table, supply), try parts.repo(opened, supply))
+        let here = NodeArrival(
+            id: BuildMachine.ownNode, name: "", capacity: .init(run: limit ?? Self.slots, transfer: Self.transfersMax),
+            worker: Worker(runner: runner), platforms: HostPlatforms.detect())
+        return try await body(
+            Backend(
+                supply: supply, repo: repo, nodes: Coordinator.Nodes([here]),
+                importChecksums: try importChecksums(mode, repo, supply, runner), isVerified: verifies))
+    }
+
+    private func withMesh(
+        _ client: MeshClient, _ reading: Reading, _ mode: BuildRequest.Mode,
+        _ body: @escaping @Sendable (Backend) async throws -> BuildOutcome
+    ) async throws -> BuildOutcome {
+        let (mesh, table) = (MeshBuild(client, parts, parts.logger), reading.table)
+        let supply = try parts.supply(opened.project, elsewhere: mesh.layers, uploads: mesh.uploads)
+        let runner = parts.runner(table, supply)
+        let nodes = try await mesh.join(
+            Worker(runner: runner), slots: limit ?? Self.slots, transfers: Self.transfersMax,
+            supply, table, hasStapel: reading.images.contains { $0.image.stapel != nil }, isDryRun: mode.isPlan)
+        // An agent that happens to be there must not fail a step that older nodes run without one.
+        let workers = nodes.first.map(\.capacity).filter(\.sharesWork)
+        if !workers.isEmpty, workers.allSatisfy({ $0.versions.upperBound < ProtocolVersion.sshAgents }) {
+            for warning in table.withholdSSHAgents() { parts.report(.warning(warning)) }
+        }
+        let ledger = parts.isLocal || mode.isPlan ? nil : try await mesh.ledger(of: parts.repository())
+        let patience = try flags.publishPatience()
+        let repo = MeshRepo(
+            repo: try parts.repo(
+                opened, supply, ledger: ledger.map { mesh.patient($0, limit: patience) },
+                clockOffsets: mesh.clockOffsets, lockServers: mesh.lockServers),
+            note: mesh.note)
+        let backend = Backend(
+            supply: supply, repo: repo, nodes: nodes,
+            importChecksums: try importChecksums(mode, repo, supply, runner, remote: mesh.importHashing(supply, table)),
+            isVerified: verifies || client.settings.verifies, note: mesh.note,
+            cachePaths: client.settings.cachePaths)
+        if parts.lockPlace.isMesh, mode == .build { try await mesh.requireLocks() }
+        async let _: Void = mesh.reportOutages()
+        async let _: Void = mesh.look(at: mode == .build ? ledger : nil)
+        return try await mesh.nodes.watched {
+            let outcome = try await body(backend)
+            if ledger != nil, mode == .build, outcome.failure == nil { await mesh.sweep(repo) }
+            return outcome
+        }
+    }
+}

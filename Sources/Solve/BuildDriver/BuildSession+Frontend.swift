@@ -1,0 +1,78 @@
+// Puts a build's frontend together: Dockerfiles, Stapel, and `imageSpec` on top of both.
+import BlobStore
+import CommandSupport
+import Digests
+import DockerfileFrontend
+import Fetching
+import FoundationEssentials
+import ImageSpecFrontend
+import Images
+import Projects
+import Reports
+import Solver
+import Stages
+import StapelFrontend
+import StapelStages
+import Tasks
+
+extension BuildSession {
+    func frontend(_ reading: Reading, _ mode: BuildRequest.Mode, on backend: Backend) throws -> any Frontend {
+        let platforms = reading.images.platforms(builtOn: backend.buildPlatform)
+        let source = try parts.source(opened, reading.table, platforms: platforms, isDryRun: mode.isPlan)
+        var stapel: [Int: StapelImage] = [:]
+        for number in reading.images.indices { stapel[number] = reading.table[number].stapel }
+        let world = HostStapelWorld(
+            table: reading.table, bases: source.bases, supply: backend.supply, imports: backend.importChecksums,
+            warnings: DistinctWarnings { [report = parts.report] in report(.warning($0)) })
+        let both = ProjectFrontend(
+            dockerfiles: source,
+            stapel: try StapelSource(
+                images: stapel, settings: stapelSettings(reading, mode, backend, platforms), world: world),
+            stapelImages: Set(stapel.keys))
+        return SpecAppender(
+            both, specs: reading.specs,
+            configs: mode == .build ? .read { [supply = backend.supply] in try await supply.config(of: $0) } : .dryRun)
+    }
+
+    func stapelSettings(
+        _ reading: Reading, _ mode: BuildRequest.Mode, _ backend: Backend, _ platforms: [ImagePlatforms]
+    ) -> StapelSettings {
+        let environment = ProcessInfo.processInfo.environment
+        var settings = StapelSettings(
+            project: opened.project.name, builder: "weft-" + Program.version, repo: parts.repoName(opened.project),
+            commit: opened.commitFacts, platforms: platforms)
+        settings.noCache = flags.noCache
+        settings.hashesImportSources = ["1", "true", "yes"].contains(
+            environment["WERF_EXPERIMENTAL_IMPORT_BY_SOURCE_IMAGE_TAG"] ?? "")
+        settings.buildID = UUID().uuidString.lowercased()
+        settings.currentDirectory = FileManager.default.currentDirectoryPath
+        settings.homeDirectory = environment["HOME"] ?? "/root"
+        settings.cachePaths = backend.cachePaths
+        settings.isDryRun = mode != .build
+        settings.gitResults = reading.table.gitResults
+        settings.lastBuildLabels = { [root = parts.store.root, project = opened.project.name] in
+            (try? BuildMemory(root: root, project: project))?.read(reading.images[$0].memoryName)?.commitLabels ?? [:]
+        }
+        return settings
+    }
+}
+
+private struct HostStapelWorld: StapelWorld {
+    let table: ImageTable
+    let bases: BaseImages
+    let supply: LayerSupply
+    let imports: any ImportChecksums
+    let warnings: DistinctWarnings
+
+    var git: any GitSources { table.git }
+    var sshAgent: String? { table.sshAgent }
+
+    func image(named name: String, for platform: Platform) async throws -> BaseImage {
+        try await bases.image(named: name, for: platform)
+    }
+    func id(named name: String, for platform: Platform) async throws -> BlobDigest {
+        try await bases.id(named: name, for: platform)
+    }
+    func config(of stage: StageID) async throws -> ImageConfig { try await supply.config(of: stage) }
+    func warn(_ text: String) { warnings.warn(text) }
+}

@@ -1,0 +1,58 @@
+// Connects the checksums of Stapel imports to the store, the repo, this host's executor and the mesh.
+import BlobExchange
+import BlobStore
+import Digests
+import DockerfileFrontend
+import Executor
+import Fetching
+import FileTrees
+import Images
+import MeshAccess
+import NodeState
+import Projects
+import Publishing
+import RemoteExecution
+import Settings
+import Solver
+import Stages
+import SystemPackage
+
+extension BuildSession {
+    /// - Parameter remote: asks the nodes of a mesh.
+    func importChecksums(
+        _ mode: BuildRequest.Mode, _ repo: any RejectingRepo, _ supply: LayerSupply, _ runner: NodeRunner,
+        remote: @escaping ImportHashing.Remote = { _, _ in nil }
+    ) throws -> any ImportChecksums {
+        let project = opened.project
+        let records = StoredTexts(path: NodeParts.hashesFolder(parts.store.root).appending("imports"))
+        let hashing = ImportHashing(
+            bases: BaseImages(registry: parts.client, own: try parts.ownStages(project)),
+            secondaries: mode == .build ? [] : parts.others.secondaries(of: project.name, parts), supply: supply,
+            records: records, local: { try await runner.checksums(of: $1, in: $0) }, remote: remote,
+            report: parts.report
+        )
+        return RepoImportChecksums(
+            repo: parts.repoName(project), tags: repo.importTags, writesTags: mode == .build, records: records
+        ) { try await hashing.checksum(of: $0) }
+    }
+}
+
+extension MeshBuild {
+    /// Nodes are asked even for layers that this host has. A thin client cannot mount them, so it gives them to a node.
+    func importHashing(_ supply: LayerSupply, _ table: ImageTable) -> ImportHashing.Remote {
+        let hasher = RemoteImportHasher(
+            links: client.links, build: name, buildClass: client.settings.buildClass,
+            candidates: { await layers.holders(of: $0) }, report: parts.report)
+        let (build, report, isThin) = (remoteBuild(supply, table), parts.report, parts.obstacle != nil)
+        return { image, selection in
+            let diffIDs = image.config.diffIDs
+            if let checksum = try await hasher.checksum(of: selection, in: diffIDs) { return checksum }
+            guard isThin, !diffIDs.isEmpty else { return nil }
+            // First, so that a broken image does not count as the fault of each node.
+            _ = try await supply.layers(of: StageContent(root: .base(image)), report: report)
+            return try await hasher.checksum(of: selection, in: diffIDs) {
+                try await RemoteWorker(build, at: $0.address).provide(image, report)
+            }
+        }
+    }
+}

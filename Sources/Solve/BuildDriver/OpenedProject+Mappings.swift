@@ -1,0 +1,39 @@
+// The project's repository as git mappings see it.
+import CommandSupport
+import DockerfileFrontend
+import FileTrees
+import Git
+import GitMappings
+import Linux
+import Projects
+import Stages
+
+extension OpenedProject {
+    /// With `--virtual-merge`, HEAD merges its second parent into its first. What `--dev` adds to it is no merge.
+    func mappingCommit() throws -> MappingCommit {
+        let commit = committed.commit
+        guard isVirtualMerge, commit.id == repository.head else { return MappingCommit(id: commit.id.hex) }
+        guard commit.parents.count == 2 else {
+            throw UsageError(
+                "--virtual-merge: HEAD (\(commit.id.hex.prefix(12))) is not a merge of two commits. Check out the merge "
+                    + "commit that CI made, or drop the flag and WERF_VIRTUAL_MERGE")
+        }
+        let merge = MappingCommit.Merge(from: commit.parents[1].hex, into: commit.parents[0].hex, tree: commit.tree.hex)
+        return MappingCommit(id: commit.id.hex, merge: merge)
+    }
+
+    func mappingSources(
+        on threads: BlockingThreads, environment: [String: String], results: StoredTexts,
+        warn: @escaping @Sendable (String) -> Void
+    ) throws -> MappingSources {
+        let policy = ShallowClonePolicy(
+            forceShallowClone: project.meta.forceShallowClone, allowUnshallow: project.meta.allowUnshallow)
+        let local = MappingSources.Local(
+            repository, files: committed, commit: try mappingCommit(), changes: isChecked ? changes : nil,
+            shallowClone: policy)
+        return MappingSources(
+            local, threads: threads, environment: environment, results: results,
+            secret: { try $0.bytes(environment: environment) },
+            warn: warn)
+    }
+}

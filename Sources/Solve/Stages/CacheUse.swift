@@ -1,0 +1,49 @@
+// A step's use of a cache mount, and how warm that cache is on a host (MeshInternals.md#warm-cache-mounts).
+package import Digests
+
+/// Stays the same from commit to commit, and on every client.
+package struct CacheUse: Hashable, Sendable {
+    /// Of `RunMount.cacheID`.
+    package let cache: BlobDigest
+    /// Of the step's image and name. Unrelated images share a cache whose id is its target, and each needs its own files there.
+    package let step: BlobDigest
+
+    /// In one query.
+    package static let countMax = 1_024
+
+    package init(cache: BlobDigest, step: BlobDigest) { (self.cache, self.step) = (cache, step) }
+
+    package init(cacheID: String, of step: StageTitle) {
+        self.init(cache: BlobDigest(of: Array(cacheID.utf8)), step: BlobDigest(of: Array(step.description.utf8)))
+    }
+}
+
+/// Of a cache that the host has. Times are milliseconds, and only estimates for the scheduler.
+package struct CacheWarmth: Hashable, Sendable {
+    /// Since the step last used the cache there; nil when only other steps did.
+    package var idle: Int64?
+    /// Of the step's first successful run there.
+    package var coldRun: Int64?
+    /// A moving average of its later runs.
+    package var warmRun: Int64?
+
+    package init(idle: Int64? = nil, coldRun: Int64? = nil, warmRun: Int64? = nil) {
+        (self.idle, self.coldRun, self.warmRun) = (idle, coldRun, warmRun)
+    }
+}
+
+extension RunMount {
+    /// Nil for a mount that is no cache. A cache whose owner or mode is written is another one: for BuildKit it begins with
+    /// another directory.
+    package var cacheID: String? {
+        guard case .cache(let id, _, let source, _, _, _, let mode, let uid, let gid) = self else { return nil }
+        guard source == "/", uid != nil || gid != nil || mode != nil else { return id }
+        return id + "\n\(uid ?? 0):\(gid ?? 0):\(String(mode ?? 0o755, radix: 8))"
+    }
+}
+
+extension Stage {
+    package var cacheUses: [CacheUse] {
+        work.mounts.compactMap { mount in mount.cacheID.map { CacheUse(cacheID: $0, of: title) } }
+    }
+}

@@ -1,0 +1,52 @@
+// What a host must have for a stage, besides the protocol version.
+
+package struct Capabilities: OptionSet, Hashable, Sendable {
+    /// Part of the mesh protocol: a bit keeps its meaning.
+    package let rawValue: UInt32
+
+    package init(rawValue: UInt32) { self.rawValue = rawValue }
+
+    package static let bash = Capabilities(rawValue: 1)
+    package static let ansible = Capabilities(rawValue: 2)
+    /// The host is the one that started the build. No node has this, whatever it announces.
+    package static let client = Capabilities(rawValue: 4)
+
+    package static let interpreters: Capabilities = [.bash, .ansible]
+
+    /// The Debian packages that provide its interpreters.
+    package var packages: [String] {
+        [(Capabilities.bash, "bash-static"), (.ansible, "ansible-core")].filter { contains($0.0) }.map(\.1)
+    }
+}
+
+extension StageWork {
+    package var requiredCapabilities: Capabilities {
+        guard case .stapel(let stapel) = self, let commands = stapel.commands else { return [] }
+        let interpreter: Capabilities = commands.language == .bash ? .bash : .ansible
+        let hasHostPath = commands.mounts.contains { if case .hostPath = $0 { true } else { false } }
+        return hasHostPath ? [interpreter, .client] : interpreter
+    }
+
+    /// The ids of its `tmp_dir` mounts.
+    package var temporaryDirectories: [String] {
+        mounts.compactMap { if case .temporary(let id, _) = $0 { id } else { nil } }
+    }
+
+    /// It reads and changes a `tmp_dir` or a `fromPath`, so a second run would not start from the same files.
+    package var isStateful: Bool { !temporaryDirectories.isEmpty || requiredCapabilities.contains(.client) }
+}
+
+extension RunMount {
+    /// A `fromPath` at or below one of `cachePaths` becomes a cache of whichever host runs the stage.
+    ///
+    /// - Parameter cachePaths: absolute and cleaned.
+    package func replacingHostPath(in cachePaths: [String]) -> RunMount {
+        guard case .hostPath(let path, let target, _) = self,
+            cachePaths.contains(where: { $0 == "/" || (path + "/").utf8.starts(with: ($0 + "/").utf8) })
+        else { return self }
+        return .cache(
+            id: "fromPath " + path, from: nil, source: "/", target: target, sharing: .shared, readOnly: false,
+            mode: nil,
+            uid: nil, gid: nil)
+    }
+}

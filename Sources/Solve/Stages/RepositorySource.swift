@@ -1,0 +1,44 @@
+// A git repository as a source of ADD, and the key under which its files are a context.
+package import Digests
+
+package struct RepositorySource: Hashable, Sendable {
+    /// Without query and fragment.
+    package var url: String
+    /// A branch, a tag, a name that begins with `refs/`, or a whole commit id; empty for the default branch.
+    package var reference = ""
+    /// The directory that is copied, cleaned; empty for the root.
+    package var subdirectory = ""
+    /// The first digits of the id of the commit, or of the annotated tag; empty for any.
+    package var checksum = ""
+    package var keepsGitDirectory = false
+    package var takesSubmodules = true
+    /// The image's secret that holds a token for the host.
+    package var tokenSecret: String?
+
+    package init(url: String) { self.url = url }
+
+    /// Of what was written: it says nothing of the commit.
+    package var id: BlobDigest {
+        var hasher = InputHasher("repository")
+        hasher.add([url, reference, subdirectory, checksum, tokenSecret ?? ""])
+        hasher.add(keepsGitDirectory)
+        hasher.add(takesSubmodules)
+        return hasher.finish()
+    }
+}
+
+/// A repository, and where the Dockerfile asks for it.
+package struct RepositoryUse: Hashable, Sendable {
+    package let source: RepositorySource
+    package let place: String
+
+    package init(_ source: RepositorySource, place: String) {
+        self.source = source
+        self.place = place
+    }
+}
+
+package enum GitContextKey {
+    /// Stands in place of patterns for the files of a commit. No pattern of a Dockerfile is empty and followed by `git`.
+    package static func of(_ id: BlobDigest) -> [String] { ["", "git", id.hex] }
+}

@@ -1,0 +1,82 @@
+// How the registries of --repo and --final-repo delete; names and environment forms are werf's, but for -api-url.
+import ArgumentParser
+import RegistryCleanup
+
+struct VendorFlags: ParsableArguments {
+    @Option(
+        help: ArgumentHelp(
+            "Registry implementation of --repo: ecr, acr, default, dockerhub, gcr, github, gitlab, harbor or quay "
+                + "(default: by its host).", valueName: "name"))
+    var repoContainerRegistry: String?
+
+    @Option(
+        help: ArgumentHelp(
+            "Address of the API that deletes in --repo, for ecr, dockerhub and github (default: the vendor's).",
+            valueName: "url"))
+    var repoApiUrl: String?
+
+    @Option(help: ArgumentHelp("Docker Hub user for --repo.", valueName: "name"))
+    var repoDockerHubUsername: String?
+
+    @Option(help: ArgumentHelp("Docker Hub password or access token for --repo.", valueName: "secret"))
+    var repoDockerHubPassword: String?
+
+    @Option(help: ArgumentHelp("Docker Hub JWT for --repo.", valueName: "token"))
+    var repoDockerHubToken: String?
+
+    @Option(help: ArgumentHelp("GitHub token for --repo.", valueName: "token"))
+    var repoGithubToken: String?
+
+    @Option(
+        help: ArgumentHelp(
+            "Registry implementation of --final-repo: ecr, acr, default, dockerhub, gcr, github, gitlab, harbor or quay "
+                + "(default: by its host).", valueName: "name"))
+    var finalRepoContainerRegistry: String?
+
+    @Option(
+        help: ArgumentHelp(
+            "Address of the API that deletes in --final-repo, for ecr, dockerhub and github (default: the vendor's).",
+            valueName: "url"))
+    var finalRepoApiUrl: String?
+
+    @Option(help: ArgumentHelp("Docker Hub user for --final-repo.", valueName: "name"))
+    var finalRepoDockerHubUsername: String?
+
+    @Option(help: ArgumentHelp("Docker Hub password or access token for --final-repo.", valueName: "secret"))
+    var finalRepoDockerHubPassword: String?
+
+    @Option(help: ArgumentHelp("Docker Hub JWT for --final-repo.", valueName: "token"))
+    var finalRepoDockerHubToken: String?
+
+    @Option(help: ArgumentHelp("GitHub token for --final-repo.", valueName: "token"))
+    var finalRepoGithubToken: String?
+
+    static let environment = ["--repo-", "--final-repo-"].flatMap { prefix in
+        [
+            "container-registry", "api-url", "docker-hub-username", "docker-hub-password", "docker-hub-token",
+            "github-token",
+        ].map { EnvironmentFlag(prefix + $0, .text) }
+    }
+
+    var primary: VendorOptions {
+        var options = VendorOptions(flag: "--repo")
+        options.containerRegistry = repoContainerRegistry
+        options.apiURL = repoApiUrl
+        options.dockerHubUsername = repoDockerHubUsername
+        options.dockerHubPassword = repoDockerHubPassword
+        options.dockerHubToken = repoDockerHubToken
+        options.githubToken = repoGithubToken
+        return options
+    }
+
+    var final: VendorOptions {
+        var options = VendorOptions(flag: "--final-repo")
+        options.containerRegistry = finalRepoContainerRegistry
+        options.apiURL = finalRepoApiUrl
+        options.dockerHubUsername = finalRepoDockerHubUsername
+        options.dockerHubPassword = finalRepoDockerHubPassword
+        options.dockerHubToken = finalRepoDockerHubToken
+        options.githubToken = finalRepoGithubToken
+        return options
+    }
+}

@@ -1,0 +1,137 @@
+// `weft mesh token`: creates, lists and revokes join tokens.
+import ArgumentParser
+import CommandSupport
+import Enrollment
+import MeshAdmin
+import MeshSetup
+import Settings
+
+extension JoinRole: ExpressibleByArgument {}
+
+struct MeshTokenCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "token", abstract: "Create, list and revoke join tokens.",
+        discussion: """
+            Run these commands as root on the host where `weft mesh init` ran.
+
+            EXAMPLES
+              weft mesh token create voter --uses 2     two more permanent hosts
+              weft mesh token create node --uses 20     laptops and spot hosts
+              weft mesh token create client --name ci --class ci --days 90
+              weft mesh token list
+              weft mesh token revoke 3f1c09a2b7d4
+            """,
+        subcommands: [Create.self, List.self, Revoke.self], defaultSubcommand: List.self)
+
+    struct Flags: ParsableArguments {
+        @Option(
+            name: .customLong("dir"), help: "The first node's directory. (default: /etc/weft)", completion: .directory)
+        var directory: String?
+
+        @Flag(help: "Print JSON.")
+        var json = false
+    }
+
+    private struct Row: Encodable {
+        let id: String
+        let role: String
+        let `class`: String
+        let name: String?
+        let usesLeft: Int
+        let expires: String
+        /// Only when it is created.
+        var token: String?
+        var address: String?
+
+        init(_ record: TokenRecord) {
+            (id, role, name) = (record.id, record.grant.role.rawValue, record.grant.name)
+            (`class`, usesLeft, expires) = (record.grant.buildClass, record.usesLeft, Clock.text(record.expires))
+        }
+    }
+
+    struct Create: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            commandName: "create", abstract: "Create a join token, and print the command that uses it.")
+        static let usualLifetime = TimeSpan(.seconds(3_600))
+
+        @Argument(help: "A voter is a node that may keep the ledger; a node never does.")
+        var role: JoinRole
+
+        @Option(name: .customLong("class"), help: "Build class of the client, or of builds on the node's host.")
+        var buildClass = PeerOperand.usualClass
+
+        @Option(help: "The only name that the holder may take. It replaces a node or client of that name.")
+        var name: String?
+
+        @Option(help: "How many hosts may join with it.")
+        var uses = 1
+
+        @Option(help: ArgumentHelp("How long the token is valid, at most 7d.", valueName: "duration"))
+        var ttl = Self.usualLifetime.description
+
+        @Option(help: "Lifetime of a client's certificate in days. (default: 30)")
+        var days: Int?
+
+        @OptionGroup var flags: Flags
+
+        func validate() throws {
+            guard (1...EnrollmentState.usesMax).contains(uses) else {
+                throw ValidationError("--uses=\(uses): must be 1 to \(EnrollmentState.usesMax).")
+            }
+            guard name == nil || uses == 1 else { throw ValidationError("A token with --name is for one use.") }
+            guard days == nil || role == .client else { throw ValidationError("--days is only for client tokens.") }
+            if let days, !(1...LifetimeFlags.daysMax).contains(days) {
+                throw ValidationError("--days=\(days): must be 1 to \(LifetimeFlags.daysMax).")
+            }
+        }
+
+        func run() async throws {
+            guard let lifetime = TimeSpan(ttl)?.duration, (.seconds(1)...EnrollmentState.lifetimeMax).contains(lifetime)
+            else {
+                throw ValidationError(
+                    "--ttl=\(ttl): must be 1s to \(TimeSpan(EnrollmentState.lifetimeMax)), as in 30m.")
+            }
+            let first = try FirstNode(directory: flags.directory)
+            let grant = JoinGrant(role: role, buildClass: buildClass, name: name, certificateDays: days)
+            let (token, record) = try first.createToken(grant, uses: uses, lifetime: lifetime)
+            var row = Row(record)
+            (row.token, row.address) = (token.text, first.address)
+            guard !flags.json else { return Output.line(try JSONText.of(row)) }
+            Failure.note(
+                "Token \(row.id) is valid for \(uses == 1 ? "one host" : "\(uses) hosts") until \(row.expires).")
+            Output.line("weft mesh join \(first.address) \(token.text)")
+        }
+    }
+
+    struct List: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(commandName: "list", abstract: "List the valid join tokens.")
+
+        @OptionGroup var flags: Flags
+
+        func run() async throws {
+            let tokens = try FirstNode(directory: flags.directory).enrollment.read().tokens
+            let rows = tokens.filter { $0.usesLeft > 0 && $0.expires >= Clock.seconds }.map(Row.init)
+            guard !flags.json else { return Output.line(try JSONText.of(rows)) }
+            let table = rows.map { [$0.id, $0.role, $0.class, $0.name ?? "-", "\($0.usesLeft)", $0.expires] }
+            let heads = ["ID", "ROLE", "CLASS", "NAME", "USES LEFT", "EXPIRES"]
+            Output.line(TextTable.lines([heads] + table).joined(separator: "\n"))
+        }
+    }
+
+    struct Revoke: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            commandName: "revoke", abstract: "Revoke a join token. Hosts that have joined with it stay.")
+
+        @Argument(help: "ID of the token, from `weft mesh token list`.")
+        var id: String
+
+        @OptionGroup var flags: Flags
+
+        func run() async throws {
+            guard try FirstNode(directory: flags.directory).enrollment.update({ $0.revoke(id) }) else {
+                throw UsageError("no join token has that ID: see `weft mesh token list`")
+            }
+            Output.line(flags.json ? try JSONText.of(["revoked": id]) : "Token \(id) is revoked.")
+        }
+    }
+}

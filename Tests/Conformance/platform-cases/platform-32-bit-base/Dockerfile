@@ -1,0 +1,2 @@
+FROM registry.test/narrow
+RUN cp /platform /out

@@ -1,0 +1,2 @@
+FROM registry.test/single-arm64
+COPY note /

@@ -1,0 +1,2 @@
+FROM registry.test/base
+COPY --from=registry.test/single-arm64 /platform /copied

@@ -1,0 +1,2 @@
+FROM --platform=$BUILDPLATFORM registry.test/base
+RUN uname -m > /machine

@@ -1,0 +1,3 @@
+FROM registry.test/base
+ARG TARGETPLATFORM
+RUN echo "$TARGETPLATFORM $(uname -m)" > /out

@@ -1,0 +1,3 @@
+FROM scratch
+COPY --from=registry.test/base / /
+RUN uname -m > /machine

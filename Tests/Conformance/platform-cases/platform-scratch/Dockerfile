@@ -1,0 +1,6 @@
+FROM scratch
+ARG TARGETPLATFORM
+COPY <<END /platform
+$TARGETPLATFORM
+END
+CMD ["/program"]

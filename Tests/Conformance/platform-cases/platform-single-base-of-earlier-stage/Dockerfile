@@ -1,0 +1,4 @@
+FROM registry.test/single-arm64 AS tool
+RUN uname -m > /machine
+FROM registry.test/base
+COPY --from=tool /machine /

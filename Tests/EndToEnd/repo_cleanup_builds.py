@@ -1,0 +1,365 @@
+"""`weft cleanup` beside builds, with either held at a chosen request, and `--meta-repo`."""
+import re
+import subprocess
+import threading
+
+from images import HandMade, tar
+from locks import Server
+from mesh_ledger import with_ledger
+from services import Relay, wait_until
+from tiers import long, quick
+from world import RUN_SECONDS_MAX, finish, image, werf
+
+RUN_TAG = '0-weft-cleanup-'
+MARKER = 'werf-meta-repo-marker-shop'
+STAGE = re.compile(r'[0-9a-f]{56}(-\d{13})?')
+# The cleanup has made its plan, and has written no mark.
+BEFORE_MARKS = ('PUT', r'/manifests/.*-mark-0')
+# It has read the pins.
+BEFORE_DELETING = ('DELETE', '/manifests/')
+PLATFORMS = '--platform=linux/amd64,linux/arm64'
+
+
+class Gate:
+    """Holds the first request that matches, before the registry sees it."""
+
+    def __init__(self, method, path):
+        self.method, self.path = method, path
+        self.reached, self.opened, self.lock = threading.Event(), threading.Event(), threading.Lock()
+        self.drops = False
+
+    def holds(self, method, path):
+        with self.lock:
+            is_first = method == self.method and re.search(self.path, path) and not self.reached.is_set()
+            if is_first:
+                self.reached.set()
+        if is_first:
+            self.opened.wait(RUN_SECONDS_MAX)
+            if self.drops:
+                raise ConnectionError
+
+    def finish(self, process):
+        self.opened.set()
+        run = finish(process)
+        assert run.code == 0, run
+        return run
+
+    def kill(self, process):
+        process.kill()
+        finish(process)
+        self.drops = True
+        self.opened.set()
+
+
+class Shop:
+    """A project whose `main` is on origin. Its checked-out branch is not, so no policy keeps that branch's images."""
+
+    def __init__(self, world, *flags, mesh=None):
+        self.world, self.gates, self.requests, self.denied = world, [], [], None
+        if mesh:
+            self.registry = mesh.registry()
+            relay = mesh.relay(self.registry, self.handle)
+        else:
+            self.registry = world.registry()
+            relay = Relay(self.registry, self.handle)
+            world.services.append(relay)
+        self.host = relay.host
+        self.repo = [f'--repo={self.host}/shop', '--insecure-registry']
+        self.flags = [*self.repo, *flags]
+        self.project = world.project({
+            'word': 'main\n', 'more': 'more\n',
+            'Dockerfile': 'FROM scratch\nCOPY word /word\nCOPY more /more\n',
+            'Dockerfile.late': 'ARG APP\nFROM $APP\nCOPY more /late\n',
+            'werf.yaml': werf(image('app', staged=True), image('late', dockerfile='Dockerfile.late', dependencies=[
+                {'image': 'app', 'imports': [{'type': 'ImageName', 'targetBuildArg': 'APP'}]}]))})
+        subprocess.run(['git', 'init', '-q', '--bare', world.path('origin')], check=True)
+        self.project.git('remote', 'add', 'origin', world.path('origin'))
+        self.project.git('push', '-q', 'origin', 'HEAD:refs/heads/main')
+        self.project.git('checkout', '-q', '-b', 'unpushed')
+
+    def handle(self, method, path):
+        self.requests.append((method, path))
+        for gate in list(self.gates):
+            gate.holds(method, path)
+        return self.denied(method, path) if self.denied else None
+
+    def change(self, word):
+        self.project.write({'word': word})
+        self.project.commit()
+
+    def tags(self, repository='shop'):
+        return set(self.registry.tags(repository))
+
+    def stages(self):
+        return set(filter(STAGE.fullmatch, self.tags()))
+
+    def run_tags(self):
+        return {tag for tag in self.tags() if tag.startswith(RUN_TAG)}
+
+    def build(self, *flags):
+        return self.world.build(self.project, *self.flags, *flags)
+
+    def build_old(self, *flags):
+        """Returns the stages of a build that the next cleanup deletes."""
+        self.change('old\n')
+        self.build(*flags)
+        return self.stages()
+
+    def cleanup_words(self, *flags):
+        return ['cleanup', *self.repo, '--without-kube', '--keep-stages-built-within-last-n-hours=0', '--no-parallel', *flags]
+
+    def cleanup(self, *flags):
+        """On another host: it shares no store, ledger or lock with the builds."""
+        return self.world.weft(self.project, *self.cleanup_words(*flags), **self.host_of('cleaner'))
+
+    def host_of(self, name):
+        return {'store': self.world.path(f'{name}-store'), 'home': self.world.path(f'{name}-home')}
+
+    def hold(self, at, *words, **options):
+        gate = Gate(*at)
+        self.gates.append(gate)
+        process = self.world.start(self.project, *words, **options)
+        wait_until(lambda: gate.reached.is_set() or process.poll() is not None, f'the request {at}', RUN_SECONDS_MAX)
+        assert gate.reached.is_set(), finish(process)
+        return gate, process
+
+    def hold_cleanup(self, at, *flags, host='cleaner'):
+        return self.hold(at, *self.cleanup_words(*flags), **self.host_of(host))
+
+    def assert_whole(self, *flags):
+        """Every stage of the checked-out commit is in the repo, with its blobs."""
+        for tag in self.stages():
+            for layer in self.registry.manifest('shop', tag)[0].get('layers', []):
+                self.registry.blob('shop', layer['digest'])
+        return self.build('--check-built-images', *flags)
+
+
+def image_tags(run):
+    return {name: entry['DockerTag'] for name, entry in run.report['Images'].items()}
+
+
+def keeps_pinned_stages(shop, *flags):
+    old = shop.build_old(*flags)
+    before = shop.tags()
+    gate, cleanup = shop.hold_cleanup(BEFORE_MARKS)
+    # Its meta- tags exist already, and name a commit that origin lacks.
+    shop.build(*flags)
+    gate.finish(cleanup)
+    assert shop.stages() == old and before <= shop.tags(), shop.tags()
+    assert not shop.run_tags(), shop.run_tags()
+    shop.cleanup()
+    assert not shop.stages(), 'the pin held for one run only'
+
+
+def avoids_marked_stages(shop, *flags, is_built=False):
+    old = shop.stages() if is_built else shop.build_old(*flags)
+    gate, cleanup = shop.hold_cleanup(BEFORE_DELETING)
+    built = image_tags(shop.build(*flags))
+    assert old.isdisjoint(built.values()), built
+    gate.finish(cleanup)
+    assert old.isdisjoint(shop.stages()) and not shop.run_tags(), shop.tags()
+    assert image_tags(shop.assert_whole(*flags)) == built
+
+
+@quick
+def test_a_cleanup_keeps_what_a_build_pinned(world):
+    keeps_pinned_stages(Shop(world))
+
+
+def test_a_build_does_not_wait_for_a_paused_cleanup_or_use_what_it_marked(world):
+    avoids_marked_stages(Shop(world))
+
+
+def test_a_build_makes_again_what_was_deleted_after_it_chose(world):
+    shop = Shop(world)
+    old = shop.build_old()
+    shop.project.commit('The same files')
+    gate, build = shop.hold(('PUT', '/manifests/meta-'), 'build', *shop.flags)
+    shop.cleanup()
+    assert not shop.stages()
+    run = gate.finish(build)
+    assert 'was deleted during the build' in run.all, run
+    assert len(shop.stages()) == len(old) and old.isdisjoint(shop.stages()), shop.tags()
+    assert not any(tag.endswith('-rejected') for tag in shop.tags()), shop.tags()
+    shop.assert_whole()
+
+
+def test_a_build_makes_again_what_was_marked_after_it_chose(world):
+    shop = Shop(world, PLATFORMS)
+    old = shop.build_old()
+    shop.project.commit('The same files')
+    build_gate, build = shop.hold(('PUT', '/manifests/meta-'), 'build', *shop.flags)
+    cleanup_gate, cleanup = shop.hold_cleanup(BEFORE_DELETING)
+    run = build_gate.finish(build)
+    assert 'is being deleted by a cleanup' in run.all, run
+    cleanup_gate.finish(cleanup)
+    assert len(shop.stages()) == len(old) and old.isdisjoint(shop.stages()), shop.tags()
+    shop.assert_whole()
+
+
+def with_image_spec(world):
+    """Returns a shop and the tag of an imageSpec stage that the next cleanup deletes. Its parent stays."""
+    shop = Shop(world)
+    shop.project.write({'Dockerfile': 'FROM scratch\nCOPY word /word\n', 'werf.yaml': werf(image('app'))})
+    shop.project.commit()
+    shop.project.git('push', '-q', 'origin', 'HEAD:refs/heads/main')
+    shop.build()
+    shop.project.write({'werf.yaml': werf(image('app', imageSpec={'author': 'shop'}))})
+    shop.project.commit()
+    return shop, image_tags(shop.build())['app']
+
+
+def test_the_replacement_of_a_marked_stage_has_another_manifest(world):
+    """An imageSpec stage inherits its time, so it has the same bytes each time. Registries delete by digest."""
+    shop, old = with_image_spec(world)
+    gate, cleanup = shop.hold_cleanup(BEFORE_DELETING)
+    built = image_tags(shop.build())
+    gate.finish(cleanup)
+    assert old not in shop.stages() and built['app'] in shop.stages(), shop.tags()
+    assert image_tags(shop.assert_whole()) == built
+
+
+def test_a_build_does_not_end_with_a_marked_manifest_under_another_tag(world):
+    shop, old = with_image_spec(world)
+    HandMade([tar([])]).push(shop.registry, 'shop', f'{old}-rejected')
+    build_gate, build = shop.hold(('PUT', f'/manifests/{old[:56]}-'), 'build', *shop.flags)
+    cleanup_gate, cleanup = shop.hold_cleanup(BEFORE_DELETING)
+    run = build_gate.finish(build)
+    assert 'is being deleted by a cleanup' in run.all, run
+    cleanup_gate.finish(cleanup)
+    assert old not in shop.stages() and image_tags(shop.assert_whole())['app'] in shop.stages(), shop.tags()
+
+
+def test_a_marked_stage_is_not_copied_back_from_a_secondary_repo(world):
+    shop = Shop(world)
+    shop.build_old(f'--cache-repo={shop.host}/copies')
+    avoids_marked_stages(shop, f'--secondary-repo={shop.host}/copies', is_built=True)
+
+
+def test_a_cleanup_that_begins_while_final_images_are_copied(world):
+    shop = Shop(world)
+    shop.build_old()
+    final = f'--final-repo={shop.host}/final'
+    gate, build = shop.hold(('PUT', '/final/manifests/'), 'build', *shop.flags, final)
+    cleanup_gate, cleanup = shop.hold_cleanup(BEFORE_MARKS, final)
+    gate.finish(build)
+    cleanup_gate.finish(cleanup)
+    assert set(image_tags(shop.assert_whole(final)).values()) == shop.tags('final')
+
+
+def test_the_next_cleanup_on_a_host_removes_the_marks_of_a_killed_one(world):
+    shop = Shop(world)
+    old = shop.build_old()
+    gate, cleanup = shop.hold_cleanup(BEFORE_DELETING)
+    gate.kill(cleanup)
+    assert shop.stages() == old and shop.run_tags()
+    shop.project.git('push', '-q', 'origin', 'HEAD:refs/heads/main')
+    left = shop.run_tags()
+    world.weft(shop.project, *shop.cleanup_words(), **shop.host_of('other'))
+    assert shop.run_tags() == left, 'another host cannot tell a killed cleanup from a paused one'
+    shop.cleanup()
+    assert not shop.run_tags(), shop.run_tags()
+    shop.build()
+    assert shop.stages() == old
+
+
+def test_two_cleanups_keep_what_a_build_pinned(world):
+    shop = Shop(world)
+    older = shop.build_old()
+    shop.change('newer\n')
+    shop.build()
+    newer = shop.stages() - older
+    held = [shop.hold_cleanup(BEFORE_MARKS, host=host) for host in ('one', 'other')]
+    shop.build()
+    for gate, cleanup in held:
+        gate.finish(cleanup)
+    assert shop.stages() == newer and not shop.run_tags(), shop.tags()
+
+
+def test_a_registry_that_deletes_nothing_leaves_no_stage_marked(world):
+    shop = Shop(world)
+    old = shop.build_old()
+    shop.denied = lambda method, path: (405, False) if method == 'DELETE' else None
+    world.fails(shop.project, *shop.cleanup_words(), says='405')
+    tags = shop.tags()
+    shop.build()
+    assert shop.tags() == tags and shop.stages() == old, shop.tags()
+
+
+@quick
+def test_a_build_with_nothing_to_do_lists_twice_and_writes_nothing(world):
+    shop = Shop(world)
+    shop.build()
+    shop.requests.clear()
+    shop.build()
+    asked = [(method, path.split('?')[0]) for method, path in shop.requests if path != '/v2/']
+    assert asked == [('GET', '/v2/shop/tags/list')] * 2, asked
+
+
+@long
+def test_builds_with_a_lock_server(world):
+    shop = Shop(world, f'--synchronization=http://{Server(world).address}')
+    keeps_pinned_stages(shop)
+    avoids_marked_stages(shop)
+
+
+@long
+def test_builds_with_the_ledger_of_a_mesh(world):
+    mesh = with_ledger(world, names='a', voters='a')
+    shop = Shop(world, *mesh.flags(), mesh=mesh)
+    keeps_pinned_stages(shop)
+    avoids_marked_stages(shop)
+
+
+def service_tags(tags):
+    return {tag for tag in tags if tag.startswith(('meta-', 'managed-image-', 'custom-tag-meta-')) or tag == 'cleanup'}
+
+
+def test_a_meta_repo_holds_the_service_tags(world):
+    shop = Shop(world)
+    meta = f'--meta-repo={shop.host}/meta'
+    world.build(shop.project, *shop.flags, '--add-custom-tag=%image%-v1', env={'WERF_META_REPO': f'{shop.host}/meta'})
+    kept = shop.tags()
+    assert kept == shop.stages() | {MARKER, 'app-v1', 'late-v1'}, kept
+    assert shop.registry.config('shop', MARKER)['config']['Labels']['metarepoaddress'] == f'{shop.host}/meta'
+    records = shop.tags('meta')
+    assert records == service_tags(records) and {'managed-image-app', 'custom-tag-meta-app-v1'} < records, records
+    shop.build_old(meta)
+
+    before = shop.tags(), shop.tags('meta')
+    shop.requests.clear()
+    for flags in ([], [f'--meta-repo={shop.host}/shop'], [f'--meta-repo={shop.host}/other']):
+        for words in (['build', *shop.flags], shop.cleanup_words(), ['purge', *shop.repo], ['managed-images', 'ls', *shop.repo]):
+            world.fails(shop.project, *words, *flags, says=[MARKER, f'pass {meta}'])
+    assert {method for method, _ in shop.requests} <= {'GET', 'HEAD'}, shop.requests
+    shop.denied = lambda method, path: (404, False) if path.startswith('/v2/meta/') else None
+    world.fails(shop.project, *shop.cleanup_words(meta), says='is empty or missing')
+    shop.denied = None
+    assert (shop.tags(), shop.tags('meta')) == before
+
+    shop.cleanup(meta)
+    assert shop.tags() == kept and shop.tags('meta') == records | {'cleanup'}, (shop.tags(), shop.tags('meta'))
+    world.weft(shop.project, 'managed-images', 'add', 'extra', *shop.repo, meta)
+    assert 'managed-image-extra' in shop.tags('meta') and shop.tags() == kept
+    assert 'extra' in world.weft(shop.project, 'managed-images', 'ls', *shop.repo, meta).output.split()
+    world.weft(shop.project, 'managed-images', 'rm', 'extra', *shop.repo, meta)
+    assert 'managed-image-extra' not in shop.tags('meta')
+    world.weft(shop.project, 'purge', *shop.repo, meta)
+    assert (shop.tags(), shop.tags('meta')) == ({MARKER}, {'cleanup'})
+    shop.cleanup(meta)
+
+
+def test_a_marker_of_werf_stops_a_cleanup_and_warns_a_build(world):
+    shop = Shop(world)
+    shop.build()
+    kept = shop.stages()
+    HandMade([tar([])], {'Labels': {'werf': 'shop', 'metarepoaddress': f'{shop.host}/meta'}}).push(shop.registry, 'shop', MARKER)
+    shop.change('old\n')
+    assert f'pass --meta-repo={shop.host}/meta' in shop.build().all
+    before = shop.tags()
+    world.fails(shop.project, *shop.cleanup_words(), says=MARKER)
+    assert shop.tags() == before
+    # The meta- tags of the first build are in the primary repo, and still count.
+    shop.build(f'--meta-repo={shop.host}/meta')
+    shop.cleanup(f'--meta-repo={shop.host}/meta')
+    assert shop.stages() == kept, shop.tags()

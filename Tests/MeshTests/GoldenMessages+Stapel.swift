@@ -1,0 +1,27 @@
+// The Stapel messages whose bytes are pinned.
+import MeshProtocol
+import Stages
+
+extension GoldenMessages {
+    static var stapel: StapelWork {
+        var git = GitFiles(
+            context: ["k"], directory: "/app", isSingleFile: true, removed: [Array("a".utf8), Array("b/c".utf8)],
+            owner: "u", group: "g")
+        git.isPatch = true
+        let imported = ImportedFiles(
+            source: StageIndex(image: 1, number: 2),
+            selection: ImportSelection(add: "/a", includes: ["i"], excludes: ["e"]),
+            to: "/t", owner: "1", group: "2")
+        let commands = StapelCommands(
+            language: .bash, items: ["true"], environment: ["A=b"],
+            mounts: [.temporary(id: "t", target: "/m"), .ssh(agent: "s", target: "/s", mode: 0o600, uid: 1, gid: 2)],
+            network: .none, wantsHostNetwork: true)
+        return StapelWork(emptied: ["/m"], git: [git], imports: [imported], commands: commands)
+    }
+
+    static var interpretersCard: NodeCard {
+        var card = lockingCard
+        card.interpreters = [.bash, .ansible]
+        return card
+    }
+}
