@@ -226,7 +226,8 @@ class Node:
                 'peers': {'listen': f'{self.address}:{PORT}', 'join': [f'{one}:{PORT}' for one in join]},
                 'registry': {'listen': f'{self.address}:{REGISTRY_PORT}'},
                 'metrics': {'listen': f'{self.address}:{METRICS_PORT}'},
-                'capacity': {'slots': self.slots, 'memory': '1GiB', 'reserve': '64MiB'}, **self.mesh.settings}
+                'capacity': {'slots': self.slots, 'memory': '1GiB', 'reserve': '64MiB'},
+                **(self.mesh.settings(self.name) if callable(self.mesh.settings) else self.mesh.settings)}
 
     def start(self, join):
         path = f'{self.mesh.folder}/{self.name}.yaml'
@@ -289,9 +290,10 @@ def end_process(pid):
 class Mesh:
     """`joined` False: nodes that know nothing of each other. `space` is where the client is, and what addresses nodes have.
     `wires` is where nodes are. `cores`: {node: numbers for taskset}. `quota`: cores that each node and its steps may use together.
-    `settings`: more of every node's config."""
+    `settings`: more of every node's config, or a function that gives it for a node's name. `ca_flags`: more for `weft ca init`."""
 
-    def __init__(self, program, folder, names, slots, joined=True, space=None, wires=None, cores=None, quota=None, settings=None):
+    def __init__(self, program, folder, names, slots, joined=True, space=None, wires=None, cores=None, quota=None, settings=None,
+                 ca_flags=()):
         self.program, self.folder, self.joined, self.space = program, os.path.abspath(folder), joined, space
         self.settings = settings or {}
         self.nodes = {}
@@ -301,7 +303,7 @@ class Mesh:
                 address = f'{(space or wires).NET if space or wires else LOOPBACK}.{number}'
                 place = wires.words(number) if wires else ()
                 self.nodes[name] = Node(self, name, address, slots, (cores or {}).get(name), quota, place)
-            self.weft('ca', 'init', '--dir', f'{self.folder}/tls', f'--client={CLIENT}',
+            self.weft('ca', 'init', '--dir', f'{self.folder}/tls', f'--client={CLIENT}', *ca_flags,
                       *(f'--node={node.name}={node.address}' for node in self.nodes.values()))
             self.start()
         except BaseException:
