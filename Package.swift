@@ -11,12 +11,14 @@ let modules: [Target] = [
     library("CYAML", pkgConfig: "yaml-0.1", apt: "libyaml-dev"),
     .target(name: "CLinux", path: "Sources/Base/CLinux"),
     .target(name: "CKeccak", path: "Sources/Base/CKeccak"),
+    .target(name: "CSHA256", path: "Sources/Base/CSHA256"),
     .target(name: "CCurl", path: "Sources/Base/CCurl"),
     .target(name: "CAnsible", path: "Sources/Base/CAnsible", exclude: ["runner"]),
 
     // Values: what a build is. No clock, disk, network, actor or lock.
     module("GoCompat", in: .base),
     module("Digests", in: .content, uses: ["CKeccak", "COpenSSL"]),
+    module("BatchHashing", in: .content, uses: ["COpenSSL", "CSHA256", "Digests"]),
     module("Images", in: .content, uses: ["Digests"]),
     module("Dockerfiles", in: .frontend, uses: ["GoCompat"]),
     module("Templates", in: .frontend, uses: ["GoCompat"]),
@@ -56,7 +58,7 @@ let modules: [Target] = [
     // World: disks, processes and sockets.
     module("Linux", in: .base, uses: ["CLinux", .system]),
     module("SSH", in: .base, uses: ["CLinux", "Digests", "Linux", .system]),
-    module("FileTrees", in: .content, uses: ["CLinux", "Digests", "GoCompat", "Linux", .system]),
+    module("FileTrees", in: .content, uses: ["BatchHashing", "CLinux", "Digests", "GoCompat", "Linux", .system]),
     module("Git", in: .content, uses: ["Digests", "FileTrees", "GoCompat", "Linux", "SSH", .system]),
     module("Layers", in: .content, uses: ["CArchive", "CISAL", "CLinux", "Digests", "GoCompat", "Linux", .system]),
     module("BlobStore", in: .content, uses: ["CLinux", "Digests", "Layers", "Linux", .system]),
@@ -258,6 +260,7 @@ let modules: [Target] = [
     .target(name: "TestSupport", path: "Tests/TestSupport", swiftSettings: .house),
     tests(of: "GoCompat"),
     tests(of: "Digests", with: ["CKeccak", "COpenSSL"]),
+    tests(of: "BatchHashing", with: ["CSHA256", "Digests"], inputs: true),
     tests(of: "Images", with: ["Digests"]),
     tests(of: "Dockerfiles", with: ["GoCompat"], inputs: true),
     tests(of: "Templates", inputs: true),
@@ -468,7 +471,8 @@ let benchmarks: [Target] =
             name: "MembershipTable", dependencies: ["Gossip", "GrowthTables", "MembershipSimulation"],
             path: "benchmarks/MembershipTable", swiftSettings: .house),
         .target(
-            name: "BenchmarkBodies", dependencies: ["Digests", "FileTrees", "Layers", "ScheduleShapes", .system],
+            name: "BenchmarkBodies",
+            dependencies: ["BatchHashing", "Digests", "FileTrees", "Layers", "ScheduleShapes", .system],
             path: "benchmarks/BenchmarkBodies", swiftSettings: .house),
         .target(
             name: "BenchmarkRegistration", dependencies: ["BenchmarkBodies", .benchmark],
@@ -521,7 +525,7 @@ func withoutStories(_ modules: [Target]) -> [Target] { modules.filter { $0.name 
 /// `targets`, each with everything below it as a dependency: values hold values of lower modules, so their layout
 /// changes with those, and a build that only looks at direct uses would link modules that do not fit together.
 func recompiled(_ targets: [Target]) -> [Target] {
-    let shims: Set = ["CAnsible", "CCurl", "CKeccak", "CLinux"]
+    let shims: Set = ["CAnsible", "CCurl", "CKeccak", "CLinux", "CSHA256"]
     let swift = Set(targets.filter { $0.type != .system && !shims.contains($0.name) }.map(\.name))
     var below: [String: Set<String>] = [:]
     for target in targets {

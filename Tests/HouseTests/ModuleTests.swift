@@ -121,7 +121,8 @@ import Testing
 
     @Test func `keep libraries behind one door`() {
         let doors: [String: Set<String>] = [
-            "CKeccak": ["Digests"], "COpenSSL": ["PKI", "Digests", "TLS", "TemplateRuntime"], "CArchive": ["Layers"],
+            "CKeccak": ["Digests"], "CSHA256": ["BatchHashing"],
+            "COpenSSL": ["PKI", "BatchHashing", "Digests", "TLS", "TemplateRuntime"], "CArchive": ["Layers"],
             "CISAL": ["Layers"], "CNghttp2": ["HTTP2"], "CYAML": ["YAML"], "ArgumentParser": ["weft"],
             "CCurl": ["HTTPClient"], "CAnsible": ["Executor"],
             "NIOCore": ["Etcd", "Transport"], "NIOHTTP1": ["Transport"], "NIOPosix": ["Etcd", "Transport"],

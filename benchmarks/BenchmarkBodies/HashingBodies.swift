@@ -1,10 +1,11 @@
 // Hashing: contents of blobs, names of stages, checksums of trees.
+import BatchHashing
 import Digests
 import FileTrees
 
 extension BenchmarkBody {
     package static var hashing: [BenchmarkBody] {
-        [sha256Bulk, sha256Small, sha3Each, sha3Batched, treeListing, treeOnDisk]
+        [sha256Bulk, sha256Small, sha256Batched, sha3Each, sha3Batched, treeListing, treeOnDisk]
     }
 
     private static let sha256Bulk = BenchmarkBody("sha256-bulk", 1 << 20, .bytes) {
@@ -17,6 +18,20 @@ extension BenchmarkBody {
         var seeded = SeededBytes(seed: 2)
         let inputs = (0..<1000).map { _ in seeded.noise(64) }
         return { for input in inputs { keep(BlobDigest(of: input)) } }
+    }
+
+    private static let sha256Batched = BenchmarkBody("sha256-batched", 1 << 20, .bytes) {
+        var seeded = SeededBytes(seed: 4)
+        let inputs = (0..<256).map { _ in seeded.noise(4_096) }
+        return {
+            var batch = HashBatch()
+            for input in inputs {
+                unsafe input.withUnsafeBytes { unsafe batch.room.copyMemory(from: $0) }
+                batch.add(byteCount: input.count)
+                if batch.isFull { keep(batch.digests()) }
+            }
+            keep(batch.digests())
+        }
     }
 
     private static let sha3Each = BenchmarkBody("sha3-224-each", 1000, .digests) {

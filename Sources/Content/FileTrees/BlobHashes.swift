@@ -1,5 +1,4 @@
 // A small index on disk from git's blob ids to SHA-256, so that an unchanged blob is never read again.
-import Digests
 import GoCompat
 import Synchronization
 package import SystemPackage
@@ -30,7 +29,7 @@ package final class BlobHashes: Sendable {
         if !missing.isEmpty {
             var sink = HashingSink()
             try contents.read(missing, into: &sink)
-            try add(zip(missing.map(\.id), sink.digests))
+            try add(zip(missing.map(\.id), sink.finish()))
         }
         return try known.withLock { known in
             try files.map { file in
@@ -54,23 +53,4 @@ package final class BlobHashes: Sendable {
         }
         try file.append(records.flatMap { RecordTable.record(Self.shape, $0, $1) })
     }
-}
-
-/// Hashes what it is given.
-private struct HashingSink: FileSink {
-    var digests: [ContentDigest] = []
-    private let hasher = HasherBox()
-
-    mutating func begin(_ index: Int, byteCount: Int) { hasher.restart() }
-    mutating func take(_ bytes: RawSpan) { hasher.update(bytes) }
-    mutating func end() { digests.append(hasher.finish()) }
-}
-
-/// One hasher for one file after the other, as a reference: `FileSink` is for copyable values.
-private final class HasherBox {
-    private var hasher = Hasher(.sha256)
-
-    func restart() { hasher.restart() }
-    func update(_ bytes: RawSpan) { hasher.update(bytes) }
-    func finish() -> ContentDigest { ContentDigest(finishing: &hasher) }
 }

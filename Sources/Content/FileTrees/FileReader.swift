@@ -1,13 +1,15 @@
 // What one thread needs to hash files: a buffer, and the care that what was hashed is what the file held.
+import BatchHashing
 import CLinux
 import Digests
 import Glibc
 import SystemPackage
 
-// Safety: the buffer is allocated once, freed once, and handed to the system and to the hash only.
+// Safety: the buffer is the room of the batch, and is handed to the system and to the hash only.
 
+/// A file that fits the buffer joins a batch and has no digest until `finishBatch`, which is due whenever `isBatchFull`.
 @safe struct FileReader: ~Copyable {
-    static let bufferBytes = 256 * 1_024
+    static let bufferBytes = HashBatch.messageBytesMax
     /// How often a file that changes while it is read is read again.
     static let attemptsMax = 3
     /// Bytes of a file that says that it has none, as those of /proc do.
@@ -17,7 +19,10 @@ import SystemPackage
     /// Files that were written a moment ago, before all are looked at before they are read.
     private static let unsettledMax = 16
 
-    private let buffer = UnsafeMutableRawBufferPointer.allocate(byteCount: bufferBytes, alignment: 4_096)
+    private var batch = HashBatch()
+    private var batched: [(identity: FileIdentity, mayBeRemembered: Bool)] = []
+    /// Bytes of the current file that are in the buffer and not yet in `hasher`.
+    private var heldCount = 0
     private var hasher = Hasher(.sha256)
     private let index: FileIndex.Snapshot?
     private let progress: HashProgress?
@@ -46,10 +51,19 @@ import SystemPackage
 
     /// How far one try at a file came.
     enum Attempt {
-        case hashed(FileIdentity, ContentDigest)
+        /// Without a digest, it is in the batch.
+        case hashed(FileIdentity, ContentDigest?)
         /// Its bytes are not in memory. They were asked for; `end` waits for them.
         case asked(Waiting)
+        /// It is larger than the buffer; `end(large:)` hashes it together with others.
+        case large(Large)
         case changed
+    }
+
+    /// A file that is open until `end(large:)`, and what it was before its bytes were read.
+    struct Large {
+        fileprivate let file: Int32
+        fileprivate let before: FileIdentity
     }
 
     /// A file that is open until `end`, and what was seen of it before.
@@ -64,7 +78,19 @@ import SystemPackage
         now = index?.now ?? FileIdentity.clock()
     }
 
-    deinit { unsafe buffer.deallocate() }
+    var isBatchFull: Bool { batch.isFull }
+
+    /// The files that were put into the batch, in their order.
+    mutating func finishBatch() -> [(identity: FileIdentity, digest: ContentDigest)] {
+        defer { batched.removeAll(keepingCapacity: true) }
+        var files: [(identity: FileIdentity, digest: ContentDigest)] = []
+        files.reserveCapacity(batched.count)
+        for (file, words) in zip(batched, batch.digests()) {
+            files.append((file.identity, ContentDigest(words: words)))
+            if file.mayBeRemembered { found.append((file.identity, ContentDigest(words: words))) }
+        }
+        return files
+    }
 
     /// What stands at `name` in an open folder (or from the working directory, when that is AT_FDCWD); not a link, unless
     /// `isFollowed`.
@@ -77,10 +103,11 @@ import SystemPackage
         return FileIdentity(status)
     }
 
-    /// Identity and SHA-256 of a file: from the index, or read. It is read again while it changes.
+    /// Identity and SHA-256 of a file: from the index, or read. It is read again while it changes. Without a
+    /// digest, it is in the batch.
     mutating func hash(
         _ name: UnsafePointer<CChar>, in folder: Int32, isFollowed: Bool = false
-    ) throws(Fault) -> (FileIdentity, ContentDigest) {
+    ) throws(Fault) -> (FileIdentity, ContentDigest?) {
         for _ in 0..<Self.attemptsMax {
             let before = try unsafe Self.fileIdentity(of: name, in: folder, isFollowed)
             if let known = index?.digest(of: before) { return (before, count(known, before)) }
@@ -99,12 +126,31 @@ import SystemPackage
             before = identity
         }
         let file = try unsafe Self.open(name, in: folder, false)
-        return file < 0 ? .changed : try read(file, before, mayWait: false)
+        guard file >= 0 else { return .changed }
+        if let before, before.byteCount > Self.bufferBytes { return .large(Large(file: file, before: before)) }
+        return try read(file, before, mayWait: false)
     }
 
     mutating func end(_ waiting: Waiting) throws(Fault) -> Attempt { try read(waiting.file, waiting.before) }
 
+    /// Hashes and closes the files. One that cannot be read counts as changed: the next try at it reports the fault.
+    mutating func end(large files: [Large]) -> [Attempt] {
+        let byteCounts = files.map { Int($0.before.byteCount) }
+        let digests = unsafe HashLanes.best.digests(ofStreams: byteCounts) { [progress] stream, offset, piece in
+            progress?.add(byteCount: piece.count)
+            return unsafe pread(files[stream].file, piece.baseAddress, piece.count, off_t(offset)) == piece.count
+        }
+        return zip(files, digests).map { large, words in
+            defer { close(large.file) }
+            guard let words, FileIdentity(of: large.file) == large.before else { return .changed }
+            let digest = ContentDigest(words: words)
+            if mayRemember(large.before, large.file) { found.append((large.before, digest)) }
+            return .hashed(large.before, digest)
+        }
+    }
+
     static func abandon(_ waiting: Waiting) { close(waiting.file) }
+    static func abandon(_ large: Large) { close(large.file) }
 
     private func count(_ digest: ContentDigest, _ identity: FileIdentity) -> ContentDigest {
         progress?.add(byteCount: Int(identity.byteCount))
@@ -130,21 +176,28 @@ import SystemPackage
         throw .system("opening the file", errno)
     }
 
-    /// Closes the file, unless it was only asked for.
+    /// Closes the file, unless it was only asked for or is large.
     private mutating func read(_ file: Int32, _ before: FileIdentity?, mayWait: Bool = true) throws(Fault) -> Attempt {
-        var isAsked = false
-        defer { if !isAsked { close(file) } }
-        hasher.restart()
+        var staysOpen = false
+        defer { if !staysOpen { close(file) } }
+        let buffer = unsafe batch.room
+        heldCount = 0
         var total: Int64 = 0
         if !mayWait, isCacheAsked {
             let count = unsafe linux_read_cached(file, buffer.baseAddress, buffer.count)
             if count == -Int(EAGAIN) {
-                isAsked = true
+                staysOpen = true
                 posix_fadvise(file, 0, off_t(Self.askedBytes), POSIX_FADV_WILLNEED)
                 return .asked(Waiting(file: file, before: before))
             }
             // Not all file systems can tell; then one waits.
             if [EOPNOTSUPP, EINVAL, ENOSYS].contains(Int32(-count)) { isCacheAsked = false }
+            if count == buffer.count, before == nil, let identity = FileIdentity(of: file), identity.isFile,
+                identity.byteCount > count
+            {
+                staysOpen = true
+                return .large(Large(file: file, before: identity))
+            }
             if count > 0 { total = take(count) }
         }
         // What does not fill the buffer is taken for all of it; when it is not, the size says so afterwards.
@@ -156,22 +209,39 @@ import SystemPackage
         guard unsafe fstat(file, &status) == 0 else { throw .system("looking up", errno) }
         let after = FileIdentity(status)
         guard isSame(after, before, file), total == after.byteCount || after.byteCount == 0 else { return .changed }
+        let mayBeRemembered = total == after.byteCount && mayRemember(after, file)
+        if total == heldCount {
+            batch.add(byteCount: heldCount)
+            batched.append((after, mayBeRemembered))
+            return .hashed(after, nil)
+        }
+        hashHeld(of: total)
         let digest = ContentDigest(finishing: &hasher)
-        if total == after.byteCount { remember(after, digest, file) }
+        if mayBeRemembered { found.append((after, digest)) }
         return .hashed(after, digest)
     }
 
     private mutating func take(_ count: Int) -> Int64 {
-        unsafe hasher.update(UnsafeRawBufferPointer(rebasing: buffer[..<count]))
+        heldCount = count
         progress?.add(byteCount: count)
         return Int64(count)
+    }
+
+    /// Frees the buffer for the next read. `total` is what was read of the file so far.
+    private mutating func hashHeld(of total: Int64) {
+        guard heldCount > 0 else { return }
+        if total == heldCount { hasher.restart() }
+        unsafe hasher.update(UnsafeRawBufferPointer(rebasing: batch.room[..<heldCount]))
+        heldCount = 0
     }
 
     /// False when there is more than there should be. One call at least, or an empty file would not be known to be empty.
     private mutating func readRest(_ file: Int32, upTo byteCount: Int64?, _ total: inout Int64) throws(Fault) -> Bool {
         let bytesMax = byteCount.map { $0 > 0 ? $0 : Self.unsizedBytesMax } ?? .max
+        let buffer = unsafe batch.room
         while true {
             if total > bytesMax { return false }
+            hashHeld(of: total)
             let count = unsafe Glibc.read(file, buffer.baseAddress, buffer.count)
             guard count >= 0 else {
                 if errno == EINTR { continue }
@@ -201,8 +271,8 @@ import SystemPackage
         return isTrusted
     }
 
-    private mutating func remember(_ identity: FileIdentity, _ digest: ContentDigest, _ file: Int32) {
-        guard let index, index.isSettled(identity), isTrusted(identity, file) else { return }
-        found.append((identity, digest))
+    private mutating func mayRemember(_ identity: FileIdentity, _ file: Int32) -> Bool {
+        guard let index, index.isSettled(identity) else { return false }
+        return isTrusted(identity, file)
     }
 }

@@ -27,6 +27,21 @@ package struct HashedTree: Sendable {
         }
     }
 
+    /// The same without an array for each path: `body` gets the digest, and the path behind `prefix`.
+    package func forEachDigest(prefix: PathBytes, _ body: (ContentDigest, PathBytes) throws -> Void) rethrows {
+        var path = prefix
+        try forEachEntry(of: top) { folder, entry in
+            guard let digest = entry.digest else { return }
+            path.removeLast(path.count - prefix.count)
+            if !folder.path.isEmpty {
+                path += folder.path
+                path.append(GoPath.slash)
+            }
+            folder.append(entry, to: &path)
+            try body(digest, path)
+        }
+    }
+
     private func forEachEntry(
         of folder: WalkedFolder, _ body: (WalkedFolder, WalkedEntry) throws -> Void
     ) rethrows {

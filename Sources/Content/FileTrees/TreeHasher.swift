@@ -70,8 +70,7 @@ package struct TreeHasher: Sendable {
         stack.run(on: min(threadCount, (paths.count + TreeWalk.batchCount - 1) / TreeWalk.batchCount)) {
             var reader = FileReader(index: snapshot, progress: progress)
             while let range = stack.take() {
-                var batch: [Result<Named, FileTreeError>] = []
-                for path in paths[range] { batch.append(Self.named(path, &reader)) }
+                let batch = Self.named(paths[range], &reader)
                 results.withLock { $0.replaceSubrange(range, with: batch) }
                 progress?.add(fileCount: range.count)
                 stack.done()
@@ -82,7 +81,24 @@ package struct TreeHasher: Sendable {
         return results.withLock { $0 }
     }
 
-    private static func named(_ path: PathBytes, _ reader: inout FileReader) -> Result<Named, FileTreeError> {
+    private static func named(_ paths: ArraySlice<PathBytes>, _ reader: inout FileReader) -> [Result<
+        Named, FileTreeError
+    >] {
+        var results = [Result<Named, FileTreeError>](repeating: .success(.folder), count: paths.count)
+        var batched: [Int] = []
+        for (place, path) in paths.enumerated() {
+            if let result = named(path, &reader) { results[place] = result } else { batched.append(place) }
+            guard reader.isBatchFull || place == paths.count - 1 else { continue }
+            for (place, file) in zip(batched, reader.finishBatch()) {
+                results[place] = .success(.file(file.digest, byteCount: file.identity.byteCount))
+            }
+            batched = []
+        }
+        return results
+    }
+
+    /// Nil for a file that is in the reader's batch.
+    private static func named(_ path: PathBytes, _ reader: inout FileReader) -> Result<Named, FileTreeError>? {
         let text = (path + [0]).map { CChar(bitPattern: $0) }
         do throws(FileReader.Fault) {
             return try unsafe text.withUnsafeBufferPointer { text throws(FileReader.Fault) in
@@ -90,7 +106,7 @@ package struct TreeHasher: Sendable {
                 let identity = try unsafe FileReader.identity(of: name, in: AT_FDCWD, isFollowed: true)
                 if DiskStatus.Kind(mode: identity.mode) == .directory { return .success(.folder) }
                 let (hashed, digest) = try unsafe reader.hash(name, in: AT_FDCWD, isFollowed: true)
-                return .success(.file(digest, byteCount: hashed.byteCount))
+                return digest.map { .success(.file($0, byteCount: hashed.byteCount)) }
             }
         } catch {
             return .failure(error.at(GoPath.text(path)))

@@ -12,7 +12,7 @@ final class TreeWalk: Sendable {
     static let nameBytesMax = 1 << 30
     /// Files that one thread takes at a time.
     static let batchCount = 64
-    /// Files that all threads together hold open while the disk is asked for them.
+    /// Files that all threads together hold open to be read later.
     private static let askedMax = 256
 
     /// Which files are read; all are looked at.
@@ -39,6 +39,34 @@ final class TreeWalk: Sendable {
             self.handle = handle
             self.folder = folder
             files = folder.filesByInode()
+        }
+    }
+
+    /// What one thread has begun and not finished.
+    private struct Worker: ~Copyable {
+        var reader: FileReader
+        /// Open files of the current range, by their places in its folder.
+        var asked: [(place: Int, waiting: FileReader.Waiting)] = []
+        var large: [(place: Int, file: FileReader.Large)] = []
+        /// The files in the reader's batch. It spans folders, since most of them have too few files to fill the lanes.
+        var batched: [(folder: WalkedFolder, place: Int)] = []
+
+        mutating func keep(_ identity: FileIdentity, _ digest: ContentDigest?, at place: Int, in folder: WalkedFolder) {
+            if let digest { return folder.set(place, identity: identity, digest: digest) }
+            batched.append((folder, place))
+            if reader.isBatchFull { finishBatch() }
+        }
+
+        mutating func finishBatch() {
+            for ((folder, place), file) in zip(batched, reader.finishBatch()) {
+                folder.set(place, identity: file.identity, digest: file.digest)
+            }
+            batched.removeAll(keepingCapacity: true)
+        }
+
+        mutating func abandonOpenFiles() {
+            while let (_, waiting) = asked.popLast() { FileReader.abandon(waiting) }
+            while let (_, file) = large.popLast() { FileReader.abandon(file) }
         }
     }
 
@@ -81,25 +109,27 @@ final class TreeWalk: Sendable {
     }
 
     private func work() {
-        var reader = FileReader(index: index, progress: progress)
+        var worker = Worker(reader: FileReader(index: index, progress: progress))
         let directories = DirectoryReader(bufferBytes: FolderListing.bufferBytes)
         while let work = stack.take() {
             do throws(FileTreeError) {
                 switch work {
-                case .folder(let folder): try list(folder, directories, &reader)
-                case .files(let opened, let range): try hash(range, in: opened, &reader)
+                case .folder(let folder): try list(folder, directories, &worker)
+                case .files(let opened, let range): try hash(range, in: opened, &worker)
                 }
             } catch {
+                worker.abandonOpenFiles()
                 failure.withLock { $0 = $0 ?? error }
                 stack.stop()
             }
             stack.done()
         }
-        found.withLock { $0 += reader.found }
+        worker.finishBatch()
+        found.withLock { $0 += worker.reader.found }
     }
 
     private func list(
-        _ folder: WalkedFolder, _ directories: DirectoryReader, _ reader: inout FileReader
+        _ folder: WalkedFolder, _ directories: DirectoryReader, _ worker: inout Worker
     ) throws(FileTreeError) {
         let text = path(folder.path)
         let handle = try root.handle(ofFolder: folder.path)
@@ -114,16 +144,17 @@ final class TreeWalk: Sendable {
             return WalkedFolder(path: path, depth: folder.depth + 1)
         }
         folder.fill(names: listing.names, entries: listing.entries, children: children, targets: listing.targets)
-        try hashFiles(of: OpenedFolder(handle, folder), &reader)
-        folder.sort(order)
+        let opened = OpenedFolder(handle, folder)
+        try hashFiles(of: opened, &worker)
+        folder.sort(order, filesByInode: opened.files)
     }
 
     /// The first batch is for this thread. Others may take the rest, before they open further folders: so few are open.
-    private func hashFiles(of opened: OpenedFolder, _ reader: inout FileReader) throws(FileTreeError) {
+    private func hashFiles(of opened: OpenedFolder, _ worker: inout Worker) throws(FileTreeError) {
         stack.add(opened.folder.children.map { .folder($0) })
         let starts = stride(from: Self.batchCount, to: opened.files.count, by: Self.batchCount)
         stack.add(starts.map { .files(opened, $0..<min($0 + Self.batchCount, opened.files.count)) })
-        try hash(0..<min(Self.batchCount, opened.files.count), in: opened, &reader)
+        try hash(0..<min(Self.batchCount, opened.files.count), in: opened, &worker)
     }
 
     private func count(_ listing: FolderListing) throws(FileTreeError) {
@@ -133,30 +164,31 @@ final class TreeWalk: Sendable {
         guard bytes <= Self.nameBytesMax else { throw .tooManyNames(bytesMax: Self.nameBytesMax) }
     }
 
-    /// What is in memory first; meanwhile the disk is asked for the rest.
-    private func hash(
-        _ range: Range<Int>, in opened: OpenedFolder, _ reader: inout FileReader
-    ) throws(FileTreeError) {
-        var asked: [(place: Int, waiting: FileReader.Waiting)] = []
-        defer { for (_, waiting) in asked { FileReader.abandon(waiting) } }
+    /// Small files in memory first; meanwhile the disk is asked for the rest.
+    private func hash(_ range: Range<Int>, in opened: OpenedFolder, _ worker: inout Worker) throws(FileTreeError) {
         for place in opened.files[range].lazy.map(Int.init) {
-            try named(place, in: opened.folder) { () throws(FileReader.Fault) in
-                if let waiting = try look(place, in: opened, &reader) { asked.append((place, waiting)) }
-            }
-            if asked.count * threadCount >= Self.askedMax { try end(&asked, in: opened, &reader) }
+            try named(place, in: opened.folder) { () throws(FileReader.Fault) in try look(place, in: opened, &worker) }
+            if (worker.asked.count + worker.large.count) * threadCount >= Self.askedMax { try end(in: opened, &worker) }
         }
-        try end(&asked, in: opened, &reader)
+        try end(in: opened, &worker)
         progress?.add(fileCount: range.count)
     }
 
-    /// The files that were asked for, in the order of asking.
-    private func end(
-        _ asked: inout [(place: Int, waiting: FileReader.Waiting)], in opened: OpenedFolder, _ reader: inout FileReader
-    ) throws(FileTreeError) {
-        asked.reverse()
-        while let (place, waiting) = asked.popLast() {
+    /// The files that are still open: the large ones, then those that were asked for, in the order of asking.
+    private func end(in opened: OpenedFolder, _ worker: inout Worker) throws(FileTreeError) {
+        if !worker.large.isEmpty {
+            let large = worker.large
+            worker.large = []
+            for (place, attempt) in zip(large.map(\.place), worker.reader.end(large: large.map(\.file))) {
+                try named(place, in: opened.folder) { () throws(FileReader.Fault) in
+                    try keep(attempt, place, in: opened, &worker)
+                }
+            }
+        }
+        worker.asked.reverse()
+        while let (place, waiting) = worker.asked.popLast() {
             try named(place, in: opened.folder) { () throws(FileReader.Fault) in
-                try keep(try reader.end(waiting), place, in: opened, &reader)
+                try keep(try worker.reader.end(waiting), place, in: opened, &worker)
             }
         }
     }
@@ -172,32 +204,30 @@ final class TreeWalk: Sendable {
         }
     }
 
-    private func look(
-        _ place: Int, in opened: OpenedFolder, _ reader: inout FileReader
-    ) throws(FileReader.Fault) -> FileReader.Waiting? {
+    private func look(_ place: Int, in opened: OpenedFolder, _ worker: inout Worker) throws(FileReader.Fault) {
         let entry = opened.folder.entry(place)
         let text = unsafe opened.folder.text(of: entry)
         guard isWanted(entry, in: opened.folder) else {
             let identity = try unsafe FileReader.identity(of: text, in: opened.handle.raw)
             guard identity.isFile else { throw .changed }
-            opened.folder.set(place, identity: identity, digest: nil)
-            return nil
+            return opened.folder.set(place, identity: identity, digest: nil)
         }
-        let attempt = try unsafe reader.begin(text, in: opened.handle.raw)
-        if case .asked(let waiting) = attempt { return waiting }
-        try keep(attempt, place, in: opened, &reader)
-        return nil
+        switch try unsafe worker.reader.begin(text, in: opened.handle.raw) {
+        case .asked(let waiting): worker.asked.append((place, waiting))
+        case .large(let file): worker.large.append((place, file))
+        case let attempt: try keep(attempt, place, in: opened, &worker)
+        }
     }
 
     private func keep(
-        _ attempt: FileReader.Attempt, _ place: Int, in opened: OpenedFolder, _ reader: inout FileReader
+        _ attempt: FileReader.Attempt, _ place: Int, in opened: OpenedFolder, _ worker: inout Worker
     ) throws(FileReader.Fault) {
         guard case .hashed(let identity, let digest) = attempt else {
             let text = unsafe opened.folder.text(of: opened.folder.entry(place))
-            let (identity, digest) = try unsafe reader.hash(text, in: opened.handle.raw)
-            return opened.folder.set(place, identity: identity, digest: digest)
+            let (identity, digest) = try unsafe worker.reader.hash(text, in: opened.handle.raw)
+            return worker.keep(identity, digest, at: place, in: opened.folder)
         }
-        opened.folder.set(place, identity: identity, digest: digest)
+        worker.keep(identity, digest, at: place, in: opened.folder)
     }
 
     private func isWanted(_ entry: WalkedEntry, in folder: WalkedFolder) -> Bool {

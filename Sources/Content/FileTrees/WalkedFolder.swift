@@ -1,4 +1,5 @@
 // A folder as a walk found it: all names in one array of bytes, what is known of each entry in another.
+import Glibc
 import GoCompat
 
 /// An entry of a walked folder.
@@ -98,9 +99,11 @@ struct WalkedEntry {
     /// Entries in the order that was set; as they were found, before.
     var ordered: [UInt32] { order.isEmpty ? (0..<UInt32(count)).map { $0 } : order }
 
-    func sort(_ order: Order) {
+    /// Starts from `filesByInode`: a checkout creates files in the order of their names, so little is left to sort.
+    func sort(_ order: Order, filesByInode: [UInt32]) {
         let isEnded = order == .paths
-        self.order = (0..<UInt32(count)).sorted { left, right in
+        let others = (0..<UInt32(count)).filter { unsafe entries[Int($0)].kind != .file }
+        self.order = (filesByInode + others).sorted { left, right in
             precedes(unsafe entries[Int(left)], unsafe entries[Int(right)], isEnded: isEnded)
         }
     }
@@ -108,11 +111,8 @@ struct WalkedEntry {
     private func precedes(_ left: WalkedEntry, _ right: WalkedEntry, isEnded: Bool) -> Bool {
         let (ownStart, otherStart) = (Int(left.nameStart), Int(right.nameStart))
         let shared = Int(min(left.nameCount, right.nameCount))
-        for offset in 0..<shared {
-            let own = unsafe names[ownStart + offset]
-            let other = unsafe names[otherStart + offset]
-            if own != other { return own < other }
-        }
+        let difference = unsafe memcmp(text(of: left), text(of: right), shared)
+        if difference != 0 { return difference < 0 }
         // Names end with a zero byte.
         func next(_ entry: WalkedEntry, _ start: Int) -> UInt8 {
             if entry.nameCount > shared { return unsafe names[start + shared] }

@@ -57,7 +57,13 @@ struct DigestReport {
             }
             entries.append(entry)
         } else if isListing {
-            try tree.forEachFile { try output.add(Self.line($0.digest, below + $0.path)) }
+            var line: [UInt8] = []
+            try tree.forEachDigest(prefix: below) { digest, path in
+                line.removeAll(keepingCapacity: true)
+                digest.appendHex(to: &line)
+                Self.finish(&line, with: path)
+                try output.add(line)
+            }
         } else {
             try output.add(Self.line(Array(try tree.directoryHash().utf8), path))
         }
@@ -76,24 +82,31 @@ struct DigestReport {
         return line(text, path)
     }
 
-    /// As sha256sum of GNU coreutils does, a backslash in front says that the path is escaped.
     static func line(_ digest: [UInt8], _ path: PathBytes) -> [UInt8] {
-        let blanks: [UInt8] = [UInt8(ascii: " "), UInt8(ascii: " ")]
-        let end = UInt8(ascii: "\n")
-        let backslash = UInt8(ascii: "\\")
-        guard path.contains(where: { [end, UInt8(ascii: "\r"), backslash].contains($0) }) else {
-            return digest + blanks + path + [end]
-        }
-        var escaped: PathBytes = []
-        for byte in path {
-            switch byte {
-            case end: escaped += [backslash, UInt8(ascii: "n")]
-            case UInt8(ascii: "\r"): escaped += [backslash, UInt8(ascii: "r")]
-            case backslash: escaped += [backslash, backslash]
-            default: escaped.append(byte)
+        var line = digest
+        finish(&line, with: path)
+        return line
+    }
+
+    /// `line` holds a digest. As sha256sum of GNU coreutils does, a backslash in front says that the path is escaped.
+    private static func finish(_ line: inout [UInt8], with path: PathBytes) {
+        let (end, carriageReturn, backslash) = (UInt8(ascii: "\n"), UInt8(ascii: "\r"), UInt8(ascii: "\\"))
+        line.append(UInt8(ascii: " "))
+        line.append(UInt8(ascii: " "))
+        if path.contains(where: { $0 == end || $0 == carriageReturn || $0 == backslash }) {
+            line.insert(backslash, at: 0)
+            for byte in path {
+                switch byte {
+                case end: line += [backslash, UInt8(ascii: "n")]
+                case carriageReturn: line += [backslash, UInt8(ascii: "r")]
+                case backslash: line += [backslash, backslash]
+                default: line.append(byte)
+                }
             }
+        } else {
+            line += path
         }
-        return [backslash] + digest + blanks + escaped + [end]
+        line.append(end)
     }
 }
 
