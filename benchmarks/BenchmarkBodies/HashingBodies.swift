@@ -89,14 +89,14 @@ extension BenchmarkBody {
         guard let rootBytes = ids.popLast(), let rootID = ObjectID(bytes: rootBytes) else {
             throw WrongResult(description: "twenty bytes are no object id")
         }
-        let root = builder.reserve(rootID, source: 0).directory
+        let root = builder.reserve(rootID).directory
         let object = ids.enumerated().flatMap { Array("40000 folder-\($0.offset + 10)\0".utf8) + $0.element }
-        let reserved = try builder.define(root, treeObject: object[...]) { _, _, _ in nil }
+        let reserved = try builder.define(root, treeObject: object[...])
         for folder in reserved {
             let files = (0..<filesInEach).map { file in
                 Array("100644 file-\(file + 10).\(file.isMultiple(of: 3) ? "swift" : "txt")\0".utf8) + seeded.noise(20)
             }
-            _ = try builder.define(folder.directory, treeObject: files.flatMap { $0 }[...]) { _, _, _ in nil }
+            _ = try builder.define(folder.directory, treeObject: files.flatMap { $0 }[...])
         }
         return try builder.finish(root: root)
     }
