@@ -40,11 +40,11 @@ struct BuildPlan {
     private func later(_ images: [DockerfileImage]) -> [String: Set<String>] {
         var later: [String: Set<String>] = [:]
         for (_, images) in Dictionary(grouping: images, by: Self.file) where images.count > 1 {
+            let byTarget = Dictionary(grouping: images) { outline(of: $0)?.target }
             for image in images where !image.staged {
                 guard let own = outline(of: image) else { continue }
                 let needed = Set(own.parts.map(\.index)).subtracting([own.target])
-                let others = images.filter { outline(of: $0).map { needed.contains($0.target) } ?? false }
-                later[image.name] = Set(others.map(\.name))
+                later[image.name] = Set(needed.flatMap { byTarget[$0] ?? [] }.map(\.name))
             }
         }
         return later
