@@ -3,7 +3,7 @@ import Digests
 import Projects
 import Reports
 package import Solver
-import Stages
+package import Stages
 
 extension DrawnImage {
     /// The build arguments that the images of `needs` give.
@@ -40,9 +40,9 @@ extension DrawnImage {
     /// Of a published stage.
     func hasGit(_ number: Int) -> Bool { isStaged ? stages[number].hasGit : stages.contains(where: \.hasGit) }
 
-    package func expansion(_ request: ExpansionRequest) -> Expansion {
+    package func expansion(_ request: ExpansionRequest, base: BaseImage? = nil) -> Expansion {
         let arguments = arguments(from: request.dependencies)
-        let lowered = defers(request) ? nil : lowered(image: request.image, arguments: arguments)
+        let lowered = defers(request) ? nil : lowered(image: request.image, arguments: arguments, base: base)
         var stages = lowered?.stages ?? []
         if !isStaged {
             let title = StageTitle(image: name, name: "dockerfile", text: "Dockerfile", place: "werf.yaml:1")

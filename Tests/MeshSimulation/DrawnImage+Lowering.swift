@@ -11,8 +11,9 @@ extension DrawnImage {
             platform: platform.nameInDigests, keyword: "dockerfile", inputs: [.labelled("Dockerfile", texts)])
     }
 
-    package func lowered(image: Int, arguments: [String: String]) -> LoweredImage {
-        let lowered = stages.indices.map { stage($0, of: image, arguments) }
+    /// - Parameter base: in place of the first stage's image.
+    package func lowered(image: Int, arguments: [String: String], base: BaseImage? = nil) -> LoweredImage {
+        let lowered = stages.indices.map { stage($0, of: image, $0 < firstNamedStage ? [:] : arguments, base) }
         let last = StageIndex(image: image, number: stages.count - 1)
         let images = inner.map {
             InternalImage(name: $0.name, last: StageIndex(image: image, number: $0.last), level: 1)
@@ -25,7 +26,7 @@ extension DrawnImage {
         arguments.sorted { $0.key < $1.key }.map { "\($0.key)=\($0.value)" }
     }
 
-    private func stage(_ number: Int, of image: Int, _ arguments: [String: String]) -> Stage {
+    private func stage(_ number: Int, of image: Int, _ arguments: [String: String], _ base: BaseImage?) -> Stage {
         let drawn = stages[number]
         func index(_ number: Int) -> StageIndex { StageIndex(image: image, number: number) }
         let text = ([drawn.text] + words(arguments)).joined(separator: " ")
@@ -34,8 +35,8 @@ extension DrawnImage {
             place: "Dockerfile:\(number + 1)")
         if drawn.work == .base {
             let rule = NameRule(platform: platform.nameInDigests, keyword: "FROM", inputs: [])
-            return Stage(
-                title: title, publicity: .base, parent: nil, work: .base(Self.baseImage(drawn.text)), rule: rule)
+            let image = (number == 0 ? base : nil) ?? Self.baseImage(drawn.text)
+            return Stage(title: title, publicity: .base, parent: nil, work: .base(image), rule: rule)
         }
         var source: StageIndex?
         if case .copy(let from?, _) = drawn.work { source = index(from) }
@@ -43,7 +44,7 @@ extension DrawnImage {
         var workText = hiddenInput.map { text + " " + $0 } ?? text
         if drawn.hasGit, let head { workText += " \(Self.commitMark)\(head.historyID)" }
         let work = work(drawn, source, workText)
-        let origins = isStaged ? nil : origins(number, work, source, index)
+        let origins = isStaged ? nil : origins(number, work, source, base, index)
         return Stage(
             title: title, publicity: isStaged ? .published : .step, parent: parent(number).map(index),
             sources: source.map { [$0] } ?? [], work: work,
@@ -109,11 +110,12 @@ extension DrawnImage {
 
     /// What names a step beside its work.
     private func origins(
-        _ number: Int, _ work: StageWork, _ source: StageIndex?, _ index: (Int) -> StageIndex
+        _ number: Int, _ work: StageWork, _ source: StageIndex?, _ base: BaseImage?, _ index: (Int) -> StageIndex
     ) -> StepOrigins {
         StepOrigins(
-            platform: platform.nameInDigests, below: work.needsNothingBelow ? [] : contentWords(parent(number), index),
-            sources: source.map { [$0: contentWords($0.number, index)] } ?? [:])
+            platform: platform.nameInDigests,
+            below: work.needsNothingBelow ? [] : contentWords(parent(number), base, index),
+            sources: source.map { [$0: contentWords($0.number, base, index)] } ?? [:])
     }
 
     private func stepRule(_ work: StageWork, _ origins: StepOrigins) -> NameRule {
@@ -124,10 +126,11 @@ extension DrawnImage {
 
     /// The digests that together name the files of stage `number`: that of a linked copy says nothing of what is
     /// below it.
-    private func contentWords(_ number: Int?, _ index: (Int) -> StageIndex) -> [NameWord] {
+    private func contentWords(_ number: Int?, _ base: BaseImage?, _ index: (Int) -> StageIndex) -> [NameWord] {
         var words: [NameWord] = []
         var number = number
         while let current = number {
+            if current == 0, let base { return words + [StepOrigins.word(for: .chain(base.config.diffIDs))] }
             number = parent(current)
             switch stages[current].work {
             case .config: continue

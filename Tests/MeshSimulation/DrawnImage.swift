@@ -68,6 +68,10 @@ package struct DrawnImage: Sendable {
     package var isStaged: Bool
     package var stages: [DrawnStage]
     package var needs: [Need] = []
+    /// Its first stage is the image of `needs[0]`.
+    package internal(set) var standsOnDependency = false
+    /// The stages before this one do not see the arguments.
+    var firstNamedStage = 0
     /// The images inside it, with the last stage of each; ascending.
     package var inner: [(name: String, last: Int)] = []
     /// What its stages depend on beside their digests' inputs; nil: they are published without records.

@@ -1,5 +1,6 @@
 // The project as one builder reads it; it knows what each stage is built on, and checks orders against that.
 import Digests
+import Images
 import Reports
 package import Solver
 package import Stages
@@ -8,6 +9,7 @@ import Synchronization
 package final class SimulatedProject: Frontend {
     private struct State {
         var stages: [Int: [Stage]] = [:]
+        var expansions: [Int: Int] = [:]
         /// Digests of the steps of unstaged images.
         var digests: [StageIndex: StageDigest] = [:]
         var asking = 0
@@ -106,9 +108,47 @@ package final class SimulatedProject: Frontend {
         try await ask("\(what) of \(drawn.name)", failing: world.faults.failingReads) {
             try await world.pass(longest: 50)
         }
-        let expansion = drawn.expansion(request)
+        let expansion = drawn.expansion(
+            request, base: drawn.standsOnDependency ? base(request.dependencies[0].id) : nil)
+        // Early steps may be running.
+        if !drawn.defers(request) { note(expansion.stages, of: image) }
+        return expansion
+    }
+
+    package func earlySteps(_ request: EarlyRequest) async -> EarlySteps? {
+        let drawn = drawn.images[request.image]
+        guard drawn.standsOnDependency else { return nil }
+        let expansions = state.withLock { $0.expansions[request.image] }
+        try? await ask("early steps of \(drawn.name)", failing: 0) { try await world.pass(longest: 50) }
+        let base =
+            switch request.dependencies[0] {
+            case .published(let stage): base(stage.id)
+            case .unpublished(let image): base(unpublished: image.content)
+            }
+        guard let steps = drawn.earlySteps(request, base: base) else { return nil }
+        // A late answer is dropped.
+        if state.withLock({ $0.expansions[request.image] }) == expansions { note(steps.stages, of: request.image) }
+        world.say("\(builder) has early steps of \(drawn.name)")
+        return steps
+    }
+
+    private func base(_ id: StageID) -> BaseImage {
+        let content = world.state.withLock { $0.stored[id]?.content } ?? StageContent(root: .scratch)
+        return DrawnImage.base(content, manifest: SimulatedRepo.manifestDigest(of: id))
+    }
+
+    private func base(unpublished content: StageContent) -> BaseImage {
+        world.state.withLock { state in
+            let fingerprint = state.fingerprint(content)
+            let manifest = BlobDigest(of: Array(fingerprint.utf8))
+            state.fingerprints[manifest] = fingerprint
+            return DrawnImage.base(content, manifest: manifest)
+        }
+    }
+
+    private func note(_ stages: [Stage], of image: Int) {
         var namer = Namer()
-        for (number, stage) in expansion.stages.enumerated() {
+        for (number, stage) in stages.enumerated() {
             let index = StageIndex(image: image, number: number)
             guard case .base(let base) = stage.work else {
                 note(namer.step(.added(index, stage.rule)))
@@ -116,8 +156,10 @@ package final class SimulatedProject: Frontend {
             }
             note(namer.step(.resolved(index, manifest: base.manifestDigest)))
         }
-        state.withLock { $0.stages[image] = expansion.stages }
-        return expansion
+        state.withLock { state in
+            state.stages[image] = stages
+            state.expansions[image, default: 0] += 1
+        }
     }
 
     private func note(_ effects: [Namer.Effect]) {
@@ -140,6 +182,7 @@ package final class SimulatedProject: Frontend {
 
     func check(_ order: PublishOrder) {
         guard let stage = stage(order.stage) else { return }
+        world.require(stage.publicity == .published, "\(order.title) is published before its image is expanded")
         guard !stage.collectsSteps else { return check(order.content, is: stage.parent, for: order.title) }
         // A staged stage is what it is built on, which is in the repo, and at most one layer.
         let below = StageContent(root: order.content.root)
@@ -163,10 +206,19 @@ package final class SimulatedProject: Frontend {
             return world.require(isScratch, "\(title) is not built on scratch")
         }
         switch stage.publicity {
-        case .base: world.require(content.layers.isEmpty, "\(title): layers on a base that has none")
+        case .base: check(content, isBase: stage, for: title)
         case .published: checkMade(content, for: title)
         case .step: checkSteps(content, of: index, for: title)
         }
+    }
+
+    /// A dependency may come as the layers that it is being published with.
+    private func check(_ content: StageContent, isBase stage: Stage?, for title: StageTitle) {
+        guard case .base(let base)? = stage?.work, !base.config.diffIDs.isEmpty else {
+            return world.require(
+                content.layers.isEmpty, "\(title): \(content.layers.count) layers are of no stage below it")
+        }
+        world.require(world.areEqual(content, StageContent(root: .base(base))), "\(title) is not built on its base")
     }
 
     /// What is built on a stage may be begun before that is in the repo: each layer was made on what lies below it, and all
@@ -186,26 +238,37 @@ package final class SimulatedProject: Frontend {
     /// Every layer was made for its step, on exactly what lies below it here.
     private func checkSteps(_ content: StageContent, of index: StageIndex, for title: StageTitle) {
         var (layers, chain) = (content.layers, [Stage]())
+        let bottom = sequence(first: index) { self.stage($0)?.parent }.reversed().first.flatMap { stage($0) }
+        let inherited = max(Self.layerCount(of: bottom?.work) - Self.layerCount(of: content.root), 0)
         var current: StageIndex? = index
         while let place = current, let stage = stage(place) {
             chain.append(stage)
             current = stage.parent
             guard stage.work.changesFiles else { continue }
             let digest = state.withLock { $0.digests[place] }
-            guard let layer = layers.last, origin(layer)?.digest == digest else { continue }
+            guard let layer = layers.last, origin(layer)?.digest == digest, layers.count > inherited else { continue }
             layers.removeLast()
             let below = StageContent(root: content.root, layers: layers)
             world.require(
                 world.wasMade(layer, on: below), "\(title): a layer was made on something else than what is below it")
         }
-        world.require(layers.isEmpty, "\(title): \(layers.count) layers are of no step below it")
+        check(StageContent(root: content.root, layers: layers), isBase: bottom, for: title)
         let expected = chain.reversed().compactMap(\.history)
         let found = content.changes.compactMap { change in
             if case .history(let createdBy, _) = change { createdBy } else { nil }
         }
         world.require(found == expected, "\(title): its history is \(found), and should be \(expected)")
         let lines = content.changes.count { if case .history(_, false) = $0 { true } else { false } }
-        world.require(lines == content.layers.count, "\(title): \(lines) lines for \(content.layers.count) layers")
+        let own = content.layers.count - inherited
+        world.require(lines == own, "\(title): \(lines) lines for \(own) layers")
+    }
+
+    private static func layerCount(of work: StageWork?) -> Int {
+        if case .base(let base)? = work { base.config.diffIDs.count } else { 0 }
+    }
+
+    private static func layerCount(of root: ContentRoot) -> Int {
+        if case .base(let base) = root { base.config.diffIDs.count } else { 0 }
     }
 
     private func origin(_ layer: LayerName) -> (digest: StageDigest, below: String?)? {

@@ -60,6 +60,27 @@ import Testing
             })
     }
 
+    @Test(.tags(.slow), arguments: [SeededStory.chains, .chainsOfTwoBuilders, .chainsOnDyingNodes])
+    func `steps that start early end up on the dependency that won`(story: SeededStory) {
+        Seeds.check(Seeds.first(15)) { story.trouble(seed: $0) }
+    }
+
+    @Test func `the scenarios with chains reach early steps and lost races`() throws {
+        var open = [" has early steps of ", "which was published with different files: replanning"]
+        for seed in UInt64(0)..<100 where !open.isEmpty {
+            let lines = try SeededStory.chains.tell(seed).lines
+            open.removeAll { text in lines.contains { $0.contains(text) } }
+        }
+        #expect(open == [])
+    }
+
+    @Test(.tags(.slow)) func `the scenarios with chains reach layers that are lost below early steps`() throws {
+        #expect(
+            try (0..<UInt64(500)).contains {
+                try SeededStory.chainsOnDyingNodes.tell($0).lines.contains { $0.contains("whose layers were lost") }
+            })
+    }
+
     @Test func `checks build nothing`() { Self.check(.checks) }
 
     @Test(.tags(.slow)) func `no image is stale, and a dry run predicts what is reused`() { Self.check(.calmRecords) }

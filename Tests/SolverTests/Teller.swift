@@ -81,6 +81,7 @@ struct Teller {
     private(set) var arguments: [String: [String: String]] = [:]
     private(set) var held: [BuildMachine.Effect] = []
     private var open: ArraySlice<BuildMachine.Effect> = []
+    private var contents: [StageID: StageContent] = [:]
     var layerCount = 0
     /// Where the bases of what runs come from.
     var pulledFrom: BaseSource?
@@ -117,8 +118,8 @@ struct Teller {
     }
 
     /// Answers what was held back.
-    mutating func release() {
-        heldBack = []
+    mutating func release(keeping lines: Set<String> = []) {
+        heldBack = lines
         open += held
         held = []
         goOn()
@@ -172,7 +173,12 @@ struct Teller {
         case .list: return .listed(registry.tags, secondary: secondaries.map(\.tags))
         case .expand(let request):
             if let message = failing[line] { return .imageFailed(image: request.image, message: message) }
-            return .expanded(image: request.image, project.images[request.image].expansion(request))
+            let image = project.images[request.image]
+            let base = image.standsOnDependency ? base(.published(request.dependencies[0])) : nil
+            return .expanded(image: request.image, image.expansion(request, base: base))
+        case .expandEarly(let request):
+            let steps = project.images[request.image].earlySteps(request, base: base(request.dependencies[0]))
+            return .expandedEarly(image: request.image, steps)
         case .remember(let image, let digests):
             let known = steps.filter { digests.contains($0.key) }
             return .remembered(image: image, [NodeMemory(node: BuildMachine.ownNode, steps: known)])
@@ -208,6 +214,7 @@ struct Teller {
             let other = adopted[order.title.description]
             let id = other ?? registry.publish(order)
             let isAsMade = other == nil || areAdoptedAlike
+            if isAsMade { contents[id] = order.content }
             return .published(
                 job,
                 PublishOutcome(
@@ -226,6 +233,16 @@ struct Teller {
         }
     }
 
+    /// What another builder published has no layers.
+    private func base(_ dependency: EarlyRequest.Dependency) -> BaseImage {
+        let content =
+            switch dependency {
+            case .published(let stage): contents[stage.id] ?? StageContent(root: .scratch)
+            case .unpublished(let image): image.content
+            }
+        return DrawnImage.base(content, manifest: BlobDigest(of: []))
+    }
+
     // MARK: Words
 
     private func line(_ effect: BuildMachine.Effect) -> String? {
@@ -240,7 +257,7 @@ struct Teller {
         case .adopt(let id, let repo, _): "adopt @\(id.timestamp) from \(repo)"
         case .verify(let key, _): "verify at \(key.commit)"
         case .checkAncestry(let question): "is \(question.commit) an ancestor of \(question.head)"
-        case .deliver: nil
+        case .deliver, .expandEarly: nil
         case .rejectBroken: "reject broken"
         case .run(_, let orders): "run \(orders[0].title) on \(text(orders[0].parent))"
         case .publish(_, let order): "publish \(order.title) of \(text(order.content))"

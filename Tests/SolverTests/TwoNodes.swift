@@ -85,6 +85,7 @@ struct TwoNodes {
             case .list: send(.listed([]), at: seconds)
             case .expand(let request):
                 send(.expanded(image: request.image, project.images[request.image].expansion(request)), at: seconds)
+            case .expandEarly(let request): send(.expandedEarly(image: request.image, nil), at: seconds)
             case .remember(let image, let steps): send(.remembered(image: image, memories(steps)), at: seconds)
             case .findCaches(let image, let uses): send(.cachesFound(image: image, caches(uses)), at: seconds)
             case .run(let jobs, _): shards.append(jobs)

@@ -17,7 +17,7 @@ package struct ProjectSource: Sendable {
     let recordless: RecordlessCheck
 
     /// Rounds of looking for base images: a base's ONBUILD may name others, and theirs again.
-    private static let baseRoundsMax = 32
+    static let baseRoundsMax = 32
 
     package init(
         images: ImageTable, bases: BaseImages, platforms: [ImagePlatforms], hasFromStage: Bool,

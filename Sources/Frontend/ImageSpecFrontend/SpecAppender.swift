@@ -42,6 +42,8 @@ package final class SpecAppender: Frontend {
         return Expansion(stages: [stage], next: .done(last: index))
     }
 
+    package func earlySteps(_ request: EarlyRequest) async -> EarlySteps? { await inner.earlySteps(request) }
+
     private func expandInner(_ request: ExpansionRequest) async throws -> Expansion {
         var expansion = try await inner.expand(request)
         let last: StageIndex? = if case .done(let last) = expansion.next { last } else { nil }

@@ -19,6 +19,9 @@ import Stages
 extension BuildSession {
     /// Publications and pulls at once.
     private static let transfersMax = 8
+    /// The same with a mesh and a registry. Nodes compress and upload, so a publication mostly waits for round trips, and
+    /// eight would limit the build to about ten images a second.
+    private static let meshTransfersMax = 32
 
     private static var slots: Int { max(4, ProcessInfo.processInfo.activeProcessorCount * 2) }
 
@@ -61,7 +64,8 @@ extension BuildSession {
         let supply = try parts.supply(opened.project, elsewhere: mesh.layers, uploads: mesh.uploads)
         let runner = parts.runner(table, supply)
         let nodes = try await mesh.join(
-            Worker(runner: runner), slots: limit ?? Self.slots, transfers: Self.transfersMax,
+            Worker(runner: runner), slots: limit ?? Self.slots,
+            transfers: parts.isLocal ? Self.transfersMax : Self.meshTransfersMax,
             supply, table, hasStapel: reading.images.contains { $0.image.stapel != nil }, isDryRun: mode.isPlan)
         // An agent that happens to be there must not fail a step that older nodes run without one.
         let workers = nodes.first.map(\.capacity).filter(\.sharesWork)

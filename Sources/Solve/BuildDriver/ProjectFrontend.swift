@@ -14,6 +14,10 @@ struct ProjectFrontend: Frontend {
         try await frontend(of: request.image).expand(request)
     }
 
+    func earlySteps(_ request: EarlyRequest) async -> EarlySteps? {
+        await frontend(of: request.image).earlySteps(request)
+    }
+
     func isCurrent(_ stage: Stage, at index: StageIndex, commit: String, dependencies: [PublishedStage]) async -> Bool {
         await frontend(of: index.image).isCurrent(stage, at: index, commit: commit, dependencies: dependencies)
     }

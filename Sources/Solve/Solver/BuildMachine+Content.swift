@@ -13,19 +13,18 @@ extension BuildMachine {
     ) -> (content: StageContent, awaited: [AwaitedLayer])? {
         var chain: [StageIndex] = []
         var current: StageIndex? = index
-        var root = ContentRoot.scratch
+        var content = StageContent(root: .scratch)
         while let place = current {
             // A published stage is what its maker made, on what that stands on: all names below are equal.
             let isPublished = images[place.image].stages[place.number].publicity == .published
             let stage = isPublished ? maker(of: place) ?? place : place
-            if let known = self.root(of: stage) {
-                root = known
+            if let root = root(of: stage) {
+                content = unpublishedContent(of: stage) ?? StageContent(root: root)
                 break
             }
             chain.append(stage)
             current = images[stage.image].stages[stage.number].parent
         }
-        var content = StageContent(root: root)
         var awaited: [AwaitedLayer] = []
         for stage in chain.reversed() {
             let (definition, below) = (images[stage.image].stages[stage.number], content.layers.count)

@@ -8,6 +8,7 @@ extension BuildMachine {
     package enum Event: Sendable {
         case listed([String], secondary: [[String]] = [])
         case expanded(image: Int, Expansion)
+        case expandedEarly(image: Int, EarlySteps?)
         /// The step cache of each node that was asked.
         case remembered(image: Int, [NodeMemory])
         case cachesFound(image: Int, [Scheduler.NodeID: [CacheUse: CacheWarmth]])
@@ -43,7 +44,8 @@ extension BuildMachine {
         /// Each question gets exactly one.
         var isAnswer: Bool {
             switch self {
-            case .listed, .expanded, .remembered, .cachesFound, .described, .adopted, .verified, .ancestryChecked,
+            case .listed, .expanded, .expandedEarly, .remembered, .cachesFound, .described, .adopted, .verified,
+                .ancestryChecked,
                 .imageFailed,
                 .indexed, .indexFailed, .kept, .delivered,
                 .rejected, .rejectionFailed, .failed:
@@ -57,6 +59,7 @@ extension BuildMachine {
     package enum Effect: Sendable {
         case list
         case expand(ExpansionRequest)
+        case expandEarly(EarlyRequest)
         case remember(image: Int, [StageDigest])
         /// Ask each node which of these cache mounts are warm there.
         case findCaches(image: Int, [CacheUse])
@@ -84,7 +87,8 @@ extension BuildMachine {
 
         var isQuestion: Bool {
             switch self {
-            case .list, .expand, .remember, .findCaches, .describe, .inspect, .adopt, .verify, .checkAncestry, .index,
+            case .list, .expand, .expandEarly, .remember, .findCaches, .describe, .inspect, .adopt, .verify,
+                .checkAncestry, .index,
                 .keep,
                 .deliver,
                 .rejectBroken:

@@ -13,10 +13,16 @@ extension BuildMachine {
     }
 
     private mutating func open(_ index: Int) -> [Effect] {
+        guard images[index].phase == .waiting else { return advance(index) }
+        images[index].early = nil
+        return [begin(index), expand(index, deferred: nil)]
+    }
+
+    mutating func begin(_ index: Int) -> Effect {
         images[index].phase = .building
         images[index].startedAt = now
         openCount += 1
-        return [.report(.imageStarted(image: images[index].name)), expand(index, deferred: nil)]
+        return .report(.imageStarted(image: images[index].name))
     }
 
     /// Of an image that was opened.
@@ -46,6 +52,7 @@ extension BuildMachine {
             return imageFailed(image, "its frontend deferred a stage that is not the last")
         }
         images[image].pending -= 1
+        guard images[image].early == nil else { return confirmEarlySteps(image, expansion) }
         images[image].append(expansion)
         images[image].nameStages()
         grounds[image] = nil
@@ -54,6 +61,7 @@ extension BuildMachine {
 
     /// Settles what can be settled; then asks for more stages, or ends the image, if it is that far.
     mutating func advance(_ image: Int) -> [Effect] {
+        guard images[image].early == nil else { return advanceEarly(image) }
         let effects = settleReady(image) + closeIfFailed(image)
         guard images[image].phase == .building, images[image].pending == 0 else { return effects }
         if request.mode == .plan(expandsAll: true), images[image].stages.last?.isDeferred == true,
@@ -136,7 +144,8 @@ extension BuildMachine {
         if images[image].published != nil {
             for dependent in images[image].dependents {
                 images[dependent].waitsFor -= 1
-                if images[dependent].waitsFor == 0 { effects += open(dependent) }
+                if images[image].firstPublication != nil { images[dependent].publishingNeeds -= 1 }
+                effects += images[dependent].waitsFor == 0 ? open(dependent) : askEarlySteps(dependent)
             }
         }
         return effects + endIfOver()

@@ -13,7 +13,7 @@ extension BuildMachine {
             return [
                 assigned(jobs[0], order.title, .publish, order.digest),
                 .report(.publishStarted(order.title, repo: request.repo)), .publish(jobs[0], order),
-            ]
+            ] + publicationBegan(jobs[0], order)
         }
     }
 
@@ -158,6 +158,7 @@ extension BuildMachine {
         // before they are published.
         let made = [images[index.image].states[index.number].result?.layer].compactMap { $0 }
         let isAsMade = images[index.image].stages[index.number].collectsSteps || outcome.layers == made
+        effects += publicationEnded(index.image, outcome)
         effects += take(index, published, record, isAsMade: isAsMade) + advance(index.image)
         for follower in followers.removeValue(forKey: index) ?? [] {
             images[follower.image].underWay -= 1

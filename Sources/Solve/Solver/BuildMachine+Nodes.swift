@@ -43,7 +43,11 @@ extension BuildMachine {
             // Its task waits for an answer that does not come.
             effects += [.report(.stageStopped(title(of: job.vertex))), .stop(job)]
         }
-        let loss = phase == .building ? loss(of: places.remove(node)) : Loss()
+        let layers = phase == .building ? places.remove(node) : []
+        if let discarded = discardEarlySteps(onLost: layers) {
+            return effects + discarded + schedule(.nodeLeft(node, .lost))
+        }
+        let loss = loss(of: layers)
         if let stage = loss.beyondMending {
             let reason = "\(title(of: stage)) needs layers that were only on node \(name)"
             return effects + planAgain(reason) + schedule(.nodeLeft(node, .lost))
@@ -150,6 +154,7 @@ extension BuildMachine {
         }
         misses[layer] = 0
         places.forget(layer)
+        if let discarded = discardEarlySteps(onLost: [layer]) { return report + discarded + finished(job, .stopped) }
         let loss = loss(of: [layer])
         guard loss.beyondMending == nil, !loss.gone.isEmpty else {
             return report + planAgain("a layer of \(title(of: job.vertex)) is lost") + finished(job, .stopped)

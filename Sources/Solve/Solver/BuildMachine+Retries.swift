@@ -28,7 +28,7 @@ extension BuildMachine {
             return [.report(.warning("cannot mark broken stages as rejected: \(message)"))] + end()
         case .rejected(let hasRejected):
             guard hasRejected || mustPlanAgain else { return end() }
-            guard round < request.retries else {
+            guard round < request.retries + spareRounds else {
                 if retry.isAfterDelivery {
                     failure =
                         "image blobs went missing after each of \(round + 1) build attempts: find out what deletes "
@@ -48,7 +48,7 @@ extension BuildMachine {
         var next = BuildMachine(
             request, nodes: arrivals.values.sorted { $0.id.raw < $1.id.raw }, hasFixedNodes: hasFixedNodes, now: now)
         (next.round, next.startedAt, next.superseded, next.measured) = (round + 1, startedAt, superseded, measured)
-        (next.openQuestions, next.temporaryHosts) = (0, temporaryHosts)
+        (next.openQuestions, next.temporaryHosts, next.spareRounds) = (0, temporaryHosts, spareRounds)
         self = next
         return [.report(.warning("retrying the build without the rejected or lost stages")), .list]
     }

@@ -82,7 +82,7 @@ extension BuildMachine {
     private mutating func build(_ index: StageIndex) -> [Effect] {
         let stage = images[index.image].stages[index.number]
         var batch = Scheduler.StageBatch(first: vertices.next)
-        let effects = stage.collectsSteps ? planSteps(below: index, &batch) : []
+        let effects = stage.collectsSteps ? planSteps(upTo: stage.inputs, of: index.image, &batch) : []
         guard !request.mode.isPlan else {
             images[index.image].settle(index.number, .made(run: nil, publish: nil))
             return effects

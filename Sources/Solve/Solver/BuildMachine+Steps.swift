@@ -19,13 +19,13 @@ extension BuildMachine {
         return advance(image)
     }
 
-    /// Adds a vertex to `batch` for each step that `index` needs and that is neither cached nor run for another image.
-    mutating func planSteps(below index: StageIndex, _ batch: inout Scheduler.StageBatch) -> [Effect] {
-        let image = index.image
+    /// Adds a vertex to `batch` for each step that `tops` need and that is neither cached nor run for another image.
+    mutating func planSteps(upTo tops: [StageIndex], of image: Int, _ batch: inout Scheduler.StageBatch) -> [Effect] {
         markCached(image)
         var effects: [Effect] = []
-        for number in neededSteps(below: index) where images[image].stages[number].work.changesFiles {
+        for number in neededSteps(upTo: tops, of: images[image]) where images[image].stages[number].work.changesFiles {
             if case .remembered = images[image].states[number].fate {
+                guard number >= images[image].earlyStageCount else { continue }
                 effects.append(.report(.stepRemembered(images[image].stages[number].title)))
             } else {
                 planStep(StageIndex(image: image, number: number), &batch)
@@ -41,6 +41,8 @@ extension BuildMachine {
         for number in images[image].stages.indices {
             let stage = images[image].stages[number]
             chains.begin(stage)
+            // Of an early step.
+            if case .remembered(let layer) = images[image].states[number].fate { chains.add(layer) }
             guard stage.publicity == .step, !images[image].states[number].isSettled else { continue }
             let below = stage.parent.map { images[image].states[$0.number] }
             images[image].states[number].isFresh = below?.isFresh ?? false
@@ -73,10 +75,9 @@ extension BuildMachine {
     }
 
     /// From the last step backwards: what is available needs nothing more. Ascending.
-    private func neededSteps(below collecting: StageIndex) -> [Int] {
-        let image = images[collecting.image]
+    private func neededSteps(upTo tops: [StageIndex], of image: ImageState) -> [Int] {
         var needed: Set<Int> = []
-        var open = image.stages[collecting.number].inputs
+        var open = tops
         while let index = open.popLast() {
             guard needed.insert(index.number).inserted, !image.states[index.number].isAtHand else { continue }
             let stage = image.stages[index.number]

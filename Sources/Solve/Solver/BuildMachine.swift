@@ -9,7 +9,8 @@ import Stages
 /// An image is opened when the images that it depends on are done, and its frontend then gives its stages, in one or more
 /// expansions. Every stage is settled once: reused, followed (the same key is being built for another image), or built. A
 /// key has one content in a build, and nothing is built on a publication that was not found to be there. What is built on
-/// a stage that is still being published is built again when other files win than those.
+/// a stage that is still being published is built again when other files win than those. Steps of an unstaged image may run
+/// before it is opened in this sense: `EarlyStart`.
 ///
 /// After `end` nothing is answered any more. After a failure or a stop nothing new is asked for, unless the build starts
 /// over.
@@ -50,6 +51,8 @@ package struct BuildMachine: Sendable {
     var running: Set<Job> = []
     /// Of these, the ones on files that count no more: whatever comes of them is dropped.
     var outdated: Set<Job> = []
+    /// Early steps that failed, and whose jobs stay in `running` for now.
+    var postponedFailures: [(job: Job, message: String)] = []
     /// By image, what lies below each stage; empty while nobody asked.
     var grounds: [Int: [StageGround]] = [:]
     /// By the job before it, the next one of a shard: its node goes on with it by itself.
@@ -91,6 +94,8 @@ package struct BuildMachine: Sendable {
     var isCancelled = false
     /// How often the build has started over.
     var round = 0
+    /// Rounds that do not count as retries.
+    var spareRounds = 0
     /// Of the first round.
     var startedAt: Scheduler.Moment
     /// The nodes as they are now, for the next round.
@@ -130,6 +135,7 @@ package struct BuildMachine: Sendable {
         if case .cancelled = event { isCancelled = true }
         var effects = decide(event)
         if let platformFailure, phase == .building { effects += fail(platformFailure) }
+        effects += reportPostponedFailures()
         openQuestions += effects.count(where: \.isQuestion)
         return effects
     }
@@ -141,6 +147,9 @@ package struct BuildMachine: Sendable {
         case (.retrying(let retry), _): return retryingStep(event, retry)
         case (_, .ran(let job, let result)): return ran(job, result)
         case (_, .published(let job, let outcome)): return published(job, outcome)
+        case (_, .jobFailed(let job, let message, .failed)) where postponesFailure(of: job):
+            postponedFailures.append((job, message))
+            return []
         case (_, .jobFailed(let job, let message, let end)): return jobFailed(job, message, end)
         case (_, .began(let job)): return began(job)
         case (_, .supply(let job, let isUnderWay)): return supply(job, isUnderWay)
@@ -164,6 +173,7 @@ package struct BuildMachine: Sendable {
             repos.listings = ([tags] + secondary).map { TagListing($0, now: clock) }
             return warnings() + openFirst()
         case .expanded(let image, let expansion): return expanded(image, expansion)
+        case .expandedEarly(let image, let steps): return expandedEarly(image, steps)
         case .remembered(let image, let steps): return remembered(image, steps)
         case .cachesFound(let image, let caches): return cachesFound(image, caches)
         case .described(let id, let published): return described(id, published)

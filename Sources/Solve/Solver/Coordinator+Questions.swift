@@ -11,6 +11,8 @@ extension Coordinator.World {
         do {
             switch question {
             case .expand(let request): return .expanded(image: request.image, try await frontend.expand(request))
+            case .expandEarly(let request):
+                return .expandedEarly(image: request.image, await frontend.earlySteps(request))
             case .verify(let key, let check):
                 return .verified(key, isCurrent: await check.isCurrent(at: key.commit, by: frontend))
             case .checkAncestry(let question):

@@ -119,7 +119,8 @@ package actor Coordinator {
                     end(.published(job, try await world.repo.publish(order)))
                 }
             case .end(let outcome): return outcome
-            case .list, .expand, .remember, .findCaches, .describe, .inspect, .adopt, .verify, .checkAncestry, .index,
+            case .list, .expand, .expandEarly, .remember, .findCaches, .describe, .inspect, .adopt, .verify,
+                .checkAncestry, .index,
                 .keep,
                 .deliver,
                 .rejectBroken:

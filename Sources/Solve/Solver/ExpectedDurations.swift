@@ -63,6 +63,8 @@ extension BuildMachine {
             version: stage.protocolVersion,
             capabilities: capabilities(for: stage.work).rawValue)
         (work.platforms, work.expectedEmulated) = (platformBits(of: index), emulated)
+        // No vertex publishes it yet.
+        if images[index.image].early != nil { work.after = expectedAfterImages[index.image] }
         return work
     }
 

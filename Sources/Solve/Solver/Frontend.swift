@@ -11,6 +11,14 @@ package protocol Frontend: Sendable {
     ) async -> Bool
     /// About `Selection.commits`; false for a commit that is gone. Each question is asked once in a build.
     func isAncestor(_ question: AncestryQuestion) async throws -> Bool
+    /// Called while dependencies of an image are being published. Nil when no step can run yet, or when the image may be a
+    /// cache hit whatever their names will be.
+    func earlySteps(_ request: EarlyRequest) async -> EarlySteps?
+}
+
+/// For a frontend without steps.
+extension Frontend {
+    package func earlySteps(_ request: EarlyRequest) async -> EarlySteps? { nil }
 }
 
 package struct ExpansionRequest: Sendable {

@@ -20,6 +20,12 @@ struct ImageState: Sendable {
     var waitsFor: Int
     /// Images that depend on this one, once for each dependency.
     var dependents: [Int] = []
+    /// Of `waitsFor`, the entries whose image has a `firstPublication`.
+    var publishingNeeds = 0
+    var firstPublication: FirstPublication?
+    var early: EarlyStart?
+    /// Stages that were planned before its dependencies were published.
+    var earlyStageCount = 0
     var startedAt = Scheduler.Moment(nanoseconds: 0)
     private(set) var stages: [Stage] = []
     var states: [StageState] = []
@@ -71,8 +77,45 @@ struct ImageState: Sendable {
     /// The stage that is the image, once the frontend has said so.
     var last: StageIndex? { if case .done(let last) = next { last } else { nil } }
 
+    /// Those that no other stage is built on or reads.
+    var topStages: [StageIndex] {
+        stages.indices.filter { followings[$0].isEmpty }.map { StageIndex(image: number, number: $0) }
+    }
+
     mutating func append(_ expansion: Expansion) {
-        for var stage in expansion.stages {
+        append(expansion.stages)
+        next = expansion.next
+        internalImages += expansion.internalImages
+    }
+
+    mutating func appendEarly(_ steps: [Stage]) {
+        append(steps)
+        nameStages()
+    }
+
+    /// Gives the early stages their final definitions, and keeps what became of them. False, and nothing is changed, unless
+    /// `expansion` begins with the same steps.
+    mutating func replaceEarly(with expansion: Expansion) -> Bool {
+        var whole = ImageState(number: number, target: target)
+        whole.append(expansion)
+        whole.nameStages()
+        let isSame = { [self] (number: Int) in
+            let (old, new) = (stages[number], whole.stages[number])
+            return old.publicity == new.publicity && old.inputs == new.inputs
+                && (old.publicity == .base || key(of: number) == whole.key(of: number))
+        }
+        guard whole.stages.count > stages.count, stages.indices.allSatisfy(isSame) else { return false }
+        let rest = Array(whole.stages.dropFirst(stages.count))
+        stages = Array(whole.stages.prefix(stages.count))
+        early = nil
+        append(Expansion(stages: rest, next: expansion.next, internalImages: expansion.internalImages))
+        if !rest.contains(where: { $0.publicity == .step && $0.work.changesFiles }) { cachedSteps = [] }
+        nameStages()
+        return true
+    }
+
+    private mutating func append(_ new: [Stage]) {
+        for var stage in new {
             // A frontend may give back a title that it got from an earlier stage.
             if target.showsPlatform { stage.title.image = target.label(of: target.name(of: stage.title.image)) }
             var state = StageState(stage)
@@ -87,8 +130,6 @@ struct ImageState: Sendable {
             followings.append([])
         }
         if let carried = carriedState.take(), !states.isEmpty { states[states.count - 1] = carried }
-        next = expansion.next
-        internalImages += expansion.internalImages
         (cachedSteps, expectedAfter, occurrences) = (nil, [], [])
     }
 

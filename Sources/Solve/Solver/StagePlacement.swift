@@ -65,6 +65,11 @@ extension BuildMachine {
     }
 
     private mutating func layerGround(_ index: StageIndex) -> StageGround {
+        if let content = unpublishedContent(of: index) {
+            return content.layers.reduce(into: StageGround()) {
+                $0.add(StageGround(bytes: $1.byteCount, at: places.nodes(with: $1.diffID)))
+            }
+        }
         if let known = layer(of: index) {
             guard let layer = known else { return StageGround() }
             return StageGround(bytes: layer.byteCount, at: places.nodes(with: layer.diffID))

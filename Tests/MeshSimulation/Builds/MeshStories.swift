@@ -9,7 +9,10 @@ enum MeshStories {
     private static let plansMax = 4
 
     /// Nodes come and go; the build ends with everything done, as on one node, unless no host is left for a platform.
-    static func told(_ seed: UInt64, _ clock: SimulatedClock, mixesPlatforms: Bool = false, hasCaches: Bool = false)
+    static func told(
+        _ seed: UInt64, _ clock: SimulatedClock, mixesPlatforms: Bool = false, hasCaches: Bool = false,
+        hasChains: Bool = false
+    )
         async -> SimulatedWorld
     {
         var random = SeededGenerator(seed: seed)
@@ -18,7 +21,7 @@ enum MeshStories {
         faults.deafWork = 0
         faults.lateAnswers = random.chance(30) ? 10 : 0
         let world = SimulatedWorld(seed: seed, clock: clock, faults: faults)
-        var project = DrawnProject.drawn(&random)
+        var project = hasChains ? DrawnProject.chains(&random) : DrawnProject.drawn(&random)
         if seed.isMultiple(of: 2) { project = project.recorded(&random) }
         if mixesPlatforms { project = project.on([.amd64, .arm64, .arm64, .armV7], &random) }
         if hasCaches { project = project.withCaches }
@@ -26,7 +29,8 @@ enum MeshStories {
         var before: BuildRun?
         for plan in 1...plansMax {
             let story = MeshStory(
-                project, world, after: before, &random, isCalm: plan == plansMax, mixesPlatforms: mixesPlatforms)
+                project, world, after: before, &random, isCalm: plan == plansMax, mixesPlatforms: mixesPlatforms,
+                retries: hasChains ? 1 : 0)
             if hasCaches { for node in story.build.others { node.warm(project, percent: 30) } }
             let outcome = await story.run(&random)
             before = story.build
@@ -61,12 +65,13 @@ private struct MeshStory {
 
     init(
         _ project: DrawnProject, _ world: SimulatedWorld, after before: BuildRun?, _ random: inout SeededGenerator,
-        isCalm: Bool, mixesPlatforms: Bool
+        isCalm: Bool, mixesPlatforms: Bool, retries: Int
     ) {
         self.world = world
         // Half of the builds know how long stages take: one that takes much longer gets a second node.
         let isLearned = random.chance(50) || mixesPlatforms
-        let mesh = SimulatedMesh(world, copiesMax: isLearned ? 1 : 0)
+        // The mesh does not tell the rounds of a build apart.
+        let mesh = SimulatedMesh(world, copiesMax: retries > 0 ? .max : isLearned ? 1 : 0)
         self.mesh = mesh
         capacity = Scheduler.NodeCapacity(run: 1 + random.below(3), transfer: 1 + random.below(3))
         let others = 1 + random.below(4)
@@ -74,7 +79,7 @@ private struct MeshStory {
         self.platforms = platforms
         build = BuildRun(
             project, world, capacity: capacity, mesh: mesh, others: others,
-            durations: platforms?.durations ?? (isLearned ? project.learned(100_000_000) : []),
+            durations: platforms?.durations ?? (isLearned ? project.learned(100_000_000) : []), retries: retries,
             arriving: { platforms?.announcing($0) ?? $0 })
         for (node, earlier) in zip([build.node] + build.others, before.map { [$0.node] + $0.others } ?? []) {
             node.inherit(from: earlier, losing: 30)

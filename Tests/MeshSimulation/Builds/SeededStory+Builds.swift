@@ -14,6 +14,9 @@ extension SeededStory {
     package static let dyingWarmNodes = told {
         await MeshStories.told($0, $1, mixesPlatforms: $0.isMultiple(of: 3), hasCaches: true)
     }
+    package static let chains = told(ChainScenarios.history)
+    package static let chainsOfTwoBuilders = told(ChainScenarios.pair)
+    package static let chainsOnDyingNodes = told { await MeshStories.told($0, $1, hasChains: true) }
     package static let indexes = told(IndexScenarios.run)
     package static let checks = told(Stories.checks)
     package static let calmRecords = told { await RecordStories.told($0, $1, .none) }

@@ -10,6 +10,7 @@ enum StoryTeller {
             .builtTwice, .harmlessHistory, .wildHistory, .keptGoing, .sharedFailures, .stoppedBuild, .twoBuilders,
             .dyingNodes, .checks, .calmRecords, .harmlessRecords, .wildRecords, .calmBranches, .harmlessBranches,
             .wildBranches, .mixedPlatforms, .indexes, .warmCaches, .dyingWarmNodes,
+            inTurn(.chains, .chainsOfTwoBuilders, .chainsOnDyingNodes),
         ],
         "Mesh": [
             inTurn(
