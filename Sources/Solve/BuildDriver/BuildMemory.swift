@@ -87,6 +87,7 @@ extension ImageMemory.Stage {
     }
 }
 
+/// Nothing is synced: a file that a crash damaged costs one comparison, and a sync would cost every CI job one per image.
 package struct BuildMemory {
     private let folder: FilePath
 
@@ -133,7 +134,7 @@ package struct BuildMemory {
         let lines = tags.filter { !$0.key.contains("\n") }.sorted { $0.key < $1.key }
             .map { "\($0.value) \($0.key)\n" }
         try AtomicFile.write(
-            Array(lines.joined().utf8), to: FilePath(digestsURL.path), mode: 0o644, durability: .content)
+            Array(lines.joined().utf8), to: FilePath(digestsURL.path), mode: 0o644, durability: .none)
     }
 
     /// Replaces what was known in one move; nothing is written when it says nothing new.
@@ -145,6 +146,6 @@ package struct BuildMemory {
         guard data.count <= Self.fileBytesMax else {
             throw UsageError("inputs of \(memory.image) are too large: \(data.count) bytes, limit \(Self.fileBytesMax)")
         }
-        try AtomicFile.write(Array(data), to: path(memory.image), mode: 0o644, durability: .content)
+        try AtomicFile.write(Array(data), to: path(memory.image), mode: 0o644, durability: .none)
     }
 }
