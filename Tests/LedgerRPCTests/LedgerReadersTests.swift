@@ -43,6 +43,14 @@ import Transport
         #expect(voter.world.refusals.counts[.rights] == 4, "the node counts and logs each refusal")
     }
 
+    @Test(arguments: [LedgerQuery.Question.documents([]), .keepConfigs([])])
+    func `guard the documents of its stages, without counting refusals`(question: LedgerQuery.Question) async {
+        #expect(await isTold("ann", ["ci"], LedgerQuery(question, repo: "h/shop")))
+        #expect(await !isTold("ann", ["ci"], LedgerQuery(question, repo: "h/secret")))
+        #expect(await !isTold("ben", ["guest"], LedgerQuery(question, repo: "h/shop")))
+        #expect(voter.world.refusals.counts[.rights, default: 0] == 0)
+    }
+
     /// Before it has built anything.
     @Test func `are refused at once to a build that may add none`() async {
         func mayAdd(_ buildClass: String) async -> Bool {

@@ -135,14 +135,20 @@ extension MessageDrawing {
             next: optional { LedgerPlace(last: $0.stageID(), version: $0.count()) })
     }
 
+    mutating func ledgerDocuments() -> LedgerDocuments {
+        LedgerDocuments(id: stageID(), manifest: bytes(), config: bytes())
+    }
+
     mutating func ledgerQuery() -> LedgerQuery {
         let question: LedgerQuery.Question =
-            switch random.below(16) {
+            switch random.below(18) {
             case 8: .status
             case 12: .restore(list { $0.ledgerRecord() })
             case 13: .succeed(keys: list { $0.word() })
             case 14: .keys
             case 15: .forget(list { $0.stageID() })
+            case 16: .documents(list { $0.stageID() })
+            case 17: .keepConfigs(list { $0.ledgerDocuments() })
             case 9: .admit(url: text())
             case 10: .dismiss(random.next())
             case 11:
@@ -168,11 +174,13 @@ extension MessageDrawing {
     }
 
     mutating func ledgerAnswer() -> LedgerAnswer {
-        switch random.below(13) {
+        switch random.below(15) {
         case 8: .status(voterStatus())
         case 9: .restored
         case 10: .keys(list { $0.word() })
         case 11: .forgotten
+        case 12: .documents(list { $0.ledgerDocuments() })
+        case 13: .configsKept
         case 0: .voters(list { LedgerVoter(name: $0.word(), address: "h:1") })
         case 1: .epoch(random.pick(["", "5f"]))
         case 2: .records(ledgerRecords())

@@ -28,6 +28,7 @@ package struct LedgerService: Sendable {
         package let proposed: @Sendable (ProposalEnd) -> Void
         /// Unix milliseconds.
         package let now: @Sendable () -> Int64
+        package let configs: ConfigCache?
 
         package init(
             voters: @escaping @Sendable () -> [LedgerVoter], ledger: @escaping @Sendable () async throws -> MeshLedger,
@@ -35,7 +36,7 @@ package struct LedgerService: Sendable {
             names: @escaping @Sendable (_ repo: String) -> [String] = { [$0] },
             mayPublish: @escaping @Sendable (_ class: String, _ repo: String) -> Bool,
             administration: Administration, refusals: Refusals, proposed: @escaping @Sendable (ProposalEnd) -> Void,
-            now: @escaping @Sendable () -> Int64
+            now: @escaping @Sendable () -> Int64, configs: ConfigCache? = nil
         ) {
             self.voters = voters
             self.ledger = ledger
@@ -46,6 +47,7 @@ package struct LedgerService: Sendable {
             self.refusals = refusals
             self.proposed = proposed
             self.now = now
+            self.configs = configs
         }
     }
 
@@ -94,6 +96,10 @@ package struct LedgerService: Sendable {
             try requireRight(query, peer)
             try await repo(query, ledger).forget(stages)
             return .forgotten
+        case .documents(let stages): return .documents(try await documents(of: stages, in: repo(query, ledger)))
+        case .keepConfigs(let stages):
+            try await keep(stages, in: repo(query, ledger))
+            return .configsKept
         }
     }
 
@@ -123,6 +129,12 @@ package struct LedgerService: Sendable {
     private func requireReader(_ query: LedgerQuery, _ peer: PeerIdentity) throws {
         switch query.question {
         case .publications, .page: break
+        // Not counted as a refusal: every build asks, also one that only reuses stages.
+        case .documents, .keepConfigs:
+            guard mayRead(query.repo, peer) else {
+                throw LedgerError.refused("\(peer.name) may not read the records of \(query.repo)")
+            }
+            return
         // Of a build that has yet to publish: it hears now what it would hear then.
         case .epoch where !query.repo.isEmpty: return try requireRight(query, peer)
         default: return

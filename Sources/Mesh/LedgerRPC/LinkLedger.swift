@@ -116,3 +116,16 @@ package final class LinkLedger: ListedLedger {
 
     private static let nonsense = LedgerVoters.nonsense
 }
+
+/// Voters of older releases can't read these questions, and refuse them.
+extension LinkLedger: StageDocumentCache {
+    package func documents(of stages: [StageID]) async throws -> [StageDocuments] {
+        guard case .documents(let found) = try await ask(.documents(stages)) else { throw Self.nonsense }
+        return found.map { StageDocuments(id: $0.id, manifest: $0.manifest, config: $0.config) }
+    }
+
+    package func keep(configs: [StageID: [UInt8]]) async throws {
+        let stages = configs.map { LedgerDocuments(id: $0.key, config: $0.value) }
+        guard case .configsKept = try await ask(.keepConfigs(stages)) else { throw Self.nonsense }
+    }
+}

@@ -11,6 +11,7 @@ import FoundationEssentials
 import Gossip
 import Images
 import LedgerRPC
+import Ledgers
 import Linux
 import Logging
 import MeshAccess
@@ -77,7 +78,7 @@ extension NodeProcess {
 
     static func surroundings(
         _ settings: NodeSettings, _ view: MeshView, _ gossip: NodeGossip, _ trust: NodeTrust, _ bounds: StepBounds,
-        _ claims: ClaimKeeper, _ ledger: NodeLedger, _ refusals: Refusals
+        _ claims: ClaimKeeper, _ ledger: NodeLedger, _ refusals: Refusals, _ store: Store
     ) -> NodeHost.Surroundings {
         NodeHost.Surroundings(
             rows: { view.rows.map { MemberRow($0) } },
@@ -93,8 +94,16 @@ extension NodeProcess {
             mayAdminister: { peer in settings.administrators.contains { $0.names(peer) } }, refusals: refusals,
             share: { bounds.share(of: $0) }, policy: { bounds.policy(of: $0) },
             scope: { name in StepScope(buildClass: name, trusted: settings.buildClass(name)?.reuse ?? []) },
-            verdicts: trust.verdicts, claims: claims, ledger: LedgerService(settings, ledger, view, refusals),
+            verdicts: trust.verdicts, claims: claims,
+            ledger: LedgerService(settings, ledger, view, refusals, configs: configCache(in: store.blobs)),
             ledgerWord: { ledger.word })
+    }
+
+    /// Garbage collection removes them like any blob that was not used for long.
+    private static func configCache(in blobs: BlobFolder) -> LedgerService.ConfigCache {
+        LedgerService.ConfigCache(
+            read: { try? blobs.read($0, atMost: StageDocuments.configBytesMax) },
+            write: { config in _ = try? blobs.write { try $0.append(config) } })
     }
 }
 

@@ -113,7 +113,7 @@ package struct NodeProcess {
             facts, store: store,
             runner: Self.runner(store, bases, threads, layers, trust.verdicts, logger), layers: layers,
             contexts: PeerContexts(store: store, links: links, nodes: { view.nearest }), threads: threads,
-            surroundings: Self.surroundings(settings, view, gossip, trust, bounds, claims, ledger, refusals),
+            surroundings: Self.surroundings(settings, view, gossip, trust, bounds, claims, ledger, refusals, store),
             logger: logger)
         desk = NodeDesk.open(host, on: system)
     }

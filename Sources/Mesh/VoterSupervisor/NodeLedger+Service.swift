@@ -11,7 +11,9 @@ import Synchronization
 package import Transport
 
 extension LedgerService {
-    package init(_ settings: NodeSettings, _ ledger: NodeLedger, _ view: MeshView, _ refusals: Refusals) {
+    package init(
+        _ settings: NodeSettings, _ ledger: NodeLedger, _ view: MeshView, _ refusals: Refusals, configs: ConfigCache
+    ) {
         self.init(
             LedgerService.World(
                 voters: { Self.voters(settings, view) }, ledger: { try await ledger.current() },
@@ -26,7 +28,7 @@ extension LedgerService {
                     restore: { try await ledger.restore($0, of: $1) }, keys: { try await ledger.keys() }),
                 refusals: refusals,
                 proposed: { end in ledger.state.withLock { $0.proposals[end, default: 0] += 1 } },
-                now: Clock.milliseconds))
+                now: Clock.milliseconds, configs: configs))
     }
 
     /// Those that say that they have a vote; while there is none, those that begin the ledger.

@@ -1,5 +1,5 @@
 // Listing a repo's records in etcd: all pages are of one revision.
-import Digests
+package import Digests
 import Etcd
 
 extension EtcdLedger {
@@ -23,6 +23,17 @@ extension EtcdLedger {
             return LedgerPage(publications: publications, version: version, next: next)
         } catch let error as EtcdError where error.isCompacted {
             throw ListingTooOld()
+        }
+    }
+}
+
+extension EtcdLedger {
+    /// The records of those of `stages` that are tagged, in one transaction: at most `StageDocuments.batchMax`.
+    package func tagged(among stages: [StageID]) async throws -> [Publication] {
+        let gets = stages.map { Get(KeyRange(key: keys.record($0), end: keys.state($0) + [0])) }
+        return try await mesh.perform(gets.map { .get($0) }).flatMap { part -> [Publication] in
+            guard case .got(let found) = part else { return [] }
+            return try publications(in: found.pairs).filter { $0.state == .tagged }
         }
     }
 }

@@ -39,7 +39,7 @@ package struct RegistryImages: PublishedLayers, OwnStages {
         return image.summary
     }
 
-    private func remembered(_ id: StageID) throws -> StageSummary? {
+    func remembered(_ id: StageID) throws -> StageSummary? {
         try store.tags.read(id.description, of: cache).flatMap(StageSummary.init)
     }
 
@@ -61,9 +61,11 @@ package struct RegistryImages: PublishedLayers, OwnStages {
         guard case .image(let manifest) = try fetched.decoded() else {
             throw UnusableStage(description: "it is an image index")
         }
-        try await fetch(manifest.config)
+        let config = try await config(manifest.config)
         try store.blobs.write(expecting: fetched.digest) { try $0.append(fetched.bytes) }
-        return try remember(id, fetched.digest)
+        let image = try StoredImage(manifest, digest: fetched.digest, config: config)
+        try remember(id, image.summary)
+        return image
     }
 
     /// The manifest of a stage, byte for byte.
@@ -80,15 +82,24 @@ package struct RegistryImages: PublishedLayers, OwnStages {
         guard let image = try StoredImage.read(digest, from: store.blobs) else {
             throw PublishingError("the manifest of \(repository):\(id) vanished from \(store.root)")
         }
-        let text = Array(image.summary.text.utf8)
+        try remember(id, image.summary)
+        return image
+    }
+
+    func remember(_ id: StageID, _ summary: StageSummary) throws {
+        let text = Array(summary.text.utf8)
         // A tag that was deleted may come back with the same image in another form.
         if case .exists(let old) = try store.tags.create(id.description, of: cache, text),
-            StageSummary(old)?.manifestDigest != digest
+            StageSummary(old)?.manifestDigest != summary.manifestDigest
         {
             try forget(id)
             _ = try store.tags.create(id.description, of: cache, text)
         }
-        return image
+    }
+
+    /// Nil when it is not in the store, or larger.
+    func storedConfig(_ id: StageID, atMost bytesMax: Int) -> [UInt8]? {
+        try? remembered(id).map { try store.blobs.read($0.configDigest, atMost: bytesMax) }
     }
 
     func forget(_ id: StageID) throws { try store.tags.remove(id.description, of: cache) }
@@ -101,14 +112,16 @@ package struct RegistryImages: PublishedLayers, OwnStages {
         }
     }
 
-    private func fetch(_ config: Descriptor) async throws {
-        guard !store.blobs.contains(config.digest) else { return }
+    /// Verified, and in the store afterwards.
+    private func config(_ config: Descriptor) async throws -> [UInt8] {
+        if let stored = try? store.blobs.read(config.digest, atMost: ImageConfig.bytesMax) { return stored }
         guard config.size <= Int64(ImageConfig.bytesMax) else {
             throw UnusableStage(
                 description: "its config has \(config.size) bytes; the limit is \(ImageConfig.bytesMax)")
         }
         let bytes = try await client.document(config, of: repository)
         try store.blobs.write(expecting: config.digest) { try $0.append(bytes) }
+        return bytes
     }
 
     package func image(of stage: StageID) async throws -> BaseImage {

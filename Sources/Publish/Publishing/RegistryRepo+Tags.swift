@@ -27,7 +27,11 @@ extension RegistryRepo: StageTags {
 
     /// Builds publish to it that hold locks at a synchronization server.
     func hasStrangers(_ listing: TagListing) -> Bool {
-        !isLockNamed && listing.others.contains { $0.utf8.starts(with: ClientID.prefix.utf8) }
+        !isLockNamed && Self.hasLockClients(listing.others)
+    }
+
+    static func hasLockClients(_ tags: some Sequence<String>) -> Bool {
+        tags.contains { $0.utf8.starts(with: ClientID.prefix.utf8) }
     }
 
     func tagged(_ id: StageID) async throws -> BlobDigest? {

@@ -16,10 +16,8 @@ struct StoredImage: Sendable {
         let bytes = try blobs.read(manifestDigest, atMost: Manifest.bytesMax)
         guard case .image(let manifest) = try ManifestDocument(bytes, contentType: nil) else { return nil }
         guard blobs.contains(manifest.config.digest) else { return nil }
-        let config = try ImageConfig(blobs.read(manifest.config.digest, atMost: ImageConfig.bytesMax))
-        try manifest.check(config: config)
-        return StoredImage(
-            manifest: manifest, manifestDigest: manifestDigest, config: config, configDigest: manifest.config.digest)
+        let config = try blobs.read(manifest.config.digest, atMost: ImageConfig.bytesMax)
+        return try StoredImage(manifest, digest: manifestDigest, config: config)
     }
 
     static func write(_ documents: [EncodedDocument], to store: Store) throws {
@@ -40,5 +38,22 @@ struct StoredImage: Sendable {
 
     func base(_ reference: ImageReference) -> BaseImage {
         BaseImage(reference: reference, manifestDigest: manifestDigest, manifest: manifest, config: config)
+    }
+}
+
+extension StoredImage {
+    /// Throws unless `config` is the one that `manifest` names.
+    init(manifest bytes: [UInt8], config configBytes: [UInt8]) throws {
+        guard case .image(let manifest) = try ManifestDocument(bytes, contentType: nil),
+            manifest.config.digest == BlobDigest(of: configBytes)
+        else { throw UnusableStage(description: "its config does not match its manifest") }
+        try self.init(manifest, digest: BlobDigest(of: bytes), config: configBytes)
+    }
+
+    /// - Parameter bytes: verified against the manifest's descriptor.
+    init(_ manifest: Manifest, digest: BlobDigest, config bytes: [UInt8]) throws {
+        let config = try ImageConfig(bytes)
+        try manifest.check(config: config)
+        self.init(manifest: manifest, manifestDigest: digest, config: config, configDigest: manifest.config.digest)
     }
 }

@@ -1,4 +1,5 @@
 // What a build runs on: this host alone, or with the nodes of its mesh.
+import CommandSupport
 import Digests
 import DockerfileFrontend
 import Executor
@@ -78,7 +79,7 @@ extension BuildSession {
             repo: try parts.repo(
                 opened, supply, ledger: ledger.map { mesh.patient($0, limit: patience) },
                 clockOffsets: mesh.clockOffsets, lockServers: mesh.lockServers),
-            note: mesh.note)
+            note: mesh.note, summaries: try ledger.map(mesh.summaries))
         let backend = Backend(
             supply: supply, repo: repo, nodes: nodes,
             importChecksums: try importChecksums(mode, repo, supply, runner, remote: mesh.importHashing(supply, table)),
@@ -89,6 +90,7 @@ extension BuildSession {
         async let _: Void = mesh.look(at: mode == .build ? ledger : nil)
         return try await mesh.nodes.watched {
             let outcome = try await body(backend)
+            if !parts.signals.isStopped { await repo.summaries?.share() }
             if ledger != nil, mode == .build, outcome.failure == nil { await mesh.sweep(repo) }
             return outcome
         }

@@ -146,6 +146,12 @@ struct MeshBuild {
         }
     }
 
+    func summaries(_ ledger: LinkLedger) throws -> MeshSummaries {
+        let images = RegistryImages(client: parts.client, repository: try parts.repository(), store: parts.store)
+        return MeshSummaries(
+            ledger, images: images, name: parts.flags.repo, isLockNamed: parts.lockPlace.isNamed, report: parts.report)
+    }
+
     /// Milliseconds by which this host's clock is off each node's, by node.
     @Sendable func clockOffsets() -> [String: Int64] { client.links.clockOffsets(now: Clock.milliseconds()) }
 
@@ -203,14 +209,23 @@ private struct NotingWorker: WorkerLink {
     }
 }
 
-/// A repo that is told where the layers are of what it publishes.
+/// A repo that is told where the layers are of what it publishes, and asks the mesh for stages before the registry.
 struct MeshRepo: RejectingRepo {
     let repo: any RejectingRepo
     let note: @Sendable ([BlobDigest: [Scheduler.NodeID]]) -> Void
+    /// Nil without a ledger.
+    let summaries: MeshSummaries?
 
     var importTags: (any ImportTags)? { repo.importTags }
-    func tags() async throws -> [String] { try await repo.tags() }
-    func describe(_ id: StageID) async throws -> PublishedStage? { try await repo.describe(id) }
+    func tags() async throws -> [String] {
+        let tags = try await repo.tags()
+        summaries?.note(tags: tags)
+        return tags
+    }
+    func describe(_ id: StageID) async throws -> PublishedStage? {
+        if let known = try await summaries?.describe(id) { return known }
+        return try await repo.describe(id)
+    }
     func secondaryTags() async throws -> [[String]] { try await repo.secondaryTags() }
     func inspect(_ id: StageID, in place: Int) async throws -> PublishedStage? { try await repo.inspect(id, in: place) }
     func adopt(_ id: StageID, from place: Int, selection: Selection, isAncestor: @escaping AncestryCheck) async throws
@@ -228,6 +243,8 @@ struct MeshRepo: RejectingRepo {
 
     func publish(_ order: PublishOrder) async throws -> PublishOutcome {
         note(order.holders)
-        return try await repo.publish(order)
+        let outcome = try await repo.publish(order)
+        summaries?.note(published: outcome.published.id)
+        return outcome
     }
 }

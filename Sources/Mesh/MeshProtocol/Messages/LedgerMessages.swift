@@ -13,6 +13,10 @@ package enum LedgerLimits {
     package static let answerBytesMax = 32 << 20
     /// Records of one answer.
     package static let recordsMax = 1_000
+    /// Stages of one question about documents.
+    package static let documentsMax = 64
+    /// Bytes of a manifest or a config.
+    package static let documentBytesMax = 128 << 10
     package static let votersMax = 7
     /// Members of one etcd: voters, and who is about to become one.
     package static let membersMax = 16
@@ -58,6 +62,10 @@ package struct LedgerQuery: Hashable, Sendable {
         case keys
         /// Records of stages that count no more since long ago, and whose tags are gone, are to be dropped.
         case forget([StageID])
+        /// The manifests and configs of those of the stages that are recorded as tagged.
+        case documents([StageID])
+        /// Configs of such stages, for the voter to cache.
+        case keepConfigs([LedgerDocuments])
     }
 
     package let question: Question
@@ -141,6 +149,8 @@ package enum LedgerAnswer: Hashable, Sendable {
     case restored
     case keys([String])
     case forgotten
+    case documents([LedgerDocuments])
+    case configsKept
     case failed(LedgerFailure)
 }
 

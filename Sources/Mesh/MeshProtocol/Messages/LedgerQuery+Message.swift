@@ -52,6 +52,8 @@ extension LedgerQuery.Question: Message {
         case .succeed(let keys): fields.group(14) { $0.texts(1, keys) }
         case .keys: fields.group(15) { _ in }
         case .forget(let stages): fields.group(16) { $0.messages(1, stages) }
+        case .documents(let stages): fields.group(17) { $0.messages(1, stages) }
+        case .keepConfigs(let stages): fields.group(18) { $0.messages(1, stages) }
         }
     }
 
@@ -102,6 +104,14 @@ extension LedgerQuery.Question: Message {
             self = try fields.group(16, "forget") { fields throws(MessageError) in
                 .forget(try fields.messages(1, "stages", max: LedgerLimits.recordsMax))
             }
+        case 17:
+            self = try fields.group(17, "documents") { fields throws(MessageError) in
+                .documents(try fields.messages(1, "stages", max: LedgerLimits.documentsMax))
+            }
+        case 18:
+            self = try fields.group(18, "keepConfigs") { fields throws(MessageError) in
+                .keepConfigs(try fields.messages(1, "stages", max: LedgerLimits.documentsMax))
+            }
         case let tag: throw MessageError("", .unknownCase(tag))
         }
     }
@@ -123,6 +133,8 @@ extension LedgerAnswer: Message {
         case .restored: fields.group(11) { _ in }
         case .keys(let keys): fields.group(12) { $0.texts(1, keys) }
         case .forgotten: fields.group(13) { _ in }
+        case .documents(let stages): fields.group(14) { $0.messages(1, stages) }
+        case .configsKept: fields.group(15) { _ in }
         }
     }
 
@@ -156,6 +168,11 @@ extension LedgerAnswer: Message {
                 .keys(try fields.texts(1, "keys", max: LedgerLimits.keysMax))
             }
         case 13: self = try fields.group(13, "forgotten") { _ in .forgotten }
+        case 14:
+            self = try fields.group(14, "documents") { fields throws(MessageError) in
+                .documents(try fields.messages(1, "stages", max: LedgerLimits.documentsMax))
+            }
+        case 15: self = try fields.group(15, "configsKept") { _ in .configsKept }
         case let tag: throw MessageError("", .unknownCase(tag))
         }
     }
