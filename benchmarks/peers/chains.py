@@ -2,16 +2,17 @@
 """Times builds of images that depend on each other: how busy a mesh's slots stay, and how the cost grows with a chain's length.
 
     sudo benchmarks/peers/chains.py slots [--baseline PATH] [--slots N]... [--latency MS]... [--chains 30] [--depth 10]
-    sudo benchmarks/peers/chains.py length [--baseline PATH] [--repo local|registry]... [--images 200] [--factor 10]
+    sudo benchmarks/peers/chains.py length [--baseline PATH] [--repo local|registry|mesh]... [--images 200] [--factor 10]
 
   slots   Chains of images on three nodes with a ledger of one voter. Each image is FROM the one before, and has one RUN that
           sleeps for a second and writes a file. "Busy" is the time that the nodes report for their steps, as a share of all
           slots during the whole command. "Sleeping" counts only the second, so the start of a container is idle time.
           "Start" is the time until the first step is assigned, and "End" the time after the last one.
-  length  One chain on one host, and one that is --factor times as long: a first build, and then one with nothing to do. Each
-          image is FROM scratch and copies a file out of the one before, so all have the same size.
+  length  One chain, and one that is --factor times as long: a first build, and then one with nothing to do. Each image is
+          FROM scratch and copies a file out of the one before, so all have the same size. It is built on one host without a
+          registry (`local`) or with one (`registry`), or on the three nodes with a registry (`mesh`).
 
-Every build has a new store, registry and mesh. Requests to the registry pass through slowlink.py, which adds --latency.
+Every build has a new store, registry and mesh. In `slots`, requests pass through slowlink.py, which adds --latency.
 Needs root, git, iproute2, an OCI runtime, etcd, docker-registry and a static busybox. Run it on a quiet machine.
 """
 # mypy: allow-untyped-calls, disable-error-code="import-not-found"
@@ -126,7 +127,10 @@ def measure_length(program: str, count: int, repo: str) -> dict[str, Sample]:
             'Dockerfile.first': 'FROM scratch\nCOPY word /word0\n',
             'Dockerfile': 'ARG BELOW\nFROM $BELOW AS below\nFROM scratch\nARG NUMBER\nCOPY --from=below /word* /word$NUMBER\n'})
         place = ':local' if repo == 'local' else f'{world.registry().host}/{REPOSITORY}'
-        words = world.command('build', f'--dir={project.folder}', f'--repo={place}')
+        if repo == 'mesh':
+            words = start_mesh(world, place.partition('/')[0], 4).command(project.folder, repo=place)
+        else:
+            words = world.command('build', f'--dir={project.folder}', f'--repo={place}')
         first = build(world, words, count, True)[0]
         again = min((build(world, words, count, False)[0] for _ in range(3)), key=lambda run: run.wall)
         return {name: {'seconds': run.wall, 'cpu': run.cpu} for name, run in (('first', first), ('nothing to do', again))}
@@ -159,7 +163,7 @@ def length_table(programs: dict[str, str], options: argparse.Namespace) -> str:
     counts = (options.images, options.images * options.factor)
     samples: dict[tuple[str, str, str], dict[int, list[Sample]]] = {}
     for number in range(rounds.round_count(options)):
-        for repo in options.repo or ['local', 'registry']:
+        for repo in options.repo or ['local']:
             for engine in rounds.rotated(programs, number):
                 for count in counts:
                     for case, sample in measure_length(programs[engine], count, repo).items():
@@ -186,7 +190,7 @@ def main() -> None:
     parser.add_argument('--chains', type=rounds.positive, default=30, help='default: %(default)s')
     parser.add_argument('--depth', type=rounds.positive, default=10, help='images in each chain (default: %(default)s)')
     parser.add_argument('--trace', metavar='FILE', help='keeps the trace of the last build of `slots`')
-    parser.add_argument('--repo', choices=['local', 'registry'], action='append', help='of `length`; repeatable (default: both)')
+    parser.add_argument('--repo', choices=['local', 'registry', 'mesh'], action='append', help='repeatable (default: local)')
     parser.add_argument('--images', type=rounds.positive, default=200, help='of the short chain (default: %(default)s)')
     parser.add_argument('--factor', type=rounds.positive, default=10, help='default: %(default)s')
     options = parser.parse_args()
