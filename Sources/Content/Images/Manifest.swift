@@ -25,12 +25,15 @@ package struct Manifest: Hashable, Sendable {
     }
 
     /// The same bytes for the same value. Docker's form has no annotations: they are left out.
-    package func encoded() -> EncodedDocument {
+    package func encoded() -> EncodedDocument { encoded(annotatedWith: mediaType == .ociManifest ? annotations : [:]) }
+
+    /// With these annotations in either form. Readers of Docker's form skip the member, which it does not define.
+    package func encoded(annotatedWith annotations: [String: String]) -> EncodedDocument {
         var members: [String: CanonicalJSON] = [
             "schemaVersion": .number(2), "mediaType": .text(mediaType.name), "config": config.json,
             "layers": .array(layers.map(\.json)),
         ]
-        if mediaType == .ociManifest { members.set("annotations", annotations) }
+        members.set("annotations", annotations)
         return EncodedDocument(bytes: CanonicalJSON.object(members).bytes, mediaType: mediaType)
     }
 

@@ -23,9 +23,28 @@ package struct MarkerImages: Sendable {
         self.now = now
     }
 
+    /// The label or annotation that repeats the tag. Registries delete by digest, so no two tags may share a manifest.
+    package static let tagKey = "weft.tag"
+
+    struct Blobs: Sendable {
+        let config: EncodedDocument
+        let layer: EncodedDocument
+    }
+
     /// One empty layer; the label `werf` is added. False when the tag is immutable and exists: it says the same by being there.
+    ///
+    /// - Parameter labels: must differ from those of other tags, or be empty.
     @discardableResult
     package func put(_ tag: String, labels: [String: String]) async throws -> Bool {
+        let blobs = try await pushBlobs(labels: labels.isEmpty ? [Self.tagKey: tag] : labels)
+        let manifest = Manifest(config: blobs.config.descriptor, layers: [blobs.layer.descriptor]).encoded()
+        do {
+            try await client.putImage(manifest, at: .tag(tag), of: repository) { try await pushAgain($0, of: blobs) }
+            return true
+        } catch let error as RegistryError where error.existingManifest != nil { return false }
+    }
+
+    func pushBlobs(labels: [String: String]) async throws -> Blobs {
         let layer = try EmptyLayer.make()
         try await client.push(layer.document, to: repository)
         var config = ImageConfig(platform: platform)
@@ -34,15 +53,14 @@ package struct MarkerImages: Sendable {
         config.diffIDs = [layer.diffID]
         config.alignHistory()
         let encoded = config.encoded()
-        try await client.push(encoded, to: repository)
-        let manifest = Manifest(config: encoded.descriptor, layers: [layer.document.descriptor]).encoded()
-        do {
-            try await client.putImage(manifest, at: .tag(tag), of: repository) { blob in
-                let document = blob.digest == encoded.digest ? encoded : layer.document
-                try await client.push(document, to: repository, asksFirst: false)
-            }
-            return true
-        } catch let error as RegistryError where error.existingManifest != nil { return false }
+        // It holds the present time, so the registry does not have it.
+        try await client.push(encoded, to: repository, asksFirst: false)
+        return Blobs(config: encoded, layer: layer.document)
+    }
+
+    func pushAgain(_ blob: Descriptor, of blobs: Blobs) async throws {
+        let document = blob.digest == blobs.config.digest ? blobs.config : blobs.layer
+        try await client.push(document, to: repository, asksFirst: false)
     }
 
     /// What the marker at `tag` says; nil where there is none that can be read.

@@ -15,11 +15,14 @@ extension RegistryRepo {
         _ layer: ImageDraft.DraftLayer, of root: BaseImage?, _ order: PublishOrder
     ) async throws -> (descriptor: Descriptor, isPulled: Bool) {
         let (subject, built) = (order.title.description, order.content.layers.map(\.diffID))
-        do {
-            return try await uploadOnce(layer, of: root, built: built, subject)
-        } catch StoreError.corrupt {
-            // The blob had rotted on this disk and is gone: it is made or fetched once more.
-            return try await uploadOnce(layer, of: root, built: built, subject)
+        if let inherited = layer.inherited, root?.reference.repository == repository { return (inherited, false) }
+        return try await uploadedLayers.ensure(layer) {
+            do {
+                return try await uploadOnce(layer, of: root, built: built, subject)
+            } catch StoreError.corrupt {
+                // The blob had rotted on this disk and is gone: it is made or fetched once more.
+                return try await uploadOnce(layer, of: root, built: built, subject)
+            }
         }
     }
 
@@ -27,7 +30,6 @@ extension RegistryRepo {
         _ layer: ImageDraft.DraftLayer, of root: BaseImage?, built: [BlobDigest], _ subject: String
     ) async throws -> (descriptor: Descriptor, isPulled: Bool) {
         if let inherited = layer.inherited, let root {
-            guard root.reference.repository != repository else { return (inherited, false) }
             let upload = LayerUpload(
                 layer.diffID, as: inherited, above: built, to: repository, mountFrom: root.reference.repository,
                 subject: subject)

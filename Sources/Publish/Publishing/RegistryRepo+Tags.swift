@@ -14,10 +14,12 @@ extension RegistryRepo: StageTags {
     func listed() async throws -> TagListing { try await list().listing }
 
     func list() async throws -> (names: [String], listing: TagListing) {
-        let names = try await withoutMarkedStages(try await client.tagsOrNone(of: repository))
-        let listing = TagListing(names, now: now())
-        await seen.set(listing)
-        return (names, listing)
+        try await listings.value {
+            let names = try await withoutMarkedStages(try await client.tagsOrNone(of: repository))
+            let listing = TagListing(names, now: now())
+            await seen.set(listing)
+            return (names, listing)
+        }
     }
 
     func lastListed() async -> TagListing? {

@@ -46,6 +46,8 @@ package final class RegistryRepo: RejectingRepo {
     let nodesClockOffsets: @Sendable () -> [String: Int64]
     let report: @Sendable (BuildEvent) -> Void
     let seen = SeenTags()
+    let listings = SharedRead<(names: [String], listing: TagListing)>()
+    let uploadedLayers = UploadedLayers()
     let markerWrites = KeyedFlights<String>()
     /// Tags that `putMarker` has written.
     let writtenMarkers = Mutex<Set<String>>([])
@@ -108,6 +110,8 @@ package final class RegistryRepo: RejectingRepo {
     }
 
     package func tags() async throws -> [String] {
+        // A build that starts over may have met a lost blob.
+        uploadedLayers.forget()
         let (names, listing) = try await list()
         try await verifyMetaRepo(among: names)
         if hasStrangers(listing) { noteOtherLocks() }
@@ -180,7 +184,8 @@ package final class RegistryRepo: RejectingRepo {
         let pushed = try await PushedImage(draft.config.encoded(), layers: descriptors)
             .withLayer(in: repository, client, store)
         let (config, manifest) = (pushed.config, pushed.document)
-        try await client.push(config, to: repository)
+        // A config that holds the present time is not in the registry yet.
+        try await client.push(config, to: repository, asksFirst: draft.config.created != created)
         let diffIDs = try pushed.keep(in: store).config.diffIDs
         // The ledger's record names them: whoever finishes the publication after a crash must find them.
         try store.blobs.sync([config.digest, manifest.digest])

@@ -3,6 +3,7 @@ package import Digests
 import HTTPTypes
 package import Images
 import Logging
+import Tasks
 
 extension RegistryClient {
     /// What registries answer for a tag that may not be moved: ECR and Nexus 400, Artifactory 403, ACR 405, Harbor 412.
@@ -140,7 +141,11 @@ extension RegistryClient {
     package func acceptedForm(
         of document: EncodedDocument, in repository: RepositoryName
     ) async throws -> EncodedDocument {
-        if document.mediaType == .dockerManifest, manifestNotes.acceptsDockerForm(repository) == nil {
+        guard document.mediaType == .dockerManifest, manifestNotes.acceptsDockerForm(repository) == nil else {
+            return knownForm(of: document, in: repository)
+        }
+        try await manifestNotes.probes.run(repository) {
+            guard manifestNotes.acceptsDockerForm(repository) == nil else { return }
             do {
                 try await send(document, to: .digest(document.digest), of: repository)
             } catch let error as RegistryError where !error.isOutage {

@@ -78,10 +78,16 @@ package struct RegistryError: Error, Sendable, CustomStringConvertible {
     package var isBroken: Bool { kind == .broken }
 
     /// The registry refused a manifest because it does not know a blob of it.
-    var isForUnknownBlob: Bool { codes.contains("MANIFEST_BLOB_UNKNOWN") || codes.contains("BLOB_UNKNOWN") }
+    package var isForUnknownBlob: Bool { codes.contains("MANIFEST_BLOB_UNKNOWN") || codes.contains("BLOB_UNKNOWN") }
 
     /// The registry does not take manifests of this media type.
     package var isForMediaType: Bool { status == 415 }
+
+    /// The registry rejected or altered a manifest, and might take the same image in other bytes.
+    package var mayBeForContent: Bool {
+        guard let status, status < 500, !isForbidden, !isForUnknownBlob else { return false }
+        return kind != .unauthorized && kind != .rateLimited
+    }
 
     /// No connection, or a gateway without the registry behind it. A 500 comes from a registry that runs.
     var isOutage: Bool { kind == .unreachable || (502...504).contains(status ?? 0) }

@@ -10,8 +10,6 @@ package struct ManagedImages: Sendable {
     /// The primary repo's tags, and the meta repo's. Cleanup reads both.
     private var listings: [(markers: MarkerImages, tags: [String])]
 
-    private static let tagLabel = "weft.tag"
-
     /// Lists the repos.
     package init(_ meta: MetaRepo, deleter: VendorDeleters) async throws {
         (self.meta, self.deleter) = (meta, deleter)
@@ -36,14 +34,15 @@ package struct ManagedImages: Sendable {
         for (markers, tags) in listings where tags.contains(tag) {
             let (client, repository) = (markers.client, markers.repository)
             try await deleter.authenticate()
-            // Markers written in one millisecond share a manifest, and deleting it would take the others too.
-            guard try await markers.put(tag, labels: [Self.tagLabel: tag]) else {
+            // Markers of werf or an earlier weft may share a manifest, and deleting it would take the others too.
+            guard try await markers.put(tag, labels: [MarkerImages.tagKey: tag]) else {
                 throw CleanupError("\(repository):\(tag) is immutable, so it cannot be deleted")
             }
             let written = try await client.manifest(.tag(tag), of: repository)
             // A replica may still serve the manifest that the tag had before.
             guard case .image(let image) = try written.decoded(),
-                try ImageConfig(try await client.document(image.config, of: repository)).config.labels[Self.tagLabel]
+                try ImageConfig(try await client.document(image.config, of: repository)).config.labels[
+                    MarkerImages.tagKey]
                     == tag
             else { throw CleanupError("\(repository):\(tag) changed while it was being deleted: try again") }
             try await deleter.delete(Deletion(id: .init(repository: repository, digest: written.digest), tags: [tag]))

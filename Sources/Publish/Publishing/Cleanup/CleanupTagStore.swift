@@ -26,7 +26,7 @@ extension MarkerImages: CleanupTagStore {
     /// The tag is a label, too: registries delete by digest, so no two of these tags may share a manifest.
     package func put(_ tag: CleanupTag, stages: [String]) async throws {
         let name = tag.description
-        try await put(name, labels: ["weft.tag": name, Self.stagesLabel: stages.joined(separator: " ")])
+        try await put(name, labels: [Self.tagKey: name, Self.stagesLabel: stages.joined(separator: " ")])
     }
 
     package func stages(at tag: CleanupTag) async throws -> [String]? {

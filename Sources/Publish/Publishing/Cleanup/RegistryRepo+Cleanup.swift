@@ -5,6 +5,7 @@ import Registry
 import Reports
 package import Solver
 import Synchronization
+import Tasks
 
 /// What is written for cleanup; nothing at all where the project switched it off.
 package struct CleanupTags: Sendable {
@@ -17,11 +18,11 @@ package struct CleanupTags: Sendable {
 
 extension RegistryRepo {
     package func keep(_ images: [KeptImage]) async throws {
-        let wanted = serviceTags(of: images).filter { entry in !keptTags.withLock { $0.contains(entry.tag) } }
+        let wanted = serviceTags(of: images).filter { tag in !keptTags.withLock { $0.contains(tag) } }
         let present =
             meta.isSeparate && !wanted.isEmpty ? Set(try await meta.markers.tags()) : await seen.listing?.others ?? []
         if meta.isSeparate, !wanted.isEmpty { try await unlessForbidden(meta.markerTag, meta.ensureMarker) }
-        try await put(wanted.filter { !present.contains($0.tag) })
+        try await put(wanted.filter { !present.contains($0) })
         let used = images.map { image in
             StagePins.Image(
                 tag: image.stage.description, stages: image.stages.map(\.description),
@@ -35,8 +36,8 @@ extension RegistryRepo {
         if let lost = verdict.deleted.union(verdict.marked).min() { throw noteLoss(of: lost, verdict) }
         // A cleanup that ran during the build may have deleted them, and kept the stages for another reason.
         let current = Set(verdict.names)
-        if !meta.isSeparate { try await put(wanted.filter { present.contains($0.tag) && !current.contains($0.tag) }) }
-        keptTags.withLock { $0.formUnion(wanted.map(\.tag)) }
+        if !meta.isSeparate { try await put(wanted.filter { present.contains($0) && !current.contains($0) }) }
+        keptTags.withLock { $0.formUnion(wanted) }
     }
 
     package func rejectBroken() async throws -> Bool {
@@ -70,25 +71,24 @@ extension RegistryRepo {
         return error
     }
 
-    private func serviceTags(of images: [KeptImage]) -> [(tag: String, labels: [String: String])] {
+    private func serviceTags(of images: [KeptImage]) -> [String] {
         guard let cleanup else { return [] }
-        var tags: [(tag: String, labels: [String: String])] = []
-        // An image inside a staged one comes once for each platform.
-        var names: Set<String> = []
-        for image in images {
-            if image.isNew, names.insert(image.name).inserted {
-                tags.append((ServiceTags.managedImage(image.name), [:]))
-            }
-            for commit in cleanup.commits {
-                let tag = ServiceTags.metadata(image: image.name, commit: commit, stage: image.stage)
-                tags.append((tag, ["commit": commit, "stage-id": image.stage.description]))
-            }
+        let tags = images.flatMap { image in
+            (image.isNew ? [ServiceTags.managedImage(image.name)] : [])
+                + cleanup.commits.map { ServiceTags.metadata(image: image.name, commit: $0, stage: image.stage) }
         }
-        return tags
+        // An image inside a staged one comes once for each platform.
+        var distinct: Set<String> = []
+        return tags.filter { distinct.insert($0).inserted }
     }
 
-    private func put(_ tags: [(tag: String, labels: [String: String])]) async throws {
-        for (tag, labels) in tags { try await unlessForbidden(tag) { try await meta.markers.put(tag, labels: labels) } }
+    private static let serviceTagsAtOnce = 32
+
+    private func put(_ tags: [String]) async throws {
+        let batch = MarkerBatch(meta.markers)
+        _ = try await mapBounded(tags, atOnce: Self.serviceTagsAtOnce) { [self] tag in
+            try await unlessForbidden(tag) { try await batch.put(tag) }
+        }
     }
 
     /// A registry that does not let us write such a tag has the images all the same (Tags.md#service-tags).

@@ -1,0 +1,38 @@
+// Layers that a build has just uploaded or found in its repo: images on one base do not each ask for its layers.
+import Digests
+import Images
+import Synchronization
+import Tasks
+
+final class UploadedLayers: Sendable {
+    typealias Upload = (descriptor: Descriptor, isPulled: Bool)
+
+    private struct Key: Hashable {
+        let diffID: BlobDigest
+        let inherited: Descriptor?
+    }
+
+    /// A registry may collect a blob that no manifest names. After this it is asked again.
+    static let ageMax = Duration.seconds(30)
+
+    private let known = Mutex<[Key: (descriptor: Descriptor, time: ContinuousClock.Instant)]>([:])
+    private let flights = KeyedFlights<Key>()
+    private let now: @Sendable () -> ContinuousClock.Instant
+
+    init(now: @escaping @Sendable () -> ContinuousClock.Instant = { .now }) { self.now = now }
+
+    /// Runs `upload` unless it has just succeeded for the same layer.
+    func ensure(_ layer: ImageDraft.DraftLayer, _ upload: () async throws -> Upload) async throws -> Upload {
+        let key = Key(diffID: layer.diffID, inherited: layer.inherited)
+        return try await flights.run(key) {
+            if let found = known.withLock({ $0[key] }), now() < found.time + Self.ageMax {
+                return (found.descriptor, false)
+            }
+            let uploaded = try await upload()
+            known.withLock { $0[key] = (uploaded.descriptor, now()) }
+            return uploaded
+        }
+    }
+
+    func forget() { known.withLock { $0 = [:] } }
+}
