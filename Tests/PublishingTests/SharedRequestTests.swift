@@ -59,7 +59,8 @@ private struct Failure: Error {}
 
 @Suite struct `An uploaded layer` {
     @Test func `is asked for again after a failure, after a while, and in a build that starts over`() async throws {
-        let (time, uploads) = (Mutex(ContinuousClock.now), Mutex(0))
+        let time = Mutex(ContinuousClock.now)
+        let uploads = Mutex(0)
         let layers = UploadedLayers { time.withLock { $0 } }
         let diffID = BlobDigest(of: [1])
         let blob = Descriptor(mediaType: .dockerLayerGzip, digest: BlobDigest(of: [2]), size: 1)
