@@ -80,8 +80,18 @@ extension NodeRunner {
         return networks
     }
 
-    /// Runs a step, on a node only as long as the disk has room for it.
+    /// Runs a step. One that succeeded on a full disk may have lost writes, and fails.
     private func watched(
+        _ place: StagePlace, _ step: @escaping @Sendable () async throws -> RunOutcome
+    ) async throws -> RunOutcome {
+        let (outcome, left) = try await freeSpace.watching { try await withinReserve(place, step) }
+        let needed = max(FreeSpaceWatch.bytesMin, policy.room?.bytesMin ?? 0)
+        guard outcome.exitCode != 0 || left >= needed else { throw FullDiskDuringStep(left: left) }
+        return outcome
+    }
+
+    /// Runs a step, on a node only as long as the disk has room for it.
+    private func withinReserve(
         _ place: StagePlace, _ step: @escaping @Sendable () async throws -> RunOutcome
     ) async throws -> RunOutcome {
         guard let room = policy.room else { return try await step() }

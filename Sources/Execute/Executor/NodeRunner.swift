@@ -23,6 +23,7 @@ package struct NodeRunner: StageRunner {
     let threads: BlockingThreads
     let stateRoot: String
     let mountPoints: MountPoints
+    let freeSpace: FreeSpaceWatch
     let hostCheck: OnceValue<Void>
     let flights: KeyedFlights<StepFlight>
 
@@ -40,6 +41,7 @@ package struct NodeRunner: StageRunner {
         self.stateRoot = stateRoot
         mountPoints = MountPoints()
         temporaries = TemporaryDirectories(store: store)
+        freeSpace = FreeSpaceWatch { store.freeBytes }
         hostCheck = OnceValue()
         flights = KeyedFlights()
     }
@@ -48,7 +50,7 @@ package struct NodeRunner: StageRunner {
         (store, supply, runtimes) = (other.store, other.supply, other.runtimes)
         (memory, hostCheck, temporaries) = (other.memory, other.hostCheck, other.temporaries)
         (threads, stateRoot, mountPoints) = (other.threads, other.stateRoot, other.mountPoints)
-        flights = other.flights
+        (flights, freeSpace) = (other.flights, other.freeSpace)
         self.inputs = inputs
         self.policy = policy
         self.scope = scope
@@ -116,7 +118,10 @@ package struct NodeRunner: StageRunner {
         defer { withExtendedLifetime(hold) {} }
         let place = try StagePlace(
             in: store, mountPoints: mountPoints, users: order.work.process == nil ? nil : policy.users)
-        defer { place.remove(on: threads) }
+        defer {
+            freeSpace.sample()
+            place.remove(on: threads)
+        }
         let lower = try store.layers.overlayLowerPaths(supplied?.diffIDs ?? []) {
             try Task.checkCancellation()
         }.map(\.string)

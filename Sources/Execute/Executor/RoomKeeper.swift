@@ -52,6 +52,9 @@ package final class RoomKeeper: Sendable {
         self.clean = clean
     }
 
+    /// With less free space no step may run.
+    var bytesMin: Int64 { floor / 2 }
+
     /// Looks again and again until it is cancelled.
     package func run() async {
         await withDiscardingTaskGroup { group in
@@ -78,7 +81,7 @@ package final class RoomKeeper: Sendable {
             return (state.steps, room > state.room, state.isCleaned)
         }
         // What an ended step wrote takes its time to go: nobody else is ended for it.
-        guard room < floor, room < floor / 2 || (isCleaned && !isGrowing) else { return }
+        guard room < floor, room < bytesMin || (isCleaned && !isGrowing) else { return }
         let sizes = await withTaskExecutorPreference(threads) {
             steps.mapValues { TreeSize.bytes(below: $0.folder) }
         }
@@ -86,7 +89,7 @@ package final class RoomKeeper: Sendable {
         let isGuilty = hasTaken(greatest.value)
         if isGuilty { steps[greatest.key]?.end(TakenRoom(byteCount: greatest.value, left: room)) }
         // Caches, and files that were removed while they are open, are in no size.
-        guard room < floor / 2 else { return }
+        guard room < bytesMin else { return }
         for (number, step) in steps where !isGuilty || number != greatest.key { step.end(ScarceRoom()) }
     }
 
@@ -94,7 +97,7 @@ package final class RoomKeeper: Sendable {
     func fault(of folder: String) async -> TakenRoom? {
         let room = free()
         // With more it has not met a full disk: its failure is its own.
-        guard room < floor / 2 else { return nil }
+        guard room < bytesMin else { return nil }
         let size = await withTaskExecutorPreference(threads) { TreeSize.bytes(below: folder) }
         return hasTaken(size) ? TakenRoom(byteCount: size, left: room) : nil
     }
