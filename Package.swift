@@ -237,7 +237,7 @@ let modules: [Target] = [
         "HostChecks", in: .execute,
         uses: [
             "BlobStore", "BuildDriver", "Etcd", "Executor", "Git", "Gossip", "HTTPClient", "Images", "Linux",
-            "MeshAccess", "Registry", "Reports", "Sandbox", "Settings", "Stages", "TLS", .system,
+            "MeshAccess", "NodeDaemon", "Registry", "Reports", "Sandbox", "Settings", "Stages", "TLS", .system,
         ]),
 
     // The command line, and the one place that joins the parts.

@@ -235,6 +235,8 @@ def test_bad_tokens_are_refused_logged_and_counted(world):
         assert run.code == 1 and says in run.errors, run
     run = hosts.run('a', *voter, *hosts.flags('second'))
     assert run.code == 1 and 'cannot listen on' in run.errors, run
+    run = hosts.run('b', *voter, *hosts.flags('b', 'locks:\n  listen: 192.0.2.1:55581\n'))
+    assert run.code == 1 and '`locks.listen`' in run.errors, run
     hosts.join('b', voter)
     run = hosts.run('me', 'mesh', 'join', hosts.addresses['b'], voter[-1], *hosts.flags('x'))
     assert run.code == 1 and 'does not accept join tokens' in run.errors, run

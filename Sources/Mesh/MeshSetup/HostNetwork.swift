@@ -1,11 +1,10 @@
-// This host's name and IP addresses, and whether a port is free.
+// This host's name and IP addresses.
 import CommandSupport
 import Glibc
 import Linux
 import PKI
-import Settings
 
-// Safety: the lists of getifaddrs and getaddrinfo are read before they are freed; buffers live for one call.
+// Safety: the list of getifaddrs is read before it is freed; buffers live for one call.
 
 enum HostNetwork {
     /// The host's short name, as a name of the mesh.
@@ -57,23 +56,5 @@ enum HostNetwork {
             return found.address
         }
         throw UsageError("cannot tell at which address other hosts reach this one: pass it with --address")
-    }
-
-    /// Throws unless a listener could be opened there now.
-    static func requireFree(_ endpoint: Endpoint, _ key: String) throws {
-        var hints = unsafe addrinfo()
-        unsafe hints.ai_socktype = Int32(SOCK_STREAM.rawValue)
-        var list: UnsafeMutablePointer<addrinfo>?
-        guard unsafe getaddrinfo(endpoint.host, "\(endpoint.port)", &hints, &list) == 0,
-            let found = unsafe list?.pointee
-        else { throw UsageError("cannot listen on \(endpoint) (`\(key)`): the name cannot be resolved") }
-        defer { unsafe freeaddrinfo(list) }
-        let probe = Handle(owning: unsafe socket(found.ai_family, found.ai_socktype, 0))
-        defer { withExtendedLifetime(probe) {} }
-        var yes: Int32 = 1
-        _ = unsafe setsockopt(probe.raw, SOL_SOCKET, SO_REUSEADDR, &yes, 4)
-        guard unsafe bind(probe.raw, found.ai_addr, found.ai_addrlen) != 0 else { return }
-        throw UsageError(
-            "cannot listen on \(endpoint) (`\(key)`): \(SystemError.text(errno)). Is a node already running here?")
     }
 }

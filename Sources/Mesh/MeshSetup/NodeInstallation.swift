@@ -95,13 +95,14 @@ struct NodeInstallation {
             throw UsageError("\(ledger) holds the ledger of an earlier mesh: delete it, or pass another --store")
         }
         try await service.requireStopped()
-        var listeners = [
-            ("peers", settings.peers?.listen), ("registry", settings.registry.listen), ("metrics", settings.metrics),
-        ].map { ($0 + ".listen", $1) }
-        if case .voters(_, let own?) = settings.ledger {
-            listeners += [("ledger.listen", own.listen), ("ledger.client", own.client)]
+        for probe in ListenProbe.all(of: settings) {
+            let place = "cannot listen on \(probe.endpoint) (`\(probe.key)`)"
+            switch probe.outcome {
+            case .free: continue
+            case .inUse: throw UsageError("\(place): the port is in use. Is a node already running here?")
+            case .unavailable(let reason): throw UsageError("\(place): \(reason)")
+            }
         }
-        for case (let key, let endpoint?) in listeners { try HostNetwork.requireFree(endpoint, key) }
         try NodeRequirements.check(settings)
         _ = try NodeUsers.areOwn(settings, tryingIn: HostProbes.nearestExisting(settings.store)) { _ in }
         return settings
