@@ -76,8 +76,9 @@ def measure(bench: Bench, count: int, rate: str) -> str:
     samples: dict[tuple[str, str | None], list[Sample]] = {(way, link): [] for way in bench.registries for link in (None, rate)}
     for way in bench.registries:
         bench.build(way, 1)
-    for _ in range(count):
-        for (way, link), found in samples.items():
+    for number in range(count):
+        # A build is slowed by what the one before left to write, so every other round runs in reverse.
+        for (way, link), found in list(samples.items())[::-1 if number % 2 else 1]:
             bench.limit(link)
             os.sync()
             found.append(bench.build(way, bench.megabytes * MEGABYTE))
@@ -93,7 +94,7 @@ def measure(bench: Bench, count: int, rate: str) -> str:
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument('--rounds', type=int, default=3, metavar='N')
+    parser.add_argument('--rounds', type=int, default=6, metavar='N')
     parser.add_argument('--weft', default=f'{HERE}/../../.build/release/weft', metavar='PATH')
     parser.add_argument('--megabytes', type=int, default=200, metavar='N', help='size of the layer (default: 200)')
     parser.add_argument('--rate', default='50mbit', help='of the slow link, as tc writes it (default: 50mbit)')
