@@ -90,6 +90,31 @@ import Testing
         #expect(told.ends.right == .goodbye("done"))
     }
 
+    @Test(arguments: 1...5) func `end with their own deadlines, whatever those of earlier calls are`(
+        seed: UInt64
+    ) throws {
+        let told = try Self.tell(seed: seed, time: .seconds(600)) { pair, clock, diary in
+            let desk = try NodeDesk.at("right", from: pair.left)
+            // The second round finds a link whose timer has nothing to wait for.
+            for _ in 0..<2 {
+                await withDiscardingTaskGroup { group in
+                    for seconds in [40, 10, 30, 20] {
+                        group.addTask {
+                            let start = clock.now.elapsed
+                            _ = try? await CallTimeout.$current.withValue(.seconds(seconds)) { try await desk.card() }
+                            diary.write("\(seconds): \(clock.now.elapsed - start)")
+                        }
+                        try? await clock.sleep(for: .seconds(1))
+                    }
+                }
+                try await clock.sleep(for: .seconds(1))
+            }
+            diary.write("\(pair.rightServices.values.running) run, \(pair.rightServices.values.stopped) stopped")
+        }
+        let round = [10, 20, 30, 40].map { "\($0): \(Duration.seconds($0))" }
+        #expect(told.lines == round + round + ["0 run, 8 stopped"])
+    }
+
     @Test func `that are cancelled end at once, and stop at the other end`() throws {
         let told = try Self.tell(time: .seconds(60)) { pair, clock, diary in
             let desk = try NodeDesk.at("right", from: pair.left)

@@ -1,4 +1,5 @@
 // Calls on real threads, where the order is nobody's choice: many at once, some of them cancelled, and a link that ends.
+import Dispatch
 import MeshProtocol
 import MeshSimulation
 import RPC
@@ -7,17 +8,47 @@ import TestSupport
 import Testing
 
 @Suite(.tags(.io)) struct `Calls on many threads` {
+    private final class LinkThread: TaskExecutor {
+        static let shared = LinkThread()
+        private let queue = DispatchQueue(label: "link")
+
+        static var isPreferred: Bool {
+            unsafe withUnsafeCurrentTask { unsafe $0?.unownedTaskExecutor == shared.asUnownedTaskExecutor() }
+        }
+
+        func enqueue(_ job: consuming ExecutorJob) {
+            let job = UnownedJob(job)
+            queue.async { unsafe job.runSynchronously(on: self.asUnownedTaskExecutor()) }
+        }
+    }
+
+    private struct ThreadedLink: PeerLink {
+        let link: SimulatedLink
+        var peer: PeerIdentity { link.peer }
+        var executor: (any TaskExecutor)? { LinkThread.shared }
+
+        func send(_ frame: [UInt8]) async throws { try await link.send(frame) }
+        func next() async throws -> [UInt8]? { try await link.next() }
+        func close() { link.close() }
+    }
+
     private struct Echo: NodeServices {
+        var places: Diary?
+
         func card() async -> NodeCard { Drawn.card }
         func members() async -> MemberRows { MemberRows(rows: []) }
 
         func gossip(_ packet: GossipPacket, from peer: PeerIdentity) async -> GossipPacket {
+            places?.write("gossip \(LinkThread.isPreferred)")
             for _ in 0..<packet.bytes.count % 7 { await Task.yield() }
             return packet
         }
 
         func availability(_ query: AvailabilityQuery) async -> AvailabilityAnswer { .init(rows: [], holders: []) }
-        @concurrent func remembered(_ query: StepQuery) async -> RememberedSteps { RememberedSteps(steps: [:]) }
+        @concurrent func remembered(_ query: StepQuery) async -> RememberedSteps {
+            places?.write("remembered \(LinkThread.isPreferred)")
+            return RememberedSteps(steps: [:])
+        }
         @concurrent func lacking(_ query: NeedsQuery) async -> Lacking { Lacking(objects: [], layers: []) }
         @concurrent func importChecksum(_ query: ImportQuery) async -> ImportAnswer { .unavailable(reason: "") }
         @concurrent func layerBlobs(_ query: LayerQuery) async -> LayerBlobs { LayerBlobs(blobs: []) }
@@ -40,7 +71,31 @@ import Testing
     private static let callers = 32
     private static let callsEach = 50
 
-    @Test(arguments: [false, true]) func `all end, and answers go to those who asked`(isCut: Bool) async {
+    @Test func `run on the link's thread only when they are inline and small`() async throws {
+        let systems = ["left", "right"].map {
+            MeshSystem(name: $0, program: "1", clock: MeshClock(ContinuousClock()))
+        }
+        let identities = systems.map { PeerIdentity(name: $0.name, role: .node, classes: []) }
+        let links = SimulatedLink.pair(
+            identities[0], identities[1], clock: ContinuousClock(), seed: 1, longestDelay: .zero)
+        let (places, ready) = (Diary(), Ready())
+        let served = NodeDesk.open(Echo(places: places), on: systems[1])
+        try await withThrowingDiscardingTaskGroup { group in
+            group.addTask { _ = await systems[0].serve(links.left) { _ in ready.set() } }
+            group.addTask { _ = await systems[1].serve(ThreadedLink(link: links.right)) }
+            await ready.wait()
+            let desk = try NodeDesk.at("right", from: systems[0])
+            _ = try await desk.gossip(GossipPacket(bytes: [1]))
+            _ = try await desk.gossip(GossipPacket(bytes: Array(repeating: 1, count: 64 << 10)))
+            _ = try await desk.remembered(StepQuery(steps: [], buildClass: ""))
+            systems[0].leave("done")
+        }
+        withExtendedLifetime(served) {}
+        #expect(places.lines == ["gossip true", "gossip false", "remembered false"])
+    }
+
+    @Test(arguments: [false, true], [false, true])
+    func `all end, and answers go to those who asked`(isCut: Bool, hasThread: Bool) async {
         let systems = ["left", "right"].map {
             MeshSystem(name: $0, program: "1", clock: MeshClock(ContinuousClock()))
         }
@@ -51,8 +106,11 @@ import Testing
         let (wrong, lost) = (Diary(), Diary())
         await withDiscardingTaskGroup { group in
             let ready = (Ready(), Ready())
-            group.addTask { _ = await systems[0].serve(links.left) { _ in ready.0.set() } }
-            group.addTask { _ = await systems[1].serve(links.right) { _ in ready.1.set() } }
+            let ends = [links.left, links.right].map { link -> any PeerLink in
+                if hasThread { ThreadedLink(link: link) } else { link }
+            }
+            group.addTask { _ = await systems[0].serve(ends[0]) { _ in ready.0.set() } }
+            group.addTask { _ = await systems[1].serve(ends[1]) { _ in ready.1.set() } }
             await ready.0.wait()
             await ready.1.wait()
             await withDiscardingTaskGroup { callers in

@@ -103,7 +103,7 @@ package struct PeerService: HTTPService {
         return ServedResponse(
             HTTPResponse(status: .ok),
             body: .stream(length: nil) { writer in
-                let link = BodyLink(peer: peer, incoming: request.body, outgoing: writer)
+                let link = BodyLink(peer: peer, incoming: request.body, outgoing: writer, executor: .ofRequest)
                 let end = await system.serve(
                     link, isDenied: { certificate.flatMap { denied.refusal(of: $0) } != nil })
                 logger.info("connection closed", metadata: ["peer": "\(peer.name)", "reason": "\(end)"])

@@ -131,9 +131,12 @@ extension NodeDesk {
 
     /// The symbols are the compiler's: a test calls each function over a link, and so finds one that isn't right any more.
     static let targets = [
-        target("node.card/1", "C4cardAA0C4CardVyYaKFTE", [.node, .client], .seconds(10)),
-        target("node.members/1", "C7membersAA10MemberRowsVyYaKFTE", [.node, .client], .seconds(10)),
-        target("node.gossip/1", "C6gossipyAA12GossipPacketVAFYaKFTE", [.node], .seconds(10)),
+        target("node.card/1", "C4cardAA0C4CardVyYaKFTE", [.node, .client], .seconds(10))
+            .inlined(on: NodeDesk.self) { desk, _ in try await desk.card() },
+        target("node.members/1", "C7membersAA10MemberRowsVyYaKFTE", [.node, .client], .seconds(10))
+            .inlined(on: NodeDesk.self) { desk, _ in try await desk.members() },
+        target("node.gossip/1", "C6gossipyAA12GossipPacketVAFYaKFTE", [.node], .seconds(10))
+            .inlined(on: NodeDesk.self) { try await $0.gossip($1.decodeNextArgument()) },
         target(
             "node.availability/1", "C12availabilityyAA18AvailabilityAnswerVAA0F5QueryVYaKFTE", [.node, .client],
             .seconds(10)),
@@ -148,9 +151,18 @@ extension NodeDesk {
         target(
             "node.perform/1", "C7performyAA12ShardOutcomeVAA12ShippedOrderVYaKFTE", [.node, .client],
             .seconds(24 * 60 * 60)),
-        target("node.claim/1", "C5claimyAA12ClaimAnswersVAA0F5QueryVYaKFTE", [.node], .seconds(10)),
-        target("node.refreshClaims/1", "C13refreshClaimsyyAA12ClaimRefreshVYaKFTE", [.node], .seconds(10)),
-        target("node.releaseClaims/1", "C13releaseClaimsyyAA13ClaimReleasesVYaKFTE", [.node], .seconds(10)),
+        target("node.claim/1", "C5claimyAA12ClaimAnswersVAA0F5QueryVYaKFTE", [.node], .seconds(10))
+            .inlined(on: NodeDesk.self) { try await $0.claim($1.decodeNextArgument()) },
+        target("node.refreshClaims/1", "C13refreshClaimsyyAA12ClaimRefreshVYaKFTE", [.node], .seconds(10))
+            .inlined(on: NodeDesk.self) {
+                try await $0.refreshClaims($1.decodeNextArgument())
+                return nil
+            },
+        target("node.releaseClaims/1", "C13releaseClaimsyyAA13ClaimReleasesVYaKFTE", [.node], .seconds(10))
+            .inlined(on: NodeDesk.self) {
+                try await $0.releaseClaims($1.decodeNextArgument())
+                return nil
+            },
         target(
             "node.certificate/2", "C11certificateyAA17CertificateAnswerOAA0F5QueryVYaKFTE", [.node, .client],
             .seconds(10)),

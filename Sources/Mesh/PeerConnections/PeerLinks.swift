@@ -152,7 +152,7 @@ package final class PeerLinks: NodeLinks {
                 throw NodeTrouble("\(address) refused: \(reason)", rejection: head.status == .forbidden ? reason : nil)
             }
             let time = PeerTime(head, asked: asked)
-            let link = BodyLink(peer: peer, incoming: incoming, outgoing: outgoing)
+            let link = BodyLink(peer: peer, incoming: incoming, outgoing: outgoing, executor: connection.executor)
             if let end = await greet(link, at: address, over: connection, time) {
                 connection.close()
                 throw NodeTrouble("no connection to \(address): \(end)")

@@ -13,6 +13,8 @@ package struct CallTarget: Sendable {
     package let timeout: Duration
     /// Whether the actor has this function: run on another one, it would take its memory for something else.
     let isFunction: @Sendable (any DistributedActor) -> Bool
+    /// Calls the function and encodes its result; nil when the runtime does that.
+    private(set) var inline: (@Sendable (any DistributedActor, inout CallDecoder) async throws -> [UInt8])?
 
     package init<Act: DistributedActor>(
         _ name: String, of actor: Act.Type, symbol: String, callers: Set<PeerIdentity.Role>, timeout: Duration
@@ -22,6 +24,21 @@ package struct CallTarget: Sendable {
         self.callers = callers
         self.timeout = timeout
         isFunction = { $0 is Act }
+    }
+
+    /// For a function that neither blocks nor computes for long, and is called often. It runs on the thread of its link, and
+    /// through `call` instead of the runtime, which demangles the symbol and looks up its types for each call.
+    ///
+    /// - Parameter call: returns nil for a function without a result.
+    package func inlined<Act: DistributedActor>(
+        on _: Act.Type, _ call: @escaping @Sendable (Act, inout CallDecoder) async throws -> (any Message)?
+    ) -> CallTarget {
+        var target = self
+        target.inline = { [name] actor, arguments in
+            guard let actor = actor as? Act else { throw CallError.unlisted(target: name) }
+            return try await call(actor, &arguments)?.encoded ?? []
+        }
+        return target
     }
 }
 

@@ -4,82 +4,89 @@ import Synchronization
 import Tasks
 
 extension LinkSession {
+    /// Bytes of arguments above which an inline call leaves the link's thread, which decoding them would hold up.
+    private static let inlineBytesMax = 64 << 10
+
     /// A call that may not run is answered at once; one that may becomes a child of `group`.
     func start(
         _ request: CallRequest, for system: MeshSystem, in group: inout DiscardingTaskGroup
     ) throws(MessageError) {
         counts.add(\.calls)
-        if let failure = refusal(of: request, system) { return post(.failure(failure)) }
-        guard let target = system.table.target(named: request.target),
-            let actor = system.actor(named: request.actor)
-        else { return }
+        let (target, actor): (CallTarget, any DistributedActor)
+        do throws(CallFailure) { (target, actor) = try resolve(request, system) } catch { return post(.failure(error)) }
         guard let call = try admit(request) else {
             counts.add(\.busy)
             return post(.failure(CallFailure(id: request.id, .busy, "")))
         }
-        group.addTask { [self] in await run(request, target, on: actor, call.stopper, system) }
+        group.addTask(executorPreference: executor(for: call, target)) { [self] in
+            await run(request, target, on: actor, call, system)
+        }
+    }
+
+    /// A child of the reader inherits the link's executor, on which only inline calls may run.
+    private func executor(for call: RunningCall, _ target: CallTarget) -> (any TaskExecutor)? {
+        guard let own = link.executor else { return nil }
+        return target.inline != nil && call.byteCount <= Self.inlineBytesMax ? own : globalConcurrentExecutor
     }
 
     /// Nil when the peer has as much running as it may.
     private func admit(_ request: CallRequest) throws(MessageError) -> RunningCall? {
         let byteCount = request.arguments.reduce(0) { $0 + $1.count }
-        let (call, isNew) = state.withLock { state -> (RunningCall?, Bool) in
-            guard state.running[request.id] == nil else { return (nil, false) }
-            let runningBytes = state.running.values.reduce(byteCount) { $0 + $1.byteCount }
-            guard state.running.count < limits.incomingCallsMax, runningBytes <= limits.incomingBytesMax else {
-                return (nil, true)
-            }
-            let call = RunningCall(byteCount: byteCount)
+        let deadline = clock.now() + min(.nanoseconds(request.timeLeft), limits.callTimeMax)
+        let (call, timer) = try state.withLock { state throws(MessageError) -> (RunningCall?, OnceAnswer<Void>?) in
+            guard state.running[request.id] == nil else { throw MessageError("call.id", .repeated) }
+            guard state.running.count < limits.incomingCallsMax,
+                state.runningBytes + byteCount <= limits.incomingBytesMax
+            else { return (nil, nil) }
+            let call = RunningCall(byteCount: byteCount, deadline: deadline)
             state.running[request.id] = call
-            return (call, true)
+            state.runningBytes += byteCount
+            return (call, state.timer(missing: deadline))
         }
-        guard isNew else { throw MessageError("call.id", .repeated) }
+        timer?.give(())
         return call
     }
 
-    private func refusal(of request: CallRequest, _ system: MeshSystem) -> CallFailure? {
+    /// Throws the refusal of a call that may not run.
+    private func resolve(
+        _ request: CallRequest, _ system: MeshSystem
+    ) throws(CallFailure) -> (CallTarget, any DistributedActor) {
         guard let target = system.table.target(named: request.target) else {
             counts.add(\.unknownTargets)
-            return CallFailure(id: request.id, .refused, "\(system.name) has no call \(request.target)")
+            throw CallFailure(id: request.id, .refused, "\(system.name) has no call \(request.target)")
         }
         guard target.callers.contains(peer.role) else {
             counts.add(\.refusedCallers)
             let reason = "a \(peer.role.rawValue) may not call \(target.name)"
             system.refused(peer, reason)
-            return CallFailure(id: request.id, .refused, reason)
+            throw CallFailure(id: request.id, .refused, reason)
         }
         guard let actor = system.actor(named: request.actor), target.isFunction(actor) else {
             counts.add(\.unknownActors)
-            return CallFailure(
+            throw CallFailure(
                 id: request.id, .refused, "\(system.name) has no service \(request.actor) for \(target.name)")
         }
-        return nil
+        return (target, actor)
     }
 
     /// Runs a call until its end, its deadline, or its caller's cancellation, and answers it.
     private func run(
-        _ request: CallRequest, _ target: CallTarget, on actor: any DistributedActor, _ stopper: JobStopper,
+        _ request: CallRequest, _ target: CallTarget, on actor: any DistributedActor, _ call: RunningCall,
         _ system: MeshSystem
     ) async {
-        let timeLeft = min(.nanoseconds(request.timeLeft), limits.callTimeMax)
-        let incoming = IncomingCall(peer: peer, deadline: clock.now() + timeLeft, session: self, id: request.id)
-        let (result, isLate) = await withDiscardingTaskGroup(returning: (Result<[UInt8], any Error>, Bool).self) {
-            group in
-            group.addTask { [clock] in
-                if (try? await clock.sleep(timeLeft)) != nil { stopper.stop() }
+        let incoming = IncomingCall(peer: peer, deadline: call.deadline, session: self, id: request.id)
+        let result = await call.stopper.run {
+            try await IncomingCall.$current.withValue(incoming) {
+                try await system.execute(target, on: actor, request.arguments)
             }
-            let result = await stopper.run {
-                try await IncomingCall.$current.withValue(incoming) {
-                    try await system.execute(target, on: actor, request.arguments)
-                }
-            }
-            group.cancelAll()
-            return (result, stopper.isStopped)
         }
         let isAwaited = state.withLock { $0.end == nil && $0.running[request.id]?.isGivenUp == false }
-        if isAwaited { await outbox.send(answer(to: request, result, isLate: isLate)) }
+        if isAwaited { await outbox.send(answer(to: request, result, isLate: call.stopper.isStopped)) }
         // It counts as running as long as its answer is kept here.
-        state.withLock { $0.running[request.id] = nil }
+        state.withLock { state in
+            state.running[request.id] = nil
+            state.runningBytes -= call.byteCount
+        }
     }
 
     /// Whether nobody took the call back, and nobody left: a link can break before it is known to have. The links of whoever

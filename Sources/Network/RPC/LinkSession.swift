@@ -7,6 +7,7 @@ final class LinkSession: Sendable {
         let continuation: CheckedContinuation<[UInt8], any Error>
         /// What it ends with when its time is over, here or at the peer.
         let late: CallError
+        let deadline: Duration
     }
 
     struct State {
@@ -14,6 +15,8 @@ final class LinkSession: Sendable {
         var waiters: [UInt64: Waiter] = [:]
         /// The peer's calls that run.
         var running: [UInt64: RunningCall] = [:]
+        /// Of their arguments.
+        var runningBytes = 0
         /// Whether the peer was told to stop something.
         var hasTakenBack = false
         /// The message that comes in parts; nil when none does.
@@ -21,12 +24,14 @@ final class LinkSession: Sendable {
         var end: LinkEnd?
         var endedAt: Duration?
         var heardAt: Duration
+        var timer = Timer(deadline: nil)
     }
 
     struct RunningCall {
         let stopper = JobStopper()
         /// Bytes of its arguments.
         let byteCount: Int
+        let deadline: Duration
         /// The caller doesn't wait any more.
         var isGivenUp = false
     }

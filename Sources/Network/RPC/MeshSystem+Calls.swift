@@ -62,8 +62,9 @@ extension MeshSystem {
 
     /// Runs a listed function of an actor that has it; the encoded result.
     func execute(_ target: CallTarget, on actor: any DistributedActor, _ arguments: [[UInt8]]) async throws -> [UInt8] {
-        let answer = CallAnswer()
         var decoder = CallDecoder(arguments)
+        if let inline = target.inline { return try await inline(actor, &decoder) }
+        let answer = CallAnswer()
         try await execute(target.symbol, on: actor, &decoder, answer)
         return try answer.bytes()
     }

@@ -54,9 +54,10 @@ extension MeshSystem {
     private func run(_ session: LinkSession) async -> LinkEnd {
         // Cancelled at the end of this function.
         async let _: Void = session.watch()
-        async let written: Void = session.write()
+        async let _: Void = session.enforceDeadlines()
+        async let written: Void = withTaskExecutorPreference(session.link.executor) { await session.write() }
         await withDiscardingTaskGroup { group in
-            await session.read(for: self, in: &group)
+            await withTaskExecutorPreference(session.link.executor) { await session.read(for: self, in: &group) }
             group.cancelAll()
         }
         await written

@@ -45,12 +45,18 @@ extension PeerIdentity {
 /// A two-way pipe of frames to another node or client. Frames arrive whole and in their order, or the link ends.
 package protocol PeerLink: Sendable {
     var peer: PeerIdentity { get }
+    /// The thread that moves the link's bytes, where frames are best read and written; nil when there is none.
+    var executor: (any TaskExecutor)? { get }
     /// Waits while the other side doesn't read. Throws when the link has ended. At most `frameBytesMax` bytes.
     func send(_ frame: [UInt8]) async throws
     /// The next frame; nil when the other side has closed the link in order. One reader.
     func next() async throws -> [UInt8]?
     /// Ends the link for both; a call that waits throws. May be called again.
     func close()
+}
+
+extension PeerLink {
+    package var executor: (any TaskExecutor)? { nil }
 }
 
 /// Bytes of one frame.

@@ -28,6 +28,7 @@ package final class BodyLink: PeerLink {
     }
 
     package let peer: PeerIdentity
+    package let executor: (any TaskExecutor)?
     private let incoming: Body
     private let outgoing: Body
     private let unread = Mutex(Incoming())
@@ -35,7 +36,9 @@ package final class BodyLink: PeerLink {
 
     private static let lengthBytes = 4
 
-    package init(peer: PeerIdentity, incoming: Body, outgoing: Body) {
+    /// - Parameter executor: that of the exchange's connection.
+    package init(peer: PeerIdentity, incoming: Body, outgoing: Body, executor: LoopExecutor? = nil) {
+        self.executor = executor
         self.peer = peer
         self.incoming = incoming
         self.outgoing = outgoing

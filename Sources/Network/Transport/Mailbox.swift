@@ -10,7 +10,7 @@ final class Mailbox<Message: Sendable>: Sendable {
     }
 
     private let waiting = Mutex(Waiting())
-    private let loop: any EventLoop
+    let loop: any EventLoop
     private let receiver: NIOLoopBoundBox<(([Message]) -> Void)?>
 
     /// Called on the loop.

@@ -143,6 +143,7 @@ package final class PeerConnection: Sendable {
     /// New exchanges can begin here.
     package var isUsable: Bool { shared.isUsable.load(ordering: .relaxed) }
     package var traffic: Traffic { shared.counters.snapshot }
+    package var executor: LoopExecutor? { .of(mailbox.loop) }
     /// DER of the peer's certificate, which was checked.
     package var certificate: [UInt8]? { shared.certificate }
 

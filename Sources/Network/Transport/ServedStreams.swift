@@ -35,12 +35,14 @@ final class ServedStreams: StreamOwner {
         running += 1
         let mailbox = link.mailbox
         let id = stream.id
-        answering.start(
-            request, serving,
-            reply: { head, body in
-                if !mailbox.post(.respond(id, head, body)), case .body(let body, _) = body { body.abandon() }
-            },
-            ended: { mailbox.post(.answered) })
+        LoopExecutor.$ofRequest.withValue(.of(link.loop)) {
+            answering.start(
+                request, serving,
+                reply: { head, body in
+                    if !mailbox.post(.respond(id, head, body)), case .body(let body, _) = body { body.abandon() }
+                },
+                ended: { mailbox.post(.answered) })
+        }
     }
 
     private func refuse(_ stream: HTTP2Link.Stream, _ head: HTTPResponse) {
