@@ -15,7 +15,7 @@ package final class PartialBlob {
     private let path: FilePath
     private let file: FileDescriptor
     private let lock: FileLock?
-    private var hasher: Digests.Hasher?
+    private var hasher: PipelinedHasher?
 
     private init(
         _ digest: BlobDigest, size: Int64?, folder: BlobFolder, path: FilePath, file: FileDescriptor, lock: FileLock?
@@ -27,7 +27,7 @@ package final class PartialBlob {
             try Self.cut(file, path)
             offset = 0
         }
-        hasher = try BlobFolder.hash(file, path)
+        hasher = PipelinedHasher(continuing: try BlobFolder.hash(file, path))
     }
 
     /// A file that is as long as the blob and is not the blob has holes, which a `ScatteredBlob` left, or wrong bytes.
@@ -79,6 +79,16 @@ package final class PartialBlob {
     }
 
     package func append(_ bytes: UnsafeRawBufferPointer) throws {
+        try unsafe write(bytes)
+        unsafe hasher?.update(bytes)
+    }
+
+    package func append(_ bytes: [UInt8]) throws {
+        try unsafe bytes.withUnsafeBytes { try unsafe write($0) }
+        hasher?.update(bytes)
+    }
+
+    private func write(_ bytes: UnsafeRawBufferPointer) throws {
         if let size, offset + Int64(bytes.count) > size {
             throw StoreError.wrongSize(
                 of: "blob \(digest)", expected: size, actual: offset + Int64(bytes.count))
@@ -86,19 +96,14 @@ package final class PartialBlob {
         do {
             _ = try unsafe file.writeAll(toAbsoluteOffset: offset, bytes)
         } catch { throw StoreError(error, "write", path) }
-        unsafe hasher?.update(bytes)
         offset += Int64(bytes.count)
-    }
-
-    package func append(_ bytes: [UInt8]) throws {
-        try unsafe bytes.withUnsafeBytes { try unsafe append($0) }
     }
 
     /// Forgets what was received, because its source is not to be believed; the next `append` is the first.
     package func restart() throws {
         try Self.cut(file, path)
         offset = 0
-        hasher = Digests.Hasher(.sha256)
+        hasher = PipelinedHasher()
     }
 
     /// Verifies all of it and gives the blob its name. Wrong bytes are removed and reported as `corrupt`. Call once.
@@ -107,7 +112,7 @@ package final class PartialBlob {
         if let size, offset != size {
             throw StoreError.wrongSize(of: "blob \(digest)", expected: size, actual: offset)
         }
-        let actual = BlobDigest(finishing: hasher)
+        let actual = hasher.finish()
         if actual == digest {
             try Disk.rename(path, to: folder.path(of: digest))
         } else {

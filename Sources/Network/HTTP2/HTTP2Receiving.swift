@@ -107,8 +107,10 @@ extension HTTP2Session {
         guard let stream = streams[number], !stream.isDropped else {
             return consumed(StreamID(number: number), bytes.count)
         }
-        if gatheredStream != number { deliverGatheredData() }
+        if gatheredStream != number || gatheredData.count + bytes.count > Self.pieceBytesMax { deliverGatheredData() }
         gatheredStream = number
+        // Growing would copy a piece again. Room as for the one before is at most twice what the peer has sent.
+        if gatheredData.isEmpty { gatheredData.reserveCapacity(lastPieceBytes) }
         unsafe gatheredData.append(contentsOf: bytes)
     }
 
@@ -116,6 +118,7 @@ extension HTTP2Session {
         guard !gatheredData.isEmpty else { return }
         var piece: [UInt8] = []
         swap(&piece, &gatheredData)
+        lastPieceBytes = piece.count
         events.append(.data(StreamID(number: gatheredStream), piece))
     }
 

@@ -47,6 +47,9 @@ import CNghttp2
     /// Of the stream whose bytes are in `gatheredData`.
     var gatheredStream: Int32 = 0
     var gatheredData: [UInt8] = []
+    var lastPieceBytes = 0
+    /// Of an event of data. Larger pieces leave the processor's cache, and the heap maps new pages for each.
+    static let pieceBytesMax = 256 << 10
     /// Bytes given to `output` in the current `pump`, and how many it may.
     var pumped = 0
     var pumpBudget = 0
@@ -99,7 +102,7 @@ import CNghttp2
 
     // MARK: Bytes
 
-    /// Takes all of `bytes`. Everything that arrived of one stream in a row is one event of data.
+    /// Takes all of `bytes`. Everything that arrived of one stream in a row is one event of data, up to 256 KiB.
     /// - Parameter now: time since any moment that stays the same; for the limits that are per second.
     package func receive(_ bytes: RawSpan, at now: Duration) throws(HTTP2Failure) {
         self.now = now

@@ -22,7 +22,20 @@ final class SecureHandler: ChannelDuplexHandler {
 
     /// Ciphertext that waits for the end of the read cycle.
     private final class Outgoing {
+        /// A buffer that grows beyond this is copied for each doubling, and its pages come from the kernel each time.
+        private static let chunkBytes = 128 << 10
+
+        /// What comes before `bytes`, which then is not empty.
+        var full: [ByteBuffer] = []
         var bytes = ByteBuffer()
+
+        func add(_ record: RawSpan) {
+            if bytes.readableBytes + record.byteCount > Self.chunkBytes {
+                full.append(bytes)
+                bytes = ByteBufferAllocator().buffer(capacity: Self.chunkBytes)
+            }
+            bytes.writeBytes(record)
+        }
     }
 
     private let tls: TLSSession
@@ -47,7 +60,7 @@ final class SecureHandler: ChannelDuplexHandler {
     ) throws(TLSFailure) {
         let outgoing = Outgoing()
         self.outgoing = outgoing
-        tls = try TLSSession(context, peer: peer) { outgoing.bytes.writeBytes($0) }
+        tls = try TLSSession(context, peer: peer) { outgoing.add($0) }
         self.watch = watch
         self.chooseProtocol = chooseProtocol
         self.handshakeFailed = handshakeFailed
@@ -170,13 +183,16 @@ final class SecureHandler: ChannelDuplexHandler {
 
     func flushOutgoing() {
         guard outgoing.bytes.readableBytes > 0, let context else { return }
-        context.writeAndFlush(wrapOutboundOut(takeOutgoing()), promise: nil)
+        writeOutgoing(context, promise: nil)
+        context.flush()
     }
 
-    private func takeOutgoing() -> ByteBuffer {
+    /// A write can call back into this handler, so nothing leaves `outgoing` before its turn: records stay in order.
+    private func writeOutgoing(_ context: ChannelHandlerContext, promise: EventLoopPromise<Void>?) {
+        while !outgoing.full.isEmpty { context.write(wrapOutboundOut(outgoing.full.removeFirst()), promise: nil) }
         let bytes = outgoing.bytes
         outgoing.bytes = ByteBuffer()
-        return bytes
+        context.write(wrapOutboundOut(bytes), promise: promise)
     }
 
     /// From the handlers of HTTP/1.1.
@@ -185,7 +201,7 @@ final class SecureHandler: ChannelDuplexHandler {
         let plaintext = unwrapOutboundIn(data)
         do throws(TLSFailure) {
             try tls.write(plaintext.readableBytesSpan)
-            context.write(wrapOutboundOut(takeOutgoing()), promise: promise)
+            writeOutgoing(context, promise: promise)
         } catch {
             promise?.fail(error)
             fail(error, context)
@@ -218,9 +234,12 @@ final class SecureHandler: ChannelDuplexHandler {
         tls.close()
         let bound = NIOLoopBound(context, eventLoop: context.eventLoop)
         let last = context.eventLoop.scheduleTask(in: Self.closeTimeMax) { bound.value.close(promise: nil) }
-        context.writeAndFlush(wrapOutboundOut(takeOutgoing())).whenComplete { _ in
+        let written = context.eventLoop.makePromise(of: Void.self)
+        written.futureResult.whenComplete { _ in
             last.cancel()
             bound.value.close(promise: nil)
         }
+        writeOutgoing(context, promise: written)
+        context.flush()
     }
 }
