@@ -1,5 +1,7 @@
-"""What a link of a node carries, beside docker-registry: the cases `layer`, `calls` and `start` of benchmarks/peers/mesh."""
-import contextlib, hashlib, json, os, resource, shutil, subprocess
+"""What a link of a node carries, beside docker-registry: the cases `layer`, `verified`, `calls` and `start` of benchmarks/peers/mesh."""
+import contextlib, hashlib, json, os, platform, resource, shutil, subprocess
+from collections.abc import Iterator
+from typing import Any
 import meshnodes, rounds
 from meshnodes import MIB
 
@@ -11,10 +13,28 @@ def prepare(bench):
     return bench.load_program
 
 
-def load(bench, *words):
+def load(program, *words):
     """What benchmarks/MeshLoad on core 1 says, and the CPU that it took."""
-    sample = rounds.run(rounds.Command(['taskset', '-c', '1', bench.load_program, *words]), 'MeshLoad')
+    sample = rounds.run(rounds.Command(['taskset', '-c', '1', program, *words]), 'MeshLoad')
     return {**json.loads(sample.output), 'cpu': sample.cpu}
+
+
+@contextlib.contextmanager
+def builds(bench: Any) -> Iterator[dict[str, tuple[meshnodes.Mesh, str]]]:
+    """For weft, and for the baseline if there is one: a mesh of one node on core 0, and the load program."""
+    programs = {'weft': (bench.program, prepare(bench))}
+    if baseline := bench.options.baseline:
+        programs['baseline'] = rounds.weft_program(baseline), rounds.weft_program(os.path.join(os.path.dirname(baseline), 'MeshLoad'))
+    with contextlib.ExitStack() as stack:
+        yield {name: (stack.enter_context(meshnodes.Mesh(program, bench.path('mesh'), 'a', slots=1, cores={'a': '0'}, first=number)), client)
+               for number, (name, (program, client)) in enumerate(programs.items(), 1)}
+
+
+def give_blob(mesh: meshnodes.Mesh, path: str, digest: str) -> str:
+    """Its URL at node a."""
+    url = f'https://{mesh.nodes["a"].address}:{meshnodes.PORT}/weft/blobs/{digest}'
+    subprocess.run(mesh.curl('--http2', '-o', '/dev/null', '-H', f'weft-size: {os.path.getsize(path)}', '-T', path, url), check=True)
+    return url
 
 
 # ---- a layer beside docker-registry
@@ -136,7 +156,7 @@ class Fetch:
         os.makedirs(self.folder)
         try:
             cpu, gigabytes = self.server.cpu_seconds(), size / 1e9
-            found = load(self.bench, *self.words)
+            found = load(self.bench.load_program, *self.words)
             return {'seconds': found['seconds'], 'rate': gigabytes / found['seconds'],
                     'cpu': (self.server.cpu_seconds() - cpu) / gigabytes, 'client_cpu': found['cpu'] / gigabytes}
         finally:
@@ -167,8 +187,7 @@ def layer(bench):
     with bench.mesh('a', slots=1, cores={'a': '0'}) as mesh, memory(bench.path('memory'), 2 * size) as in_memory:
         try:
             path, digest = make_blob(bench)
-            node, own = mesh.nodes['a'], f'https://{mesh.nodes["a"].address}:{meshnodes.PORT}/weft/blobs/{digest}'
-            subprocess.run(mesh.curl('--http2', '-o', '/dev/null', '-H', f'weft-size: {size}', '-T', path, own), check=True)
+            node, own = mesh.nodes['a'], give_blob(mesh, path, digest)
             for port, tls in ((5443, True), (5000, False)):
                 servers.append(Registry(mesh, bench.path('registry'), port, tls))
                 servers[-1].put(mesh, path, digest)
@@ -194,25 +213,99 @@ def layer(bench):
         '≥ 2 times docker-registry behind TLS.')}
 
 
+# ---- a layer beside openssl speed
+
+# Bit 29 of the second word is CPUID's SHA flag.
+WITHOUT_SHA = {'OPENSSL_ia32cap': ':~0x20000000'}
+
+
+def hash_rate(environment: dict[str, str]) -> float:
+    """GB a second."""
+    words = ['taskset', '-c', '1', 'openssl', 'speed', '-mr', '-seconds', '1', '-bytes', '16384', '-evp', 'sha256']
+    lines = rounds.run(rounds.Command(words, environment=environment), 'openssl speed').output.splitlines()
+    return float(next(line for line in lines if line.startswith('+F:')).split(':')[-1]) / 1e9
+
+
+def fetch_to_disk(bench: Any, mesh: meshnodes.Mesh, client: str, digest: str, environment: dict[str, str]) -> dict[str, float]:
+    """GB a second, and seconds of CPU for a GB."""
+    size, folder, node = bench.sizes['blob'], bench.path('disk'), mesh.nodes['a']
+    os.makedirs(folder)
+    try:
+        words = ['taskset', '-c', '0,1', client, 'fetch', digest, f'--size={size}', f'--mesh={mesh.client("a")}', f'--folder={folder}']
+        served, before = node.cpu_seconds(), resource.getrusage(resource.RUSAGE_CHILDREN)
+        seconds = json.loads(rounds.run(rounds.Command(words, environment=environment), 'MeshLoad').output)['seconds']
+        served, after = node.cpu_seconds() - served, resource.getrusage(resource.RUSAGE_CHILDREN)
+        stored = [os.path.join(place, name) for place, _, names in os.walk(folder) for name in names if name == digest.removeprefix('sha256:')]
+        if [os.path.getsize(path) for path in stored] != [size]:
+            raise SystemExit(f'{client} did not store the blob')
+        gigabytes = size / 1e9
+        return {'rate': gigabytes / seconds, 'server': served / gigabytes, 'user': (after.ru_utime - before.ru_utime) / gigabytes,
+                'system': (after.ru_stime - before.ru_stime) / gigabytes}
+    finally:
+        shutil.rmtree(folder)
+
+
+def verified(bench: Any) -> dict[str, Any]:
+    processors = {'as it is': {}} | ({'SHA masked': WITHOUT_SHA} if platform.machine() == 'x86_64' else {})
+    with builds(bench) as meshes:
+        path, digest = make_blob(bench)
+        for mesh, _ in meshes.values():
+            give_blob(mesh, path, digest)
+        os.remove(path)
+        # The nodes' copies would be written back during the rounds.
+        os.sync()
+
+        def measure(variant: tuple[str, str]) -> dict[str, float]:
+            processor, name = variant
+            if name == 'openssl':
+                return {'rate': hash_rate(processors[processor])}
+            return fetch_to_disk(bench, *meshes[name], digest, processors[processor])
+        found = bench.each('verified', [(processor, name) for processor in processors for name in (*meshes, 'openssl')], measure)
+    rows, lines = [], []
+    for (processor, name), samples in found.items():
+        if name == 'openssl':
+            continue
+        hashed = rounds.median(found[processor, 'openssl'], 'rate')
+        rate, server, user, system = (rounds.median(samples, key) for key in ('rate', 'server', 'user', 'system'))
+        rows.append({'processor': processor, 'build': name, 'rate': rate, 'openssl': hashed, 'ratio': rate / hashed, 'samples': samples})
+        figures = (hashed, rate / hashed, 1 / hashed, user - 1 / hashed, system, server, 2 / (server + user + system) / hashed)
+        lines.append([processor, name, *rounds.spread(samples, 'rate'), *(f'{figure:.2f}' for figure in figures)])
+    table = rounds.markdown_table(
+        ['Processor', 'Build', 'GB/s', 'Min', 'Max', 'openssl GB/s', 'of openssl', 'Hashing', 'Client, other user', 'Client, kernel', 'Server',
+         'Two cores allow, of openssl'], lines, text_columns=2)
+    return {'rows': rows, 'text': rounds.section(
+        'A layer beside openssl speed', table, f'{bench.sizes["blob"] // MIB} MiB from a node, verified and written to the disk. The parts are '
+        'seconds of CPU for a GB: hashing at the speed of openssl; the rest of the client\'s user time, mostly TLS; its kernel time, for the '
+        'socket and the file; the server. All of them share two cores. To reach: 0.9 of openssl.')}
+
+
 # ---- calls over one link
 
 def calls(bench):
-    prepare(bench)
-    with bench.mesh('a', slots=1, cores={'a': '0'}) as mesh:
-        node, client = mesh.nodes['a'], mesh.client('a')
+    with builds(bench) as meshes:
+        def measure(variant):
+            count, (mesh, client) = variant[0], meshes[variant[1]]
+            node = mesh.nodes['a']
+            served, cpu = node.metrics()['weft_calls_total'], node.cpu_seconds()
+            found = load(client, 'calls', f'--mesh={mesh.client("a")}', f'--in-flight={count}', f'--seconds={bench.sizes["seconds"]}')
+            cpu, served = node.cpu_seconds() - cpu, node.metrics()['weft_calls_total'] - served
+            if served < found['count']:
+                raise SystemExit(f'the client counted {found["count"]} calls, the node {served:.0f}')
+            return {**found, 'rate': found['count'] / found['seconds'], 'node_cpu': cpu / served, 'client_cpu': found['cpu'] / served}
+        found = bench.each('calls', [(count, name) for count in (1, 64) for name in meshes], measure)
 
-        def measure(count):
-            cpu = node.cpu_seconds()
-            found = load(bench, 'calls', f'--mesh={client}', f'--in-flight={count}', f'--seconds={bench.sizes["seconds"]}')
-            return {**found, 'rate': found['count'] / found['seconds'], 'node_cpu': (node.cpu_seconds() - cpu) / found['count'],
-                    'client_cpu': found['cpu'] / found['count']}
-        found = bench.each('calls', (1, 64), measure)
+    def share(count, name):
+        if name == 'baseline' or 'baseline' not in meshes:
+            return ''
+        return f"{rounds.median(found[count, name], 'node_cpu') / rounds.median(found[count, 'baseline'], 'node_cpu'):.2f}"
     table = rounds.markdown_table(
-        ['At once', 'Calls a second', 'Min', 'Max', 'Median µs', '95 % within µs', 'Node CPU µs of one', 'Client CPU µs of one'],
-        [[str(count), *rounds.spread(samples, 'rate', '{:.0f}'),
-          *(f'{rounds.median(samples, key) * 1e6:.0f}' for key in ('median', 'slow', 'node_cpu', 'client_cpu'))]
-         for count, samples in found.items()])
-    return {'rows': [{'at_once': count, 'samples': samples} for count, samples in found.items()], 'text': rounds.section(
+        ['At once', 'Build', 'Calls a second', 'Min', 'Max', 'Median µs', '95 % within µs', 'Node CPU µs of one', 'Client CPU µs of one',
+         'Node CPU, of the baseline'],
+        [[str(count), name, *rounds.spread(samples, 'rate', '{:.0f}'),
+          *(f'{rounds.median(samples, key) * 1e6:.0f}' for key in ('median', 'slow', 'node_cpu', 'client_cpu')), share(count, name)]
+         for (count, name), samples in found.items()], text_columns=2)
+    rows = [{'at_once': count, 'build': name, 'samples': samples} for (count, name), samples in found.items()]
+    return {'rows': rows, 'text': rounds.section(
         'Calls over one link', table, f'For {bench.sizes["seconds"]} s a client asks a node for its card, over one link that is there before, with '
         'certificates on both sides; a core each side.')}
 

@@ -290,16 +290,17 @@ def end_process(pid):
 class Mesh:
     """`joined` False: nodes that know nothing of each other. `space` is where the client is, and what addresses nodes have.
     `wires` is where nodes are. `cores`: {node: numbers for taskset}. `quota`: cores that each node and its steps may use together.
-    `settings`: more of every node's config, or a function that gives it for a node's name. `ca_flags`: more for `weft ca init`."""
+    `settings`: more of every node's config, or a function that gives it for a node's name. `ca_flags`: more for `weft ca init`.
+    `first`: the number in the first node's address, for a mesh beside another."""
 
     def __init__(self, program, folder, names, slots, joined=True, space=None, wires=None, cores=None, quota=None, settings=None,
-                 ca_flags=()):
+                 ca_flags=(), first=1):
         self.program, self.folder, self.joined, self.space = program, os.path.abspath(folder), joined, space
         self.settings = settings or {}
         self.nodes = {}
         os.makedirs(f'{self.folder}/stores')
         try:
-            for number, name in enumerate(names, 1):
+            for number, name in enumerate(names, first):
                 address = f'{(space or wires).NET if space or wires else LOOPBACK}.{number}'
                 place = wires.words(number) if wires else ()
                 self.nodes[name] = Node(self, name, address, slots, (cores or {}).get(name), quota, place)
