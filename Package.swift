@@ -6,13 +6,13 @@ let modules: [Target] = [
     // C: headers of Debian's libraries, shims over system calls, and hashing in vector registers.
     library("COpenSSL", pkgConfig: "openssl", apt: "libssl-dev"),
     library("CNghttp2", pkgConfig: "libnghttp2", apt: "libnghttp2-dev"),
-    library("CArchive", pkgConfig: "libarchive", apt: "libarchive-dev"),
     library("CISAL", pkgConfig: "libisal", apt: "libisal-dev"),
     library("CYAML", pkgConfig: "yaml-0.1", apt: "libyaml-dev"),
     .target(name: "CLinux", path: "Sources/Base/CLinux"),
     .target(name: "CKeccak", path: "Sources/Base/CKeccak"),
     .target(name: "CSHA256", path: "Sources/Base/CSHA256"),
     .target(name: "CCurl", path: "Sources/Base/CCurl"),
+    .target(name: "CArchive", path: "Sources/Base/CArchive"),
     .target(name: "CAnsible", path: "Sources/Base/CAnsible", exclude: ["runner"]),
 
     // Values: what a build is. No clock, disk, network, actor or lock.
@@ -525,7 +525,7 @@ func withoutStories(_ modules: [Target]) -> [Target] { modules.filter { $0.name 
 /// `targets`, each with everything below it as a dependency: values hold values of lower modules, so their layout
 /// changes with those, and a build that only looks at direct uses would link modules that do not fit together.
 func recompiled(_ targets: [Target]) -> [Target] {
-    let shims: Set = ["CAnsible", "CCurl", "CKeccak", "CLinux", "CSHA256"]
+    let shims: Set = ["CAnsible", "CArchive", "CCurl", "CKeccak", "CLinux", "CSHA256"]
     let swift = Set(targets.filter { $0.type != .system && !shims.contains($0.name) }.map(\.name))
     var below: [String: Set<String>] = [:]
     for target in targets {

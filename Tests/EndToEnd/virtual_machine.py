@@ -11,6 +11,7 @@ from world import BUSYBOX, Missing, Run, Skipped, need
 
 # Where cluster-config/test unpacks the kernel's package.
 KERNEL = os.path.join(os.path.dirname(__file__), '../../.build/debian-kernel')
+LIBARCHIVE = '/usr/lib/x86_64-linux-gnu/libarchive.so.13'
 PROGRAMS = ('git', 'crun', 'runc', 'slirp4netns', 'nft', 'unshare', 'setpriv')
 # In the order of their dependencies. The drivers of the disk (NVMe, ext4) are built in.
 MODULES = ('overlay', 'tun', 'libcrc32c', 'nfnetlink', 'nf_tables', 'nf_reject_ipv4', 'nf_reject_ipv6', 'nft_reject',
@@ -48,6 +49,8 @@ class VirtualMachine:
             self.copy(glob.glob(f'{KERNEL}/lib/modules/*/**/{name}.ko', recursive=True)[0], f'/modules/{name}.ko')
         self.copy(need(BUSYBOX), '/bin/busybox')
         self.install(world.program, 'weft')
+        # weft loads it with dlopen, so ldd does not list it.
+        self.install(LIBARCHIVE, os.path.basename(LIBARCHIVE), '/usr/lib')
         for name in PROGRAMS:
             self.install(need(name), name)
         shutil.copytree('/usr/lib/locale/C.utf8', self.root + '/usr/lib/locale/C.utf8')
@@ -65,9 +68,9 @@ class VirtualMachine:
             file.write(text)
         os.chmod(self.root + path, 0o755)
 
-    def install(self, program, name):
+    def install(self, program, name, folder='/usr/bin'):
         """A program of the host with its shared libraries."""
-        self.copy(program, f'/usr/bin/{name}')
+        self.copy(program, f'{folder}/{name}')
         libraries = subprocess.run(['ldd', program], capture_output=True, text=True, check=False).stdout
         for path in re.findall(r'(/\S+) \(0x', libraries):
             self.copy(path, path if 'ld-linux' in path else f'/usr/lib/{os.path.basename(path)}')

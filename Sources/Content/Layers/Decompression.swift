@@ -56,6 +56,7 @@ private func readForFilter(
     }
 
     private init(_ source: ByteSource, _ compression: Compression) throws {
+        try Libarchive.load()
         guard let archive = unsafe archive_read_new() else { preconditionFailure("out of memory for an archive") }
         unsafe self.archive = archive
         bridge = Bridge(source)

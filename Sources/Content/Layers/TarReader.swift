@@ -16,6 +16,7 @@ import Linux
     /// `source` gives uncompressed bytes.
     init(_ source: ByteSource, limits: LayerLimits) throws {
         try CharacterSet.requireUTF8()
+        try Libarchive.load()
         guard let archive = unsafe archive_read_new() else { preconditionFailure("out of memory for an archive") }
         unsafe self.archive = archive
         self.limits = limits

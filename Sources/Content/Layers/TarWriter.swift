@@ -15,6 +15,7 @@ import Linux
 
     init(_ output: @escaping (UnsafeRawBufferPointer) throws -> Void) throws {
         try CharacterSet.requireUTF8()
+        try Libarchive.load()
         guard let archive = unsafe archive_write_new(), let entry = unsafe archive_entry_new() else {
             preconditionFailure("out of memory for an archive")
         }
