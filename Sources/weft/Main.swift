@@ -9,12 +9,17 @@ import TLS
 @main
 enum Main {
     static func main() async {
-        // Names in archives depend on it (libarchive); never the user's own locale.
-        unsafe setlocale(LC_CTYPE, "C.UTF-8")
+        let arguments = Array(CommandLine.arguments.dropFirst())
         // A reader that goes away is an error of `write`, and no reason to die in the middle; children have it as it was.
         signal(SIGPIPE, SIG_IGN)
+        // The parser would answer the same, after reflecting on the commands for as long as the rest of the start takes.
+        if arguments == ["--version"] {
+            Output.line(Weft.version)
+            exit(0)
+        }
+        // Names in archives depend on it (libarchive); never the user's own locale.
+        unsafe setlocale(LC_CTYPE, "C.UTF-8")
         OpenSSLLibrary.staysUntilTheEnd()
-        let arguments = Array(CommandLine.arguments.dropFirst())
         if arguments.count == 2, arguments[0] == StepWatchdog.argument {
             exit((try? StepWatchdog.run(stateRoot: arguments[1])) == nil ? 1 : 0)
         }

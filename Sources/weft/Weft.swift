@@ -6,6 +6,8 @@ import FoundationEssentials
 import Glibc
 
 struct Weft: AsyncParsableCommand {
+    static let version = Program.version + (SourceCommit.id().map { " (commit \($0))" } ?? "")
+
     static let configuration = CommandConfiguration(
         commandName: "weft",
         abstract: "Build container images from werf.yaml and Dockerfiles.",
@@ -35,7 +37,7 @@ struct Weft: AsyncParsableCommand {
 
             Shell completions: weft --generate-completion-script bash (or zsh, fish).
             """,
-        version: Program.version + (SourceCommit.id().map { " (commit \($0))" } ?? ""),
+        version: version,
         subcommands: [
             BuildCommand.self, RunCommand.self, ExportCommand.self, ExplainCommand.self, ConfigCommand.self,
             IncludesCommand.self, StageCommand.self, DigestCommand.self, NodeCommand.self, MeshCommand.self,

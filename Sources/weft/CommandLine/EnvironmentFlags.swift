@@ -19,8 +19,13 @@ struct EnvironmentFlag: Sendable {
     init(_ flag: String, _ kind: Kind, _ names: String...) {
         self.flag = flag
         self.kind = kind
-        self.names =
-            names.isEmpty ? ["WERF_" + flag.dropFirst(2).uppercased().replacing("-", with: "_")] : names
+        self.names = names.isEmpty ? [Self.variable(of: flag)] : names
+    }
+
+    /// By bytes, as each start names a hundred flags, all of them ASCII.
+    private static func variable(of flag: String) -> String {
+        let name = flag.dropFirst(2).uppercased().utf8.map { $0 == UInt8(ascii: "-") ? UInt8(ascii: "_") : $0 }
+        return "WERF_" + String(decoding: name, as: UTF8.self)
     }
 }
 
