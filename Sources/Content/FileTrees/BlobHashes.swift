@@ -41,6 +41,19 @@ package final class BlobHashes: Sendable {
         }
     }
 
+    /// Nil unless all of them were read before.
+    func knownDigests(of ids: [ObjectID]) -> [ContentDigest]? {
+        known.withLock { known in
+            var digests: [ContentDigest] = []
+            digests.reserveCapacity(ids.count)
+            for id in ids {
+                guard let digest = Self.digest(of: id, in: known) else { return nil }
+                digests.append(digest)
+            }
+            return digests
+        }
+    }
+
     private static func digest(of id: ObjectID, in known: borrowing RecordTable) -> ContentDigest? {
         guard let place = known.value(of: id.words), known.words[place + 4] == UInt64(id.byteCount) else { return nil }
         return known.digest(at: place)

@@ -25,13 +25,13 @@ package struct ContentDigest: Hashable, Sendable {
 
     /// Adds 64 lower-case hexadecimal digits to `text`.
     package func appendHex(to text: inout [UInt8]) {
-        for word in words.indices {
-            let word = words[word]
-            for half in [UInt32(word >> 32), UInt32(truncatingIfNeeded: word)] {
-                let digits = Self.digits(half).bigEndian
-                unsafe withUnsafeBytes(of: digits) { unsafe text.append(contentsOf: $0) }
-            }
+        let words = words
+        var digits = SIMD8<UInt64>()
+        for index in words.indices {
+            digits[2 * index] = Self.digits(UInt32(words[index] >> 32)).bigEndian
+            digits[2 * index + 1] = Self.digits(UInt32(truncatingIfNeeded: words[index])).bigEndian
         }
+        unsafe withUnsafeBytes(of: digits) { unsafe text.append(contentsOf: $0) }
     }
 
     /// Eight digits, the highest in the highest byte.

@@ -6,6 +6,8 @@ import GoCompat
 package struct CheckoutConversions: Sendable {
     private var byPath: [PathBytes: String] = [:]
     private var directories: Set<PathBytes> = []
+    /// False when no `.gitattributes` of the repositories that were asked about can change a file on any host.
+    package internal(set) var hasAttributes = false
 
     package init() {}
 

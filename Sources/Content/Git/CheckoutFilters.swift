@@ -95,6 +95,7 @@ final class CheckoutFilters: Sendable {
             let blobs = source.tree.nodes(named: ".gitattributes").filter(\.kind.hasContent)
             try prefetchAttributes(of: source, &state)
             guard try blobs.contains(where: isConverting) else { return state.scopes[source.tree.source] = [[]] }
+            state.portable.hasAttributes = true
         }
         let directory = covered.count < Self.scopesMax ? directory : []
         // It throws for a directory inside a submodule, which holds no file of this repository.

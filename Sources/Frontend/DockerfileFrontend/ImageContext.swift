@@ -23,7 +23,7 @@ package final class ImageContext: ContextNames, Sendable {
     private let added: AddedFiles?
     private let addedPaths: [String]
     private let listed = ListingCache<[TreeFile]>()
-    private let stagedFiles: StagedFiles
+    let stagedFiles: StagedFiles
 
     init(
         _ image: DockerfileImage, tree: ProjectTree, ignore: IgnorePatterns, digestIgnore: IgnorePatterns,
@@ -104,9 +104,9 @@ package final class ImageContext: ContextNames, Sendable {
     }
 
     package func stagedChecksum(globs: [String]) throws -> String {
-        let patterns = globs.map(Self.pattern)
-        try checkCommitted(patterns)
-        return try staged(patterns) { try $0.sources(globs: globs) }
+        try checkCommitted(globs.map(Self.pattern))
+        if !hasDeepExceptions, let checksum = try stagedFiles.literalChecksum(globs: globs) { return checksum }
+        return try staged(globs.map(Self.pattern)) { try $0.sources(globs: globs) }
     }
 
     package func stagedChecksum(paths: [String]) throws -> String {

@@ -1,5 +1,6 @@
 // The files of a context as werf's checksums of staged instructions see them.
 import FileTrees
+import Git
 
 final class StagedFiles: Sendable {
     private let context: ContextTree
@@ -10,6 +11,17 @@ final class StagedFiles: Sendable {
 
     init(_ context: ContextTree, ignore: any PathMatcher, hashes: BlobHashes) {
         (self.context, self.ignore, self.hashes) = (context, ignore, hashes)
+    }
+
+    /// werf's checksum of `globs` where it can be had without a list of the context.
+    func literalChecksum(globs: [String]) throws -> String? {
+        let (tree, scope) = (context.tree, context.scope)
+        guard context.added == nil,
+            let sources = try LiteralSources(
+                tree.tree, scope: scope, ignore: context.ignoreDepth.isEmpty ? nil : ignore),
+            let checksum = sources.checksum(globs: globs, hashes: hashes)
+        else { return nil }
+        return try tree.conversions(scope).hasAttributes ? nil : checksum
     }
 
     /// Opens the submodules that `body` turns out to look into; a link may lead it to any.
