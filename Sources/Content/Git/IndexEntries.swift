@@ -39,6 +39,12 @@ package struct IndexEntries {
         guard parse(bytes, idBytes: idBytes) else { return nil }
     }
 
+    /// Whether the index at `path` may hide changes from git. In a copied work tree that takes a look at every file.
+    static func isUnreliable(at path: FilePath, idBytes: Int, in workTree: FilePath) -> Bool {
+        guard let entries = IndexEntries(at: path, idBytes: idBytes) else { return false }
+        return entries.isSplit || entries.unreliable(in: workTree).contains { !$0.isAssumedUnchanged }
+    }
+
     /// The entries whose files may have changed although git would call them clean.
     func unreliable(in workTree: FilePath) -> [Entry] {
         guard !candidates.isEmpty else { return [] }

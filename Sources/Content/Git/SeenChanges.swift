@@ -8,7 +8,7 @@ package final class SeenChanges: Sendable {
 
     private enum Answer {
         case unasked
-        case asked(RunningGit)
+        case asked(Repository.BegunStatus)
         case known([WorkTreeChange])
     }
 
@@ -67,7 +67,7 @@ package final class SeenChanges: Sendable {
     /// Whether git is still at it.
     package var isLooking: Bool {
         state.withLock { state in
-            if case .asked(let running) = state.answer { running.isSilent } else { false }
+            if case .asked(let running) = state.answer { running.git.isSilent } else { false }
         }
     }
 

@@ -2,6 +2,7 @@
 package import FileTrees
 import GoCompat
 import Linux
+import Synchronization
 
 /// One path that differs.
 package struct WorkTreeChange: Sendable, Equatable {
@@ -19,27 +20,44 @@ package struct WorkTreeChange: Sendable, Equatable {
 extension Repository {
     /// All differences between HEAD, index and work tree, in git's order.
     package func changes() throws(GitError) -> [WorkTreeChange] {
-        if let changes = try changesWithPrivateIndex() { return changes }
+        if IndexEntries.isUnreliable(at: indexPath, idBytes: Int(head.byteCount), in: workTree) {
+            return try changesWithPrivateIndex()
+        }
         return try Self.changes(git.run(Self.statusArguments, in: workTree))
     }
 
-    /// All changes, when the user's index may hide some from git; nil otherwise.
-    private func changesWithPrivateIndex() throws(GitError) -> [WorkTreeChange]? {
-        guard let entries = indexEntries(at: indexPath),
-            entries.isSplit || entries.unreliable(in: workTree).contains(where: { !$0.isAssumedUnchanged })
-        else { return nil }
-        return try Self.changes(PrivateIndex(of: self, readsAssumedUnchanged: false).run(Self.statusArguments))
+    private func changesWithPrivateIndex() throws(GitError) -> [WorkTreeChange] {
+        try Self.changes(PrivateIndex(of: self, readsAssumedUnchanged: false).run(Self.statusArguments))
     }
 
     private static let statusArguments = ["status", "--porcelain=v2", "-z", "--untracked-files=all", "--no-renames"]
 
+    /// git's status and the check of its index, both under way.
+    struct BegunStatus {
+        let git: RunningGit
+        /// Waits for the check, or makes it where no thread has begun with it.
+        fileprivate let isIndexUnreliable: @Sendable () -> Bool
+    }
+
     /// Starts to look for them.
-    func beginChanges() throws -> RunningGit { try git.begin(Self.statusArguments, in: workTree) }
+    func beginChanges() throws -> BegunStatus {
+        let running = try git.begin(Self.statusArguments, in: workTree)
+        let verdict = Mutex<Bool?>(nil)
+        let check: @Sendable () -> Bool = { [indexPath, workTree, idBytes = head.byteCount] in
+            verdict.withLock { verdict in
+                let found = verdict ?? IndexEntries.isUnreliable(at: indexPath, idBytes: Int(idBytes), in: workTree)
+                verdict = found
+                return found
+            }
+        }
+        WorkerThread.detach { _ = check() }
+        return BegunStatus(git: running, isIndexUnreliable: check)
+    }
 
     /// What `begun` found.
-    func changes(_ begun: RunningGit) throws -> [WorkTreeChange] {
-        let rechecked = Result { try changesWithPrivateIndex() }
-        let answer = try begun.answer()
+    func changes(_ begun: BegunStatus) throws -> [WorkTreeChange] {
+        let rechecked = Result { try begun.isIndexUnreliable() ? changesWithPrivateIndex() : nil }
+        let answer = try begun.git.answer()
         guard answer.status == .exited(0) else { throw git.failure(Self.statusArguments, answer, in: workTree) }
         return try rechecked.get() ?? Self.changes(answer.output)
     }
