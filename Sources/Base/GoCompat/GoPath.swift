@@ -32,6 +32,7 @@ package enum GoPath {
 
     /// Cleaned and relative to a root at which `..` stops: `/a/../../b/` is `b`; the root itself is `.`.
     package static func belowRoot(_ path: String) -> String {
+        if isClean(path.utf8) { return path }
         let cleaned = clean([slash] + path.utf8).dropFirst()
         return cleaned.isEmpty ? "." : text(cleaned)
     }
@@ -42,7 +43,8 @@ package enum GoPath {
     }
 
     /// Whether there is nothing to clean, so that the path need not be taken apart: most paths.
-    package static func isClean(_ path: some Collection<UInt8>) -> Bool {
+    @_specialize(where Path == [UInt8]) @_specialize(where Path == String.UTF8View)
+    package static func isClean<Path: Collection<UInt8>>(_ path: Path) -> Bool {
         // Of the element so far: its bytes, and whether all of them are dots.
         var (count, hasOnlyDots) = (0, true)
         for byte in path {

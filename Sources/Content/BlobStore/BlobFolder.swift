@@ -16,7 +16,7 @@ package struct BlobFolder: Sendable {
 
     package func path(of digest: BlobDigest) -> FilePath { path.appending(digest.hex) }
 
-    package func contains(_ digest: BlobDigest) -> Bool { size(digest) != nil }
+    package func contains(_ digest: BlobDigest) -> Bool { Disk.status(of: digest.hex, in: path) != nil }
 
     /// Those that are absent, of a great many: looked for without a path value each.
     package func missing(of digests: [BlobDigest]) -> [BlobDigest] {

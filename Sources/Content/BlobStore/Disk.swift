@@ -115,6 +115,16 @@ enum Disk {
         return code == 0 ? status : nil
     }
 
+    /// The same of a relative path below `folder`. Appending to a `FilePath` costs a third as much as the system call.
+    static func status(of name: String, in folder: FilePath) -> stat? {
+        var status = stat()
+        var path = unsafe folder.withPlatformString { unsafe Array(UnsafeBufferPointer(start: $0, count: strlen($0))) }
+        path.reserveCapacity(path.count + name.utf8.count + 2)
+        path.append(CChar(UInt8(ascii: "/")))
+        path += name.utf8CString
+        return unsafe lstat(path, &status) == 0 ? status : nil
+    }
+
     static func status(_ file: FileDescriptor, _ path: FilePath) throws(StoreError) -> stat {
         var status = stat()
         guard unsafe fstat(file.rawValue, &status) == 0 else { throw failure("stat", path) }

@@ -13,6 +13,7 @@ package struct TagFolder: Sendable {
     package static let contentsBytesMax = 128 << 10
     /// Letters of a tag that name its folder: a digest's give up to 256 folders.
     private static let folderLetters = 2
+    private static let tagsName = "tags"
     /// Bytes of a project's or tag's name (OCI distribution-spec: at most 128).
     private static let nameBytesMax = 128
 
@@ -111,12 +112,14 @@ package struct TagFolder: Sendable {
 
     private func folder(of project: String) throws(StoreError) -> FilePath {
         guard Self.isName(project) else { throw .badName(kind: "project", name: project) }
-        return path.appending(project).appending("tags")
+        return path.appending(project).appending(Self.tagsName)
     }
 
     private func path(of tag: String, _ project: String) throws(StoreError) -> FilePath {
         guard Self.isName(tag) else { throw .badName(kind: "tag", name: tag) }
-        return try folder(of: project).appending(String(tag.prefix(Self.folderLetters))).appending(tag)
+        guard Self.isName(project) else { throw .badName(kind: "project", name: project) }
+        let letters = String(decoding: tag.utf8.prefix(Self.folderLetters), as: UTF8.self)
+        return path.appending("\(project)/\(Self.tagsName)/\(letters)/\(tag)")
     }
 
     /// What a tag may be by the distribution-spec; no name of it leaves its folder.

@@ -18,6 +18,12 @@ package struct BlobDigest: Hashable, Comparable, Sendable, CustomStringConvertib
         self.bytes = bytes
     }
 
+    /// The same of bytes, for who parses many.
+    package init?(hexDigits: Span<UInt8>) {
+        guard let bytes = DigestBytes(hex: hexDigits, count: Self.byteCount) else { return nil }
+        self.bytes = bytes
+    }
+
     /// The digest of `bytes`.
     package init(of bytes: [UInt8]) {
         var hasher = Hasher(.sha256)
@@ -57,7 +63,7 @@ package struct BlobDigest: Hashable, Comparable, Sendable, CustomStringConvertib
     func writeHex(to output: UnsafeMutableRawBufferPointer) { unsafe bytes.writeHex(to: output) }
 
     /// First 12 digits, as people read image ids.
-    package var short: String { String(hex.prefix(12)) }
+    package var short: String { String(decoding: hex.utf8.prefix(12), as: UTF8.self) }
 
     package var description: String { "sha256:" + hex }
 

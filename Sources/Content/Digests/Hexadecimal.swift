@@ -40,10 +40,10 @@ package enum Hexadecimal {
 
     /// The value of a lower-case digit; 255 for anything else.
     static func value(ofDigit digit: UInt8) -> UInt8 {
-        switch digit {
-        case UInt8(ascii: "0")...UInt8(ascii: "9"): digit - UInt8(ascii: "0")
-        case UInt8(ascii: "a")...UInt8(ascii: "f"): digit - UInt8(ascii: "a") + 10
-        default: 255
-        }
+        // Masks, because the digits of a hash defeat branch prediction.
+        let (number, letter) = (digit &- UInt8(ascii: "0"), digit &- UInt8(ascii: "a"))
+        let isNumber = UInt8(truncatingIfNeeded: (Int(number) - 10) >> 8)
+        let isLetter = UInt8(truncatingIfNeeded: (Int(letter) - 6) >> 8)
+        return number & isNumber | (letter &+ 10) & isLetter | ~(isNumber | isLetter)
     }
 }

@@ -7,11 +7,11 @@ package struct StageDigest: Hashable, Comparable, Sendable, CustomStringConverti
 
     /// Nil unless `hex` is 56 lower-case hexadecimal digits.
     package init?(_ hex: some StringProtocol) {
-        guard let digest = hex.withBytes({ StageDigest(hex: $0) }) else { return nil }
+        guard let digest = hex.withBytes({ StageDigest(hexDigits: $0) }) else { return nil }
         self = digest
     }
 
-    fileprivate init?(hex digits: Span<UInt8>) {
+    package init?(hexDigits digits: Span<UInt8>) {
         guard let bytes = DigestBytes(hex: digits, count: Self.byteCount) else { return nil }
         self.bytes = bytes
     }
@@ -66,7 +66,7 @@ package struct StageID: Hashable, Comparable, Sendable, CustomStringConvertible 
     private init?(tag: Span<UInt8>) {
         let hexCount = 2 * StageDigest.byteCount
         guard tag.count == hexCount + 1 + Self.timestampDigits, tag[hexCount] == UInt8(ascii: "-"),
-            let digest = StageDigest(hex: tag.extracting(..<hexCount))
+            let digest = StageDigest(hexDigits: tag.extracting(..<hexCount))
         else { return nil }
         var timestamp: Int64 = 0
         for index in hexCount + 1..<tag.count {

@@ -15,6 +15,7 @@ extension DockerfileLowering {
             }
         }
         if recipe.image.staged, recipe.hasFromStage { appendFrom(stage, &walk) }
+        reserveStages(instructions.count)
         for located in instructions { try lower(located, &walk) }
         try finish(stage, &walk)
         finished[index] = FinishedStage(

@@ -129,6 +129,11 @@ package struct DockerfileLowering {
         return index
     }
 
+    /// A stage has a kilobyte, which an array would copy whenever it grows.
+    mutating func reserveStages(_ count: Int) {
+        if stages.count < count { stages.reserveCapacity(stages.count + count) }
+    }
+
     mutating func append(_ stage: Stage) -> StageIndex {
         let index = StageIndex(image: imageNumber, number: stages.count)
         stages.append(stage)

@@ -19,17 +19,23 @@ package struct LocalImages: PublishedLayers, OwnStages {
     }
 
     /// Nil when the stage is not there, or a document or layer of it is gone.
-    func summary(_ id: StageID) throws -> StageSummary? {
+    ///
+    /// - Parameter recent: spares the disk; nil for a decision that is written down.
+    func summary(_ id: StageID, recent: (layers: RecentLayers, now: Int64)? = nil) throws -> StageSummary? {
         guard let summary = try store.tags.read(id.description, of: project).flatMap(StageSummary.init),
-            store.blobs.contains(summary.manifestDigest), store.blobs.contains(summary.configDigest),
-            summary.diffIDs.allSatisfy({ store.layers.contains($0, seenIn: summary.boot) })
+            store.blobs.contains(summary.manifestDigest), store.blobs.contains(summary.configDigest)
         else { return nil }
-        return summary
+        func isStored(_ layer: BlobDigest) -> Bool { store.layers.contains(layer, seenIn: summary.boot) }
+        // The layers of an earlier boot get a stricter check.
+        guard let recent, summary.boot == store.layers.boot else {
+            return summary.diffIDs.allSatisfy(isStored) ? summary : nil
+        }
+        return recent.layers.containsAll(summary.diffIDs, now: recent.now, isStored: isStored) ? summary : nil
     }
 
     /// The same with its labels, which the config has where the tag's file has not.
-    func labeledSummary(_ id: StageID) throws -> StageSummary? {
-        guard let summary = try summary(id) else { return nil }
+    func labeledSummary(_ id: StageID, recent: (layers: RecentLayers, now: Int64)? = nil) throws -> StageSummary? {
+        guard let summary = try summary(id, recent: recent) else { return nil }
         guard summary.labels == nil else { return summary }
         do {
             return try stored(id)?.summary

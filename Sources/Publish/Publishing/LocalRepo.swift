@@ -19,6 +19,7 @@ package struct LocalRepo: AdoptingRepo {
     private let platform: Platform
     /// Unix milliseconds.
     private let now: @Sendable () -> Int64
+    private let recentLayers = RecentLayers()
 
     package init(
         store: Store, project: String, locks: any PublishLock, supply: LayerSupply, platform: Platform,
@@ -36,12 +37,26 @@ package struct LocalRepo: AdoptingRepo {
 
     package var importTags: (any ImportTags)? { nil }
 
-    package func tags() async throws -> [String] { try store.tags.list(project) }
+    /// A build that starts over lists again, perhaps because a layer is gone.
+    package func tags() async throws -> [String] {
+        recentLayers.removeAll()
+        return try store.tags.list(project)
+    }
 
     package var broken: BrokenStages { supply.broken }
 
     package func describe(_ id: StageID) async throws -> PublishedStage? {
-        if let stage = try await inspect(id, in: 0) { return stage }
+        let summary = try images.labeledSummary(id, recent: (recentLayers, now()))
+        return try await published(id, summary)
+    }
+
+    private func describeFromDisk(_ id: StageID) async throws -> PublishedStage? {
+        try await published(id, images.labeledSummary(id))
+    }
+
+    /// A stage without a summary is rejected.
+    private func published(_ id: StageID, _ summary: StageSummary?) async throws -> PublishedStage? {
+        if let summary { return summary.published(id, repo: project, isRemote: false, added: nil) }
         try await reject(id, reason: "")
         return nil
     }
@@ -78,7 +93,7 @@ package struct LocalRepo: AdoptingRepo {
     private func decide(_ order: PublishOrder, _ root: BaseImage?) async throws -> (PublishedStage, Bool) {
         let listing = try listing(of: order.digest)
         var search = StageSearch(order, among: listing.candidates(of: order.digest))
-        if let published = try await search.next(reading: describe) { return (published, true) }
+        if let published = try await search.next(reading: describeFromDisk) { return (published, true) }
         return (try write(order, root, after: listing), false)
     }
 
@@ -133,11 +148,11 @@ package struct LocalRepo: AdoptingRepo {
         let id = adoption.id
         let listing = try listing(of: id.digest)
         guard !listing.isRejected(id),
-            try await adoption.isStillChosen(beside: listing.candidates(of: id.digest), reading: describe)
+            try await adoption.isStillChosen(beside: listing.candidates(of: id.digest), reading: describeFromDisk)
         else { return nil }
         // Another build may have copied it meanwhile.
         _ = try store.tags.create(id.description, of: project, Array(adoption.summary.text.utf8))
-        return adoption.accepted(try await describe(id))
+        return adoption.accepted(try await describeFromDisk(id))
     }
 
     private func listing(of digest: StageDigest) throws -> TagListing {

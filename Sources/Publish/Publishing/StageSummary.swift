@@ -76,10 +76,10 @@ extension StageSummary {
                 guard let name = Self.take(upTo: Self.blank, from: &line) else { return nil }
                 labels[Self.unescaped(name)] = Self.unescaped(line)
             case "layer":
-                guard let layer = BlobDigest(hex: Self.string(line)) else { return nil }
+                guard let layer = BlobDigest(hexDigits: line.span) else { return nil }
                 layers.append(layer)
-            case "manifest": manifest = BlobDigest(hex: Self.string(line))
-            case "config": config = BlobDigest(hex: Self.string(line))
+            case "manifest": manifest = BlobDigest(hexDigits: line.span)
+            case "config": config = BlobDigest(hexDigits: line.span)
             case "bytes": byteCount = Int64(Self.string(line))
             case "boot": boot = Self.string(line)
             case "created": created = Int64(Self.string(line))
@@ -100,9 +100,16 @@ extension StageSummary {
 
     /// Removes what precedes `separator`, and the separator; nil when there is none.
     private static func take(upTo separator: UInt8, from bytes: inout ArraySlice<UInt8>) -> ArraySlice<UInt8>? {
-        guard let end = bytes.firstIndex(of: separator) else { return nil }
+        guard let end = firstIndex(of: separator, in: bytes) else { return nil }
         defer { bytes = bytes[(end + 1)...] }
         return bytes[..<end]
+    }
+
+    /// A slice's own search checks its bounds twice for each byte.
+    private static func firstIndex(of byte: UInt8, in bytes: ArraySlice<UInt8>) -> Int? {
+        let span = bytes.span
+        for offset in span.indices where span[offset] == byte { return bytes.startIndex + offset }
+        return nil
     }
 
     private static func string(_ bytes: ArraySlice<UInt8>) -> String { String(decoding: bytes, as: UTF8.self) }
@@ -122,7 +129,7 @@ extension StageSummary {
     }
 
     private static func unescaped(_ text: ArraySlice<UInt8>) -> String {
-        guard text.contains(percent) else { return string(text) }
+        guard firstIndex(of: percent, in: text) != nil else { return string(text) }
         var (bytes, rest): ([UInt8], _) = ([], text)
         while let plain = take(upTo: percent, from: &rest) {
             bytes += plain + [UInt8(string(rest.prefix(2)), radix: 16) ?? percent]

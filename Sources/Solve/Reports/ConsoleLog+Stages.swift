@@ -6,6 +6,7 @@ extension ConsoleLog {
     private static let wrapColumnsMin = 20
 
     mutating func reused(_ title: StageTitle, _ facts: StageFacts) {
+        guard style.options.level >= .normal else { return }
         let heading = "Use previously built image for \(LogStyle.name(title))"
         say(.normal, [style.paint(heading, .title)] + style.info(facts))
     }

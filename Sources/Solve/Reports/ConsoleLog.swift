@@ -73,9 +73,14 @@ package struct ConsoleLog: Sendable {
     func text(_ lines: [Line], at time: Duration) -> Text {
         let prefix = style.options.timePrefix?(time) ?? ""
         var text = Text()
+        text.output.reserveCapacity(lines.reduce(0) { $0 + prefix.utf8.count + $1.text.utf8.count + 1 })
+        func add(_ line: Line, to stream: inout String) {
+            stream += prefix
+            stream += line.text
+            stream += "\n"
+        }
         for line in lines {
-            let row = prefix + line.text + "\n"
-            if line.isError { text.errors += row } else { text.output += row }
+            if line.isError { add(line, to: &text.errors) } else { add(line, to: &text.output) }
         }
         return text
     }
@@ -119,7 +124,7 @@ package struct ConsoleLog: Sendable {
 
     mutating func say(_ level: LogOptions.Level, _ rows: [String]) {
         guard style.options.level >= level else { return }
-        lines += rows.map { Line(text: $0, isError: false) }
+        lines += rows.lazy.map { Line(text: $0, isError: false) }
     }
 
     /// Errors are said on every level.

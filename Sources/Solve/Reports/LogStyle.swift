@@ -33,9 +33,13 @@ struct LogStyle: Sendable {
         if let added = facts.addedByteCount {
             size += added < 0 ? " (\(ReadableNumber.bytes(added)))" : " (+\(ReadableNumber.bytes(added)))"
         }
-        var rows = ["     name: \(HarmlessText.title(facts.name))", "       id: \(facts.imageID.short)"]
+        var rows: [String] = []
+        rows.reserveCapacity(5)
+        rows.append("     name: " + HarmlessText.title(facts.name))
+        rows.append("       id: " + facts.imageID.short)
         guard !facts.id.isIndex else { return rows }
-        rows += ["  created: \(ReadableNumber.date(unixNanoseconds: facts.createdAt))", "     size: \(size)"]
+        rows.append("  created: " + ReadableNumber.date(unixNanoseconds: facts.createdAt))
+        rows.append("     size: " + size)
         if !facts.commit.isEmpty { rows.append("   commit: \(HarmlessText.title(facts.commit))") }
         return rows
     }

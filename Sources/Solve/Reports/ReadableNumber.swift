@@ -43,14 +43,32 @@ package enum ReadableNumber {
         let (second, nanosecond) = floored(unixNanoseconds, 1_000_000_000)
         let (day, secondOfDay) = floored(second, 86_400)
         let date = civilDate(unixDay: day)
-        var text = "\(date.year)-\(padded(date.month, 2))-\(padded(date.day, 2)) "
-        text += "\(padded(secondOfDay / 3600, 2)):\(padded(secondOfDay / 60 % 60, 2)):\(padded(secondOfDay % 60, 2))"
-        if nanosecond > 0 {
-            var fraction = Substring(padded(nanosecond, 9))
-            while fraction.hasSuffix("0") { fraction.removeLast() }
-            text += "." + fraction
+        var text: [UInt8] = []
+        text.reserveCapacity(40)
+        func add(_ value: Int64, digits: Int, then separator: Unicode.Scalar) {
+            let start = text.count
+            text += repeatElement(0, count: digits)
+            var rest = value
+            for place in (start..<text.count).reversed() {
+                text[place] = UInt8(ascii: "0") + UInt8(rest % 10)
+                rest /= 10
+            }
+            text.append(UInt8(ascii: separator))
         }
-        return text + " +0000 UTC"
+        // 64 bits of nanoseconds reach from 1677 to 2262.
+        add(date.year, digits: 4, then: "-")
+        add(date.month, digits: 2, then: "-")
+        add(date.day, digits: 2, then: " ")
+        add(secondOfDay / 3600, digits: 2, then: ":")
+        add(secondOfDay / 60 % 60, digits: 2, then: ":")
+        add(secondOfDay % 60, digits: 2, then: nanosecond > 0 ? "." : " ")
+        if nanosecond > 0 {
+            var (fraction, digits) = (nanosecond, 9)
+            while fraction % 10 == 0 { (fraction, digits) = (fraction / 10, digits - 1) }
+            add(fraction, digits: digits, then: " ")
+        }
+        text += "+0000 UTC".utf8
+        return String(decoding: text, as: UTF8.self)
     }
 
     /// The Gregorian date of a day counted from 1970-01-01. Years begin in March here, so that a leap day is a
@@ -70,10 +88,5 @@ package enum ReadableNumber {
     private static func floored(_ value: Int64, _ divisor: Int64) -> (quotient: Int64, remainder: Int64) {
         let (quotient, remainder) = value.quotientAndRemainder(dividingBy: divisor)
         return remainder < 0 ? (quotient - 1, remainder + divisor) : (quotient, remainder)
-    }
-
-    private static func padded(_ value: Int64, _ digits: Int) -> String {
-        let text = String(value)
-        return String(repeating: "0", count: max(0, digits - text.utf8.count)) + text
     }
 }

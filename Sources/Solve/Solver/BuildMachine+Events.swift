@@ -56,7 +56,8 @@ extension BuildMachine {
         }
     }
 
-    package enum Effect: Sendable {
+    /// Indirect: the largest case has over a kilobyte, and a build queues several effects for each stage.
+    package indirect enum Effect: Sendable {
         case list
         case expand(ExpansionRequest)
         case expandEarly(EarlyRequest)

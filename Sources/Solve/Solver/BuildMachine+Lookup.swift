@@ -7,7 +7,7 @@ import Stages
 struct RepoKnowledge: Sendable {
     enum Description: Sendable {
         /// `isCopied`: it is in the build's own repo, and not only in a secondary one.
-        case read(PublishedStage, isCopied: Bool)
+        indirect case read(PublishedStage, isCopied: Bool)
         /// Deleted or broken: never chosen again.
         case unusable
     }

@@ -38,19 +38,25 @@ package struct InputRecord: Hashable, Sendable {
         // One is parsed for each reused stage, and a string's own indices are several times slower than an array's.
         for field in Array(text.utf8).split(separator: UInt8(ascii: " ")) {
             guard let equals = field.firstIndex(of: UInt8(ascii: "=")) else { return nil }
-            let value = String(decoding: field[(equals + 1)...], as: UTF8.self)
+            let value = field[(equals + 1)...]
             switch String(decoding: field[..<equals], as: UTF8.self) {
-            case "version": isKnown = value == Self.version
-            case "stage": isOwn = StageDigest(value) == digest
-            case "inputs": inputs = BlobDigest(value)
-            case "base": base = BlobDigest(value)
+            case "version": isKnown = value.elementsEqual(Self.version.utf8)
+            case "stage": isOwn = StageDigest(hexDigits: value.span) == digest
+            case "inputs": inputs = Self.blobDigest(value)
+            case "base": base = Self.blobDigest(value)
             case "supersedes":
-                guard let timestamp = Int64(value), timestamp >= 0 else { return nil }
+                guard let timestamp = Int64(String(decoding: value, as: UTF8.self)), timestamp >= 0 else { return nil }
                 supersedes = timestamp
             default: continue
             }
         }
         guard isKnown, isOwn, let inputs else { return nil }
         self.init(digest: digest, base: base, inputs: inputs, supersedes: supersedes)
+    }
+
+    private static func blobDigest(_ text: ArraySlice<UInt8>) -> BlobDigest? {
+        let algorithm = "sha256:".utf8
+        let digits = text.dropFirst(algorithm.count)
+        return text.starts(with: algorithm) ? BlobDigest(hexDigits: digits.span) : nil
     }
 }

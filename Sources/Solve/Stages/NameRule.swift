@@ -26,7 +26,11 @@ package struct NameInput: Hashable, Sendable {
     }
 
     package static func labelled(_ label: String, _ values: [String]) -> NameInput {
-        NameInput(label, words: [.text(label)] + values.map(NameWord.text))
+        var words: [NameWord] = []
+        words.reserveCapacity(1 + values.count)
+        words.append(.text(label))
+        for value in values { words.append(.text(value)) }
+        return NameInput(label, words: words)
     }
 }
 

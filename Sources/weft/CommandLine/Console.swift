@@ -13,6 +13,10 @@ final class Console: Sendable {
         var log: ConsoleLog?
         var live: LiveView?
         var size: TerminalSize
+        /// Lines about cache hits that are not written yet: a build may have thousands, and each write is a system call.
+        var held: [UInt8] = []
+        /// A thread is about to write them.
+        var isFlushDue = false
     }
 
     private struct TerminalSize: Equatable {
@@ -27,6 +31,8 @@ final class Console: Sendable {
 
     /// How often a live view is drawn anew.
     private static let tickMilliseconds: UInt32 = 100
+    /// How long lines are held at most.
+    private static let holdMilliseconds: UInt32 = 20
     private static let defaultWidth = 140
 
     /// `isResult` false keeps standard output free for what a command is asked for.
@@ -61,8 +67,28 @@ final class Console: Sendable {
 
     func show(_ event: BuildEvent) {
         view.withLock { view in
-            if let text = view.log?.step(event, at: elapsed) { write(text) }
             if let bytes = view.live?.step(event, at: elapsed) { write(bytes, to: output) }
+            guard let text = view.log?.step(event, at: elapsed), !text.output.isEmpty || !text.errors.isEmpty else {
+                return
+            }
+            if case .stageReused = event, text.errors.isEmpty, view.isFlushDue || flushLater() {
+                view.isFlushDue = true
+                view.held += text.output.utf8
+            } else {
+                write(text, after: &view.held)
+            }
+        }
+    }
+
+    /// False when no thread can be had.
+    private func flushLater() -> Bool {
+        WorkerThread.detach { [self] in
+            usleep(Self.holdMilliseconds * 1_000)
+            view.withLock { view in
+                view.isFlushDue = false
+                write(view.held, to: output)
+                view.held = []
+            }
         }
     }
 
@@ -81,13 +107,15 @@ final class Console: Sendable {
     func end(failure: String? = nil) {
         isEnded.store(true, ordering: .relaxed)
         view.withLock { view in
-            if let text = view.log?.finish(failure: failure, at: elapsed) { write(text) }
+            if let text = view.log?.finish(failure: failure, at: elapsed) { write(text, after: &view.held) }
             if let bytes = view.live?.finish(failure: failure, at: elapsed) { write(bytes, to: output) }
         }
     }
 
-    private func write(_ text: ConsoleLog.Text) {
-        write(Array(text.output.utf8), to: output)
+    private func write(_ text: ConsoleLog.Text, after held: inout [UInt8]) {
+        held += text.output.utf8
+        write(held, to: output)
+        held.removeAll(keepingCapacity: true)
         write(Array(text.errors.utf8), to: STDERR_FILENO)
     }
 

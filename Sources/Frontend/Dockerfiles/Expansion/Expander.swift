@@ -44,8 +44,20 @@ package struct Expander: Sendable {
     }
 
     package func expand(_ text: String, _ environment: [String: String]) throws(ExpansionError) -> Expansion {
+        if Self.isPlain(text) { return Expansion(text: text, words: text.isEmpty ? [] : [text], used: [], missing: []) }
         var lexer = ShellLexer(text, rules: self, environment)
         return try lexer.expansion()
+    }
+
+    /// One word in which no character means anything to the lexer, under any rules: most fields of most instructions.
+    private static func isPlain(_ text: String) -> Bool {
+        text.utf8.count <= DockerfileLimits.expansionBytesMax
+            && text.utf8.allSatisfy { byte in
+                switch Unicode.Scalar(byte) {
+                case "$", "'", "\"", "<", "\\", "`": false
+                default: (0x21...0x7E).contains(byte)
+                }
+            }
     }
 
     /// The rules for the content of an unquoted here-document of COPY or ADD, whatever the file's escape token.

@@ -59,8 +59,8 @@ private struct FieldExpansion {
 
     private mutating func expand(_ text: String, _ expander: Expander) throws(ExpansionError) -> Expansion {
         let expansion = try expander.expand(text, environment)
-        used.formUnion(expansion.used)
-        missing.formUnion(expansion.missing)
+        if !expansion.used.isEmpty { used.formUnion(expansion.used) }
+        if !expansion.missing.isEmpty { missing.formUnion(expansion.missing) }
         return expansion
     }
 

@@ -39,7 +39,12 @@ package struct Namer: Sendable {
     /// The same for events that come together: what does not wait for each other is hashed side by side. The effects
     /// are in the order of the stages.
     package mutating func step(_ events: [Event]) -> [Effect] {
+        if rules.isEmpty, names.isEmpty {
+            rules.reserveCapacity(events.count)
+            names.reserveCapacity(events.count)
+        }
         var known = events.flatMap { note($0) }
+        if known.isEmpty { return [] }
         var wave = NamingWave()
         var named: [(stage: StageIndex, digest: StageDigest)] = []
         while !known.isEmpty {

@@ -21,7 +21,7 @@ package struct TagListing: Sendable {
         latest = now.map { $0 + Timestamps.aheadMax } ?? Timestamps.greatest
         for tag in tags { insert(tag) }
         // A registry may repeat a tag at the border of two pages.
-        for digest in published.keys { published[digest] = Set(published[digest] ?? []).sorted() }
+        for (digest, times) in published where times.count > 1 { published[digest] = Set(times).sorted() }
     }
 
     private mutating func insert(_ tag: String) {

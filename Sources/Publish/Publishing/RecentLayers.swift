@@ -1,0 +1,26 @@
+// The layers that were found in the store a moment ago: the stages of one image ask for the same ones, one after the other.
+import Digests
+import Synchronization
+
+/// Only presence is kept, and so briefly that a layer could as well have been removed right after it was looked for.
+final class RecentLayers: Sendable {
+    static let millisecondsMax: Int64 = 100
+
+    private let found = Mutex<(since: Int64, layers: Set<BlobDigest>)>((0, []))
+
+    /// - Parameters:
+    ///   - now: milliseconds; a clock that went back ends what was kept, too.
+    ///   - isStored: looks on the disk.
+    func containsAll(_ layers: [BlobDigest], now: Int64, isStored: (BlobDigest) -> Bool) -> Bool {
+        let unknown = found.withLock { found in
+            if !(0..<Self.millisecondsMax).contains(now - found.since) { found = (now, []) }
+            return layers.filter { !found.layers.contains($0) }
+        }
+        guard !unknown.isEmpty else { return true }
+        guard unknown.allSatisfy(isStored) else { return false }
+        found.withLock { if $0.since <= now { $0.layers.formUnion(unknown) } }
+        return true
+    }
+
+    func removeAll() { found.withLock { $0.layers = [] } }
+}
