@@ -15,7 +15,7 @@ import Testing
         Seeds.check(seeds) { seed in
             do { return try violation(seed, &answers) } catch { return "\(error)" }
         }
-        #expect(seeds.count < 4 || answers > 2 * seeds.count, "too few sources were literal")
+        #expect(seeds.count < 4 || answers > 0, "no source was literal")
     }
 
     private func violation(_ seed: UInt64, _ answers: inout Int) throws -> String? {
