@@ -5,7 +5,8 @@ import Testing
 @testable import Publishing
 
 @Suite struct `Layers that were found a moment ago` {
-    private let (one, two) = (BlobDigest(of: [1]), BlobDigest(of: [2]))
+    private let one = BlobDigest(of: [1])
+    private let two = BlobDigest(of: [2])
 
     @Test func `spare the disk, and absent ones do not`() {
         let recent = RecentLayers()
