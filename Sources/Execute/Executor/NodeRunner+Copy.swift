@@ -11,24 +11,45 @@ import SystemPackage
 
 extension NodeRunner {
     func copy(
-        _ work: CopyWork, _ order: StageOrder, _ merged: String, _ place: StagePlace,
+        _ work: CopyWork, _ order: StageOrder, on lower: [String], _ place: StagePlace,
         report: @escaping @Sendable (BuildEvent) -> Void
     ) async throws {
+        let local = try await localRequest(work, order, place, report: report)
+        if let local, work.repositories.isEmpty, work.remoteFiles.isEmpty {
+            let upper = try RootDirectory(path: place.upper.string)
+            let isDone = try FileCopier.copyWithoutOverlay(local, into: upper, over: lower) {
+                try Task.checkCancellation()
+            }
+            if isDone { return }
+        }
+        try await place.withRoot(on: lower) { merged in
+            let target = try RootDirectory(path: merged)
+            if let local { try FileCopier.copy(local, into: target) { try Task.checkCancellation() } }
+            try await addRemotes(work, order, target, place, report: report)
+        }
+    }
+
+    /// For the files of a context, a stage or the Dockerfile itself; nil when there are none.
+    private func localRequest(
+        _ work: CopyWork, _ order: StageOrder, _ place: StagePlace, report: @escaping @Sendable (BuildEvent) -> Void
+    ) async throws -> CopyRequest? {
         var sources: [CopySource] = []
         if !work.patterns.isEmpty {
             let root = try await root(of: work.source, patterns: work.patterns, order, place, report: report)
             let origin: CopySource.Origin = if case .context = work.source { .context } else { .image }
             sources.append(CopySource(root: root, origin: origin, patterns: work.patterns))
         }
-        let target = try RootDirectory(path: merged)
-        if !sources.isEmpty || !work.inlineFiles.isEmpty {
-            var request = try self.request(work, sources)
-            request.inlineFiles = work.inlineFiles.map {
-                CopyRequest.InlineFile(name: $0.name, content: $0.bytes)
-            }
-            if work.unpacksArchives { request.unpacking = Self.unpacking }
-            try FileCopier.copy(request, into: target) { try Task.checkCancellation() }
-        }
+        guard !sources.isEmpty || !work.inlineFiles.isEmpty else { return nil }
+        var request = try self.request(work, sources)
+        request.inlineFiles = work.inlineFiles.map { CopyRequest.InlineFile(name: $0.name, content: $0.bytes) }
+        if work.unpacksArchives { request.unpacking = Self.unpacking }
+        return request
+    }
+
+    private func addRemotes(
+        _ work: CopyWork, _ order: StageOrder, _ target: RootDirectory, _ place: StagePlace,
+        report: @escaping @Sendable (BuildEvent) -> Void
+    ) async throws {
         for context in work.repositoryContexts {
             let root = try await root(of: .context, patterns: context, order, place, report: report)
             let request = try self.request(work, [CopySource(root: root, origin: .context, patterns: ["."])])

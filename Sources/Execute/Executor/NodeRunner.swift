@@ -125,9 +125,7 @@ package struct NodeRunner: StageRunner {
         let lower = try store.layers.overlayLowerPaths(supplied?.diffIDs ?? []) {
             try Task.checkCancellation()
         }.map(\.string)
-        // An overlay has something below it; scratch is an empty folder.
-        try await fill(
-            on: lower.isEmpty ? [try place.makeFolder("scratch").string] : lower, order, place, report: report)
+        try await fill(on: lower, order, place, report: report)
         let base: StepBase = supplied.map { .chain(.chain($0.diffIDs)) } ?? .anything
         let (step, isCached) = try await result(in: place, on: base, keys, peers)
         return (step, isCached, supplied?.pulledFrom)
@@ -141,8 +139,7 @@ package struct NodeRunner: StageRunner {
             try await place.withRoot(on: lower, for: place.users) {
                 try await run(work, order, $0, place, report: report)
             }
-        case .copy(let work):
-            try await place.withRoot(on: lower) { try await copy(work, order, $0, place, report: report) }
+        case .copy(let work): try await copy(work, order, on: lower, place, report: report)
         case .makeDirectory(let path, let owner):
             try await place.withRoot(on: lower) { try RootDirectory(path: $0).makeDirectory(path, user: owner) }
         case .stapel(let work): try await stapel(work, order, on: lower, place, report: report)

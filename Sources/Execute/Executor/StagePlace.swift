@@ -66,8 +66,10 @@ final class StagePlace: Sendable {
 
     /// Mounts the stage's root, with the owners that `users` see, while `body` runs. Changes add up in `upper`.
     func withRoot(on lower: [String], for users: StepUsers? = nil, _ body: (String) async throws -> Void) async throws {
+        // An overlay has something below it; scratch is an empty folder.
         let overlay = Overlay(
-            lower: lower, writable: Overlay.Writable(upper: upper.string, work: try makeFolder("work").string),
+            lower: lower.isEmpty ? [try makeFolder("scratch").string] : lower,
+            writable: Overlay.Writable(upper: upper.string, work: try makeFolder("work").string),
             users: users)
         try await withOverlay(overlay, at: try users?.path(of: merged.string) ?? merged.string, body)
     }

@@ -13,6 +13,8 @@ struct CopyWriter {
     var userID: UInt32?
     var groupID: UInt32?
     var keepsHardLinks = true
+    /// Where `root` is an upper directory that is not mounted: what lies below it.
+    var lower: LowerLayers?
     var summary = CopySummary()
     /// Where a file with several names was put first, by device and inode.
     var links: [FileStatus.Identity: (directory: FileName, name: FileName)] = [:]
@@ -66,6 +68,7 @@ struct CopyWriter {
                 throw SandboxError.request("cannot copy a directory onto \(path.text), which is not a directory")
             }
         } else {
+            try lower?.requirePlainDirectoryOrNothing(at: path)
             try Kernel.makeDirectory(name, at: parent, mode: 0o700)
             summary.directories += 1
         }
@@ -79,7 +82,10 @@ struct CopyWriter {
         try Kernel.chown("", at: made, owner(for: status))
         let bits = mode?.apply(to: status.permissions, isDirectory: status.kind == .directory) ?? status.permissions
         try Kernel.changeMode(of: made, bits, path.text)
-        if let source, case .image = origin { FileAttributes.copy(from: source, to: made) }
+        guard let source, case .image = origin else { return }
+        guard lower != nil else { return FileAttributes.copy(from: source, to: made) }
+        // A mounted overlay escapes or converts some.
+        if !FileAttributes.names(source).isEmpty { throw NeedsOverlay() }
     }
 
     /// Copies anything but a directory to `name`, replacing what is there unless that is a directory.
@@ -97,13 +103,17 @@ struct CopyWriter {
             try Kernel.chown(name, at: parent, owner(for: status))
             try setTimes(name, at: parent, from: status)
         case .directory, .fifo, .socket, .character, .block:
+            if lower != nil { throw NeedsOverlay() }
             try makeSpecial(name, in: parent, at: path, like: status)
         }
         summary.files += 1
     }
 
     private func clear(_ name: FileName, in parent: Handle, at path: FileName) throws {
-        guard let present = try Kernel.status(name, at: parent) else { return }
+        guard let present = try Kernel.status(name, at: parent) else {
+            try lower?.requireNoDirectory(name, in: path)
+            return
+        }
         guard present.kind != .directory else {
             throw SandboxError.request("cannot replace the directory \(path.text)/\(name.text) by a file")
         }

@@ -26,7 +26,7 @@ enum FileAttributes {
             .flatMap { name in value(of: name, source).map { [name.content, $0] } ?? [] }
     }
 
-    private static func names(_ source: Handle) -> [FileName] {
+    static func names(_ source: Handle) -> [FileName] {
         guard linux_attribute_names(source.raw, nil, 0) > 0 else { return [] }
         let list = unsafe [CChar](unsafeUninitializedCapacity: bytesMax) { buffer, count in
             count = unsafe max(0, linux_attribute_names(source.raw, buffer.baseAddress, bytesMax))
@@ -34,7 +34,7 @@ enum FileAttributes {
         return list.split(separator: 0).map { FileName(content: $0) }
     }
 
-    private static func value(of name: FileName, _ source: Handle) -> [UInt8]? {
+    static func value(of name: FileName, _ source: Handle) -> [UInt8]? {
         var length = 0
         let value = unsafe [UInt8](unsafeUninitializedCapacity: bytesMax) { buffer, count in
             length = unsafe linux_attribute(source.raw, name.bytes, buffer.baseAddress, bytesMax)

@@ -1,4 +1,4 @@
-// COPY and ADD without a container: files go straight from a context or another root into a mounted root.
+// COPY and ADD without a container: files go straight from a context or another root into a root.
 import Glibc
 import GoCompat
 import Linux
@@ -18,7 +18,30 @@ package struct FileCopier {
     package static func copy(
         _ request: CopyRequest, into root: RootDirectory, checkpoint: @escaping () throws -> Void = {}
     ) throws -> CopySummary {
-        var copier = try FileCopier(request, into: root, checkpoint: checkpoint)
+        try copy(request, into: root, over: nil, checkpoint: checkpoint)
+    }
+
+    /// Writes into the empty directory `upper` what the same copy into an overlay of it on `lower` (top first) would. False,
+    /// with `upper` empty again, where that takes the overlay; also after an error, which the overlay then reports.
+    package static func copyWithoutOverlay(
+        _ request: CopyRequest, into upper: RootDirectory, over lower: [String],
+        checkpoint: @escaping () throws -> Void = {}
+    ) throws -> Bool {
+        do {
+            _ = try copy(request, into: upper, over: try LowerLayers(lower), checkpoint: checkpoint)
+            return true
+        } catch {
+            try checkpoint()
+            for name in try Kernel.names(in: upper.handle) { try Kernel.removeTree(name, at: upper.handle) }
+            return false
+        }
+    }
+
+    private static func copy(
+        _ request: CopyRequest, into root: RootDirectory, over lower: LowerLayers?,
+        checkpoint: @escaping () throws -> Void
+    ) throws -> CopySummary {
+        var copier = try FileCopier(request, into: root, over: lower, checkpoint: checkpoint)
         for source in request.sources {
             copier.writer.origin = source.origin
             for pattern in source.patterns {
@@ -35,14 +58,25 @@ package struct FileCopier {
         return copier.writer.summary
     }
 
-    private init(_ request: CopyRequest, into root: RootDirectory, checkpoint: @escaping () throws -> Void) throws {
+    private init(
+        _ request: CopyRequest, into root: RootDirectory, over lower: LowerLayers?,
+        checkpoint: @escaping () throws -> Void
+    ) throws {
         guard request.destination.hasPrefix("/") else {
             throw SandboxError.request("the destination \"\(request.destination)\" is not absolute")
         }
         self.request = request
         writer = CopyWriter(
-            root: root, owner: try request.owner.map { try Accounts(of: root).owner($0) },
+            root: root, owner: try request.owner.map { try (lower?.accounts() ?? Accounts(of: root)).owner($0) },
             mode: try request.mode.map { try FileModeChange($0) }, checkpoint: checkpoint)
+        writer.lower = lower
+    }
+
+    /// Only for a caller that changes the deepest directory found: without an overlay, it is copied up here.
+    private func locateDestination(forFile: Bool = false) throws -> RootDirectory.Location {
+        let destination = try FileName(request.destination)
+        try writer.lower?.copyUp(destination, into: writer.root, replacesFile: forFile && !namesDirectory)
+        return try writer.root.locate(destination)
     }
 
     private var namesDirectory: Bool { request.destination.hasSuffix("/") || request.destination.hasSuffix("/.") }
@@ -82,7 +116,7 @@ package struct FileCopier {
     private mutating func place(
         for name: FileName, modified: FileTime
     ) throws -> (parent: Handle, name: FileName, path: FileName) {
-        var location = try writer.root.locate(try FileName(request.destination))
+        var location = try locateDestination(forFile: true)
         let final: FileName
         if namesDirectory || location.isDirectory {
             try writer.makeMissing(&location, modified: modified)
@@ -122,7 +156,7 @@ package struct FileCopier {
     }
 
     private mutating func destinationDirectory(modified: FileTime) throws -> CopyTarget {
-        var location = try writer.root.locate(try FileName(request.destination))
+        var location = try locateDestination()
         if location.leaf != nil {
             throw SandboxError.request("cannot copy a directory onto \(location.text), which is not a directory")
         }
@@ -176,7 +210,8 @@ package struct FileCopier {
         let archive = try Kernel.open(name, at: directory, flags: O_RDONLY | O_NOFOLLOW | O_NONBLOCK)
         defer { withExtendedLifetime(archive) {} }
         guard try unpacking.isArchive(archive.descriptor) else { return false }
-        var location = try writer.root.locate(try FileName(request.destination))
+        if writer.lower != nil { throw NeedsOverlay() }
+        var location = try locateDestination()
         guard location.leaf == nil else {
             throw SandboxError.request("cannot unpack \(name.text) onto \(location.text), which is not a directory")
         }

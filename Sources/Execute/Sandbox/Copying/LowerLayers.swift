@@ -1,0 +1,123 @@
+// What an overlay would show of its lower layers, and its copy-up of directories, for a copy that mounts nothing.
+import Glibc
+import Linux
+
+/// The copy meets something that only the kernel's overlay is trusted with.
+struct NeedsOverlay: Error {}
+
+/// Follows Documentation/filesystems/overlayfs.rst for plain directories, regular files, whiteouts and opaque directories.
+/// It follows no link. Paths are the names from the root on. Layers never change, so what was looked up stays true.
+final class LowerLayers {
+    private struct Entry {
+        /// On this host.
+        let path: FileName
+        let status: FileStatus
+    }
+
+    /// The directories of this host that are merged at a path, top first.
+    private var merged: [[FileName]: [FileName]]
+
+    /// - Parameter layers: top first.
+    init(_ layers: [String]) throws { merged = [[]: try layers.map { try FileName($0) }] }
+
+    /// Copies up the directories on the way to `destination`; the caller is going to change the last of them.
+    /// - Parameter replacesFile: whether a regular file may stand at `destination` itself.
+    func copyUp(_ destination: FileName, into upper: RootDirectory, replacesFile: Bool) throws {
+        let names = destination.components
+        guard !names.contains(.parent), names.count < RootDirectory.partsMax else { throw NeedsOverlay() }
+        var directory = upper.handle
+        for (depth, name) in names.enumerated() {
+            var kind = try Kernel.status(name, at: directory)?.kind
+            if kind == nil, let entry = try entry(name, in: Array(names[..<depth])) {
+                kind = entry.status.kind
+                if kind == .directory { try copyUp(entry, as: name, in: directory) }
+            }
+            switch kind {
+            case nil: return
+            case .directory: directory = try Kernel.openDirectory(name, at: directory)
+            case .regular where replacesFile && depth == names.count - 1: return
+            default: throw NeedsOverlay()
+            }
+        }
+    }
+
+    /// Before a file is made under a name that the upper directory lacks.
+    func requireNoDirectory(_ name: FileName, in parent: FileName) throws {
+        if try entry(name, in: parent.components)?.status.kind == .directory { throw NeedsOverlay() }
+    }
+
+    /// Before a directory is made at a path that the upper directory lacks. The caller sets its owner, mode and times, so
+    /// nothing is left to copy up.
+    func requirePlainDirectoryOrNothing(at path: FileName) throws {
+        let names = path.components
+        guard let name = names.last, let entry = try entry(name, in: names.dropLast()) else { return }
+        _ = try isOpaque(entry)
+    }
+
+    func accounts() throws -> Accounts {
+        func text(_ name: FileName) throws -> String {
+            guard let entry = try entry(name, in: ["etc"]), entry.status.kind == .regular,
+                entry.status.size <= RootDirectory.accountFileBytesMax
+            else { throw NeedsOverlay() }
+            let file = try Kernel.open(entry.path, flags: O_RDONLY | O_NOFOLLOW)
+            return String(decoding: try Kernel.readAll(file, limit: RootDirectory.accountFileBytesMax), as: UTF8.self)
+        }
+        return Accounts(passwd: try text("passwd"), group: try text("group"))
+    }
+
+    /// As the kernel's, it leaves the time of `parent` as it was.
+    private func copyUp(_ entry: Entry, as name: FileName, in parent: Handle) throws {
+        _ = try isOpaque(entry)
+        let (status, before) = (entry.status, try Kernel.status(of: parent))
+        try Kernel.makeDirectory(name, at: parent, mode: 0o700)
+        let made = try Kernel.openDirectory(name, at: parent)
+        try Kernel.chown("", at: made, FileOwner(uid: status.owner, gid: status.group))
+        try Kernel.changeMode(of: made, status.permissions, name.text)
+        try Kernel.setTimes("", at: made, accessed: status.accessed, modified: status.modified)
+        try Kernel.setTimes("", at: parent, accessed: before.accessed, modified: before.modified)
+    }
+
+    /// The uppermost of that name; nil where that is a whiteout.
+    private func entry(_ name: FileName, in parent: [FileName]) throws -> Entry? {
+        for directory in try directories(at: parent) {
+            if let entry = try Self.entry(name, in: directory) { return entry.status.isWhiteout ? nil : entry }
+        }
+        return nil
+    }
+
+    private func directories(at path: [FileName]) throws -> [FileName] {
+        if let known = merged[path] { return known }
+        var found: [FileName] = []
+        for directory in try directories(at: path.dropLast()) {
+            guard let entry = try Self.entry(path[path.count - 1], in: directory) else { continue }
+            guard entry.status.kind == .directory else { break }
+            found.append(entry.path)
+            if try isOpaque(entry) { break }
+        }
+        merged[path] = found
+        return found
+    }
+
+    private static func entry(_ name: FileName, in directory: FileName) throws -> Entry? {
+        let path = FileName(content: directory.bytes.dropLast() + [47] + name.bytes.dropLast())
+        return try Kernel.status(path, at: Kernel.workingDirectory).map { Entry(path: path, status: $0) }
+    }
+
+    /// Throws unless it is a directory without attributes of its own, which a copy-up would carry.
+    private func isOpaque(_ entry: Entry) throws -> Bool {
+        guard entry.status.kind == .directory else { throw NeedsOverlay() }
+        let directory = try Kernel.openDirectory(entry.path)
+        let names = FileAttributes.names(directory).filter { !Self.notes.contains($0) }
+        if names.isEmpty { return false }
+        guard names == [Self.opaque], FileAttributes.value(of: Self.opaque, directory) == Array("y".utf8) else {
+            throw NeedsOverlay()
+        }
+        return true
+    }
+
+    private static let opaque: FileName = Rootless.isActive ? "user.overlay.opaque" : "trusted.overlay.opaque"
+    /// What overlayfs leaves in an upper directory, and ignores in a lower one.
+    private static let notes: [FileName] =
+        Rootless.isActive
+        ? ["user.overlay.origin", "user.overlay.impure"] : ["trusted.overlay.origin", "trusted.overlay.impure"]
+}

@@ -1,0 +1,170 @@
+// A copy that mounts nothing gives the layer that the kernel's overlay gives, or leaves the work to it.
+import CLinux
+import Glibc
+import GoCompat
+import Layers
+import Linux
+import SystemPackage
+import TestSupport
+import Testing
+
+@testable import Sandbox
+
+// Safety: paths and small buffers are passed to system calls for the length of the call only.
+
+/// Lower layers and a source, in which every entry has an owner, a mode and a time of its own.
+private struct Stack {
+    private static let hasLocale = unsafe setlocale(LC_CTYPE, "C.UTF-8") != nil
+
+    let world: World
+    private let lower: [String]
+    private var copies = 0
+
+    /// Entries are `file`, `directory/`, `link>target`, `whiteout!`, `opaque/!`, `fifo|`, and `file@` or `directory/@` with an
+    /// attribute. Layers are top first.
+    init(layers: [[String]], source: [String]) throws {
+        try #require(Self.hasLocale)
+        let world = try World()
+        self.world = world
+        lower = try layers.indices.map { try world.folder("layer\($0)") }
+        for name in ["source", "merged"] { try world.folder(name) }
+        let entries = layers.enumerated().flatMap { number, layer in layer.map { "layer\(number)/\($0)" } }
+        for entry in entries + source.map({ "source/" + $0 }) { try make(entry) }
+        for (number, entry) in try world.tree("").enumerated() {
+            let name = try FileName(world.path + "/" + entry)
+            let owner = FileOwner(uid: 100 + UInt32(number), gid: 500 + UInt32(number))
+            try Kernel.chown(name, at: Kernel.workingDirectory, owner)
+            if try world.status(entry)?.kind != .symbolicLink {
+                try Kernel.changeMode(name, [0o755, 0o2750, 0o1777, 0o700, 0o4711][number % 5])
+            }
+            try world.setTime(entry, 1_000_000 + Int64(number * 7919 % 101))
+        }
+    }
+
+    private func make(_ entry: String) throws {
+        let name = String(entry.prefix { !">!@|".contains($0) })
+        let mark = entry.dropFirst(name.count)
+        let path = try FileName(world.path + "/" + name)
+        try world.folder(String(name[..<(name.lastIndex(of: "/") ?? name.startIndex)]))
+        switch (mark.first, name.hasSuffix("/")) {
+        case (">", _): try world.link(name, to: String(mark.dropFirst()))
+        case ("!", true): try set("trusted.overlay.opaque", on: path)
+        case ("!", false):
+            try Kernel.makeNode(path, at: Kernel.workingDirectory, .character, mode: 0, device: .whiteout)
+        case ("|", _): try Kernel.makeNode(path, at: Kernel.workingDirectory, .fifo, mode: 0o600, device: .whiteout)
+        case (_, true): break
+        case (_, false): try world.write(name, "app:x:\(name.utf8.first { (48...57).contains($0) } ?? 1):7::/:\n")
+        }
+        if mark == "@" { try set("user.note", on: path) }
+    }
+
+    private func set(_ attribute: String, on path: FileName) throws {
+        let file = try Kernel.open(path, flags: O_RDONLY)
+        try #require(unsafe linux_set_attribute(file.raw, attribute, "y", 1) == 0)
+        withExtendedLifetime(file) {}
+    }
+
+    /// Whether it was done without an overlay.
+    mutating func compare(
+        _ patterns: [String], to destination: String, origin: CopySource.Origin = .context, times: LayerTimes = .kept,
+        _ change: (inout CopyRequest) throws -> Void = { _ in }
+    ) throws -> Bool {
+        copies += 1
+        let source = CopySource(root: try world.root("source"), origin: origin, patterns: patterns)
+        var request = CopyRequest(sources: [source], destination: destination)
+        try change(&request)
+        let direct = try world.folder("direct\(copies)")
+        guard try FileCopier.copyWithoutOverlay(request, into: RootDirectory(path: direct), over: lower) else {
+            #expect(try world.tree("direct\(copies)") == [])
+            return false
+        }
+        let (upper, merged) = (try world.folder("upper\(copies)"), world.path + "/merged")
+        try Overlay(lower: lower, writable: .init(upper: upper, work: world.folder("work\(copies)"))).mount(at: merged)
+        let result = Result { try FileCopier.copy(request, into: RootDirectory(path: merged)) }
+        try Overlay.unmount(merged)
+        _ = try result.get()
+        let writer = LayerWriter(times: times)
+        #expect(
+            try writer.summarize(FilePath(direct)) == writer.summarize(FilePath(upper)), "\(patterns) to \(destination)"
+        )
+        return true
+    }
+}
+
+@Suite(.tags(.io), .enabled(if: Ground.isReady, Ground.need)) struct `Copying without an overlay` {
+    private func stack() throws -> Stack {
+        try Stack(
+            layers: [
+                ["usr/lib/", "gone!", "hidden/!", "etc/passwd", "over/"],
+                ["usr/lib/file", "usr/dir/sub/", "gone/old/", "hidden/old/", "hidden/file/", "over", "marked/@"],
+                ["etc/passwd", "etc/group", "lib>usr/lib", "over/file/", "pipe|", "usr/dir/marked/@"],
+            ], source: ["file", "dir/sub/x", "dir/link>sub", "top/marked/x", "marked@", "odd/pipe|"])
+    }
+
+    @Test func `plain destinations need none`() throws {
+        var stack = try stack()
+        let directories = [
+            "/", "/new/er/", "/usr/lib", "/usr/dir/", "/gone/old/", "/hidden/old/", "/hidden/", "/over/",
+        ]
+        for destination in directories {
+            #expect(try stack.compare(["file"], to: destination))
+            #expect(try stack.compare(["dir", "file"], to: destination, origin: .image))
+            #expect(try stack.compare(["nothing*"], to: destination))
+        }
+        for destination in ["/usr/lib/file", "/gone", "/hidden/file", "/usr/new/file"] {
+            #expect(try stack.compare(["file"], to: destination))
+        }
+        #expect(try stack.compare(["dir"], to: "/usr/new") { ($0.owner, $0.mode) = ("app:app", "640") })
+        #expect(try stack.compare(["dir/sub/x"], to: "/usr/") { $0.keepsParents = true })
+        #expect(try stack.compare(["dir"], to: "/usr/dir") { $0.excludes = try IgnorePatterns(flags: ["sub"]) })
+        #expect(
+            try stack.compare([], to: "/usr/lib/", times: .fixed(0)) {
+                $0.inlineFiles = [.init(name: "file", content: [1])]
+            })
+    }
+
+    @Test func `links, attributes, special files, archives and errors are left to the overlay`() throws {
+        var stack = try stack()
+        for destination in ["/lib/", "/lib/file", "/lib", "/marked/", "/pipe", "/usr/lib/file/", "/usr/lib/file/x"] {
+            #expect(try !stack.compare(["file"], to: destination), "\(destination)")
+        }
+        #expect(try !stack.compare(["top"], to: "/usr/dir"))
+        #expect(try !stack.compare(["dir"], to: "/usr/lib/file"))
+        #expect(try !stack.compare(["file", "marked"], to: "/usr/", origin: .image))
+        #expect(try !stack.compare(["odd"], to: "/usr/", origin: .image))
+        #expect(try !stack.compare(["file", "missing"], to: "/usr/"))
+        #expect(
+            try !stack.compare(["file"], to: "/usr/") {
+                $0.unpacking = .init(isArchive: { _ in true }, unpack: { _, _, _, _ in })
+            })
+    }
+
+    @Test func `random layers give the same result both ways`() throws {
+        var random = SeededNumbers(seed: 1)
+        func tree(_ prefix: String, depth: Int, isLayer: Bool) -> [String] {
+            ["a", "b"].flatMap { name -> [String] in
+                let path = prefix + name
+                switch Int.random(in: 0..<12, using: &random) {
+                case 0..<6 where depth > 0:
+                    let mark = isLayer ? ["", "", "", "", "!", "!", "@"].randomElement(using: &random) : nil
+                    return [path + "/" + (mark ?? "")] + tree(path + "/", depth: depth - 1, isLayer: isLayer)
+                case 6, 7: return [path]
+                case 8 where isLayer: return [path + "!"]
+                case 9: return [path + ">/b"]
+                default: return []
+                }
+            }
+        }
+        var direct = 0
+        for _ in 0..<30 {
+            let layers = (0..<3).map { _ in tree("", depth: 3, isLayer: true) }
+            var stack = try Stack(layers: layers, source: ["file"] + tree("", depth: 2, isLayer: false))
+            for destination in ["/", "/a", "/b/", "/a/b", "/b/a/", "/a/a/b"] {
+                for pattern in ["file", ".", "*"] where try stack.compare([pattern], to: destination, origin: .image) {
+                    direct += 1
+                }
+            }
+        }
+        #expect(direct > 100)
+    }
+}
