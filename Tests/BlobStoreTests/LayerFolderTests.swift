@@ -205,6 +205,17 @@ import Testing
         #expect(layers.contains(diffID))
     }
 
+    @Test func `that are synced in the background are on the disk when the store is closed`() throws {
+        let scratch = try Scratch()
+        _ = try scratch.makeUpper("upper", ["f": "x"])
+        let made = try #require(try scratch.store.layers.compress(scratch["upper"], times: .fixed(1), cores: 1))
+        let (store, diffID) = (try Store(root: scratch.store.root), made.summary.diffID)
+        try store.layers.unpack(made.blob.digest, expecting: diffID)
+        for _ in 0..<3 { store.layers.syncInBackground([diffID]) }
+        try store.close()
+        #expect(try #require(scratch.store.layers.record(of: diffID)).unsyncedIn == nil)
+    }
+
     @Test func `that were tampered with are not published under their old name`() throws {
         let scratch = try Scratch()
         let summary = try scratch.adopt(["f": "x"])

@@ -18,6 +18,13 @@ extension LayerFolder {
         for diffID in unsynced { try change(diffID) { $0.unsyncedIn = nil } }
     }
 
+    /// The same without waiting; `Store.close` waits. After a failure the layers stay marked as not synced.
+    package func syncInBackground(_ diffIDs: [BlobDigest]) {
+        syncs.start(diffIDs) { diffIDs in
+            do { try sync(diffIDs) } catch { log("unpacked layers can't be synced to the disk: \(error)") }
+        }
+    }
+
     /// Whether a layer that was not synced before the host was started again is whole. It is read once, and must give its
     /// bytes again, as those that weft made do: what was read after a restart is on the disk. Any other is removed.
     func survived(_ diffID: BlobDigest, _ known: LayerRecord) -> Bool {

@@ -14,6 +14,7 @@ package struct LayerFolder: Sendable {
     let log: @Sendable (String) -> Void
     let record: SealedRecord
     let seen = KnownLayers()
+    let syncs = BackgroundSyncs()
 
     /// Bytes of a layer's record.
     private static let recordBytesMax = 64 << 10

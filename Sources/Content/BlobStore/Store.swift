@@ -48,7 +48,10 @@ package final class Store: Sendable {
     }
 
     /// Removes this process's work area; the store is not used after it.
-    package func close() throws { try work.close() }
+    package func close() throws {
+        layers.syncs.wait()
+        try work.close()
+    }
 
     /// Bytes that its file system has left; as many as can be where it doesn't say.
     package var freeBytes: Int64 { (try? Disk.availableBytes(root)) ?? .max }

@@ -54,6 +54,7 @@ package struct LayerSupply: Sendable {
     /// Nil on a host without a mesh.
     package let uploads: (any LayerUploads)?
     let publishedPlaces = PublishedPlaces()
+    private let syncsInBackground: Bool
     private let gate = KeyedFlights<BlobDigest>()
     package let broken = BrokenStages()
 
@@ -61,10 +62,13 @@ package struct LayerSupply: Sendable {
     private static let blobBytesMax: Int64 = 64 << 30
 
     /// - Parameter elsewhere: nil on a host without a mesh.
+    /// - Parameter syncsInBackground: steps begin before their base is on the disk. The caller must close the store.
     package init(
         store: Store, registry: RegistryClient, published: any PublishedLayers,
-        elsewhere: (any LayersElsewhere)? = nil, caches: CacheRepos? = nil, uploads: (any LayerUploads)? = nil
+        elsewhere: (any LayersElsewhere)? = nil, caches: CacheRepos? = nil, uploads: (any LayerUploads)? = nil,
+        syncsInBackground: Bool = false
     ) {
+        self.syncsInBackground = syncsInBackground
         self.store = store
         self.registry = registry
         self.published = published
@@ -204,7 +208,7 @@ package struct LayerSupply: Sendable {
                 try await unpack(layer, diffID, of: image, report: report)
             }
             // All of them: an earlier try may have brought some and ended.
-            try store.layers.sync(diffIDs)
+            if syncsInBackground { store.layers.syncInBackground(diffIDs) } else { try store.layers.sync(diffIDs) }
             return fetched.contains(true)
         } catch  where Self.isDiskFull(error) {
             // The layer that met the disk's end need not be the one that filled it: the others were only stopped.

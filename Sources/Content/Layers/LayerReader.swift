@@ -69,17 +69,25 @@ package struct LayerReader {
     private func unpack(
         _ source: ByteSource, into root: Directory, expecting expected: BlobDigest?
     ) throws -> UnpackedLayer {
-        var byteCount: Int64 = 0
         let plain = try Compression.undone(source, allowed: Compression.ofLayers, limits: limits)
-        let counted = plain.counting { byteCount += Int64($0) }
-        let reader = try TarReader(counted, limits: limits)
+        let counter = TarCounter()
+        let hashed = unsafe ByteSource { buffer in
+            let count = try unsafe plain.read(buffer)
+            unsafe counter.take(UnsafeRawBufferPointer(rebasing: buffer[..<count]))
+            return count
+        }
         try root.file().setMetadata(owner: 0, group: 0, permissions: Self.topPermissions, attributes: [])
         let unpacker = Unpacker(root: root, form: .layer, limits: limits, checkpoint: checkpoint)
-        let entryCount = try unpacker.run(reader)
-        let diffID = try reader.finish()
+        let entryCount = try ReadAhead.reading(hashed) { source in
+            let reader = try TarReader(source, limits: limits)
+            let entryCount = try unpacker.run(reader)
+            try reader.finish()
+            return entryCount
+        }
+        let diffID = counter.finish()
         if let expected, expected != diffID { throw LayerError.wrongDiffID(expected: expected, actual: diffID) }
         return UnpackedLayer(
-            diffID: diffID, byteCount: byteCount, entryCount: entryCount, impliedDirectories: unpacker.implied)
+            diffID: diffID, byteCount: counter.byteCount, entryCount: entryCount, impliedDirectories: unpacker.implied)
     }
 
     /// Permissions of a layer's top when it says nothing of it.

@@ -104,7 +104,7 @@ package struct LayerWriter {
 }
 
 /// Hashes and counts the uncompressed bytes.
-private final class TarCounter {
+final class TarCounter {
     private(set) var byteCount: Int64 = 0
     private var hasher: Digests.Hasher? = Digests.Hasher(.sha256)
 

@@ -1,6 +1,5 @@
-// Reads tar archives through libarchive, hashing every byte that it is given.
+// Reads tar archives through libarchive.
 import CArchive
-import Digests
 import Linux
 
 // Safety: the archive belongs to one object, which frees it once; the bridge that libarchive points to lives as long
@@ -60,8 +59,8 @@ import Linux
         }
     }
 
-    /// Reads what follows the archive's end; the digest of all bytes from first to last. Call once.
-    func finish() throws -> BlobDigest { try bridge.drain() }
+    /// Reads what follows the archive's end.
+    func finish() throws { try bridge.drain() }
 
     private func check(_ code: CInt) throws {
         if let failure = bridge.failure { throw failure }
@@ -148,7 +147,6 @@ private func readForArchive(
     private let source: ByteSource
     private let headerBytesMax: Int64
     private let buffer: UnsafeMutableRawBufferPointer
-    private var hasher: Digests.Hasher? = Digests.Hasher(.sha256)
     /// Bytes that the header being read may still take; nil outside headers.
     private var headerBytes: Int64?
 
@@ -190,7 +188,6 @@ private func readForArchive(
 
     private func pull() throws -> Int {
         let count = try unsafe source.read(buffer)
-        unsafe hasher?.update(UnsafeRawBufferPointer(rebasing: buffer[..<count]))
         if let rest = headerBytes {
             guard rest >= Int64(count) else {
                 throw LayerError.exceeded(
@@ -201,10 +198,8 @@ private func readForArchive(
         return count
     }
 
-    func drain() throws -> BlobDigest {
+    func drain() throws {
         if let failure { throw failure }
         while try pull() > 0 {}
-        guard let hasher = hasher.take() else { preconditionFailure("an archive is finished once") }
-        return BlobDigest(finishing: hasher)
     }
 }

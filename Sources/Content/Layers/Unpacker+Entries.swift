@@ -1,5 +1,6 @@
 // Makes what one entry describes; of several entries with one name the last counts.
 import Linux
+import SystemPackage
 
 // Safety: pieces of a file are written before libarchive is called again.
 
@@ -61,8 +62,7 @@ extension Unpacker {
     private func placeFile(
         _ entry: TarEntry, _ owner: FileOwner, _ name: [UInt8], in directory: Directory, _ reader: TarReader
     ) throws {
-        try makeRoom(name, in: directory)
-        let file = try directory.makeFile(name)
+        let file = try makeFile(name, in: directory)
         var end: Int64 = 0
         unsafe try reader.forEachPiece { piece, offset in
             try checkpoint()
@@ -76,6 +76,15 @@ extension Unpacker {
         if end < entry.size { try file.setSize(entry.size) }
         try setMetadata(entry, owner, on: file)
         try file.setModified(entry.modified)
+    }
+
+    /// The name is nearly always free, so nobody looks first.
+    private func makeFile(_ name: [UInt8], in directory: Directory) throws -> OpenFile {
+        do { return try directory.makeFile(name) } catch {
+            guard case .system(_, _, .fileExists) = error else { throw error }
+        }
+        try makeRoom(name, in: directory)
+        return try directory.makeFile(name)
     }
 
     private func placeHardLink(

@@ -140,7 +140,7 @@ package struct NodeParts {
     ) throws -> LayerSupply {
         LayerSupply(
             store: store, registry: client, published: try ownStages(project), elsewhere: elsewhere,
-            caches: others.caches, uploads: uploads)
+            caches: others.caches, uploads: uploads, syncsInBackground: true)
     }
 
     /// Copies images out of the repo.
