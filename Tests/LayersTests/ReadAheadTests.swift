@@ -14,9 +14,10 @@ import Testing
 
     @Test(arguments: [0, 7, ReadAhead.directBytes, longBytes], [false, true])
     func `gives all bytes before the end or the error`(count: Int, fails: Bool) throws {
-        var bytes: [UInt8] = []
-        while bytes.count < count { bytes += repeatElement(UInt8(bytes.count % 251), count: 10_007) }
-        bytes.removeLast(bytes.count - count)
+        // Its length is prime: no two slots are equal.
+        let pattern = Data((0..<10_007).map { UInt8($0 % 251) })
+        var bytes = Data()
+        while bytes.count < count { bytes.append(pattern.prefix(count - bytes.count)) }
         var given = 0
         let source = unsafe ByteSource { buffer in
             if given == count, fails { throw Broken() }
@@ -25,16 +26,16 @@ import Testing
             given += piece
             return piece
         }
-        var received: [UInt8] = []
+        var received = Data()
         var buffer = [UInt8](repeating: 0, count: 70_001)
         let result = Result {
             try ReadAhead.reading(source) { ahead in
                 while case let piece = try unsafe buffer.withUnsafeMutableBytes(ahead.read), piece > 0 {
-                    received += buffer[..<piece]
+                    unsafe received.append(buffer, count: piece)
                 }
             }
         }
-        let isEqual = Data(received) == Data(bytes)
+        let isEqual = received == bytes
         #expect(isEqual)
         #expect(((try? result.get()) == nil) == fails)
     }

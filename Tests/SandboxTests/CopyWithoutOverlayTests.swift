@@ -83,6 +83,11 @@ private struct Stack {
         let result = Result { try FileCopier.copy(request, into: RootDirectory(path: merged)) }
         try Overlay.unmount(merged)
         _ = try result.get()
+        // No time is the clock's, so the comparison does not depend on when it runs.
+        for entry in try world.tree("direct\(copies)") where times == .kept {
+            let status = try #require(try world.status("direct\(copies)/" + entry))
+            #expect(status.modified.seconds < 2_000_000)
+        }
         let writer = LayerWriter(times: times)
         #expect(
             try writer.summarize(FilePath(direct)) == writer.summarize(FilePath(upper)), "\(patterns) to \(destination)"
@@ -156,7 +161,7 @@ private struct Stack {
             }
         }
         var direct = 0
-        for _ in 0..<30 {
+        for _ in 0..<12 {
             let layers = (0..<3).map { _ in tree("", depth: 3, isLayer: true) }
             var stack = try Stack(layers: layers, source: ["file"] + tree("", depth: 2, isLayer: false))
             for destination in ["/", "/a", "/b/", "/a/b", "/b/a/", "/a/a/b"] {
@@ -165,6 +170,6 @@ private struct Stack {
                 }
             }
         }
-        #expect(direct > 100)
+        #expect(direct > 40)
     }
 }

@@ -38,7 +38,7 @@ import tempfile
 import threading
 import time
 from collections.abc import Iterator
-from typing import Any
+from typing import Any, Protocol
 
 HERE = pathlib.Path(__file__).resolve().parent
 sys.dont_write_bytecode = True
@@ -211,8 +211,19 @@ class Weft(Engine):
         return str(json.loads((self.directory / 'report.json').read_text())['Images'][name]['DockerTag'])
 
 
+class Daemon(Protocol):
+    """The dockerd that benchmarks/peers/stages starts."""
+
+    root: str
+    environment: dict[str, str]
+
+    def client(self, *command: str, check: bool) -> object: ...
+
+    def inside(self, path: str) -> str: ...
+
+
 class BuildKit(Engine):
-    def __init__(self, daemon: Any, directory: pathlib.Path, count: int, registry: Registry, server: str) -> None:
+    def __init__(self, daemon: Daemon, directory: pathlib.Path, count: int, registry: Registry, server: str) -> None:
         super().__init__(directory, count, registry, server)
         self.daemon = daemon
 
@@ -220,10 +231,10 @@ class BuildKit(Engine):
         self.daemon.client('docker', 'system', 'prune', '--all', '--force', check=True)
 
     def command(self) -> list[str]:
-        targets = {name: {'context': name, 'network': 'host', 'tags': [f'{self.registry.host}/{self.repository}:{name}']}
-                   for name in self.versions}
-        bake = {'group': {'default': {'targets': list(targets)}}, 'target': targets}
-        (self.project / 'docker-bake.json').write_text(json.dumps(bake))
+        # buildx 0.13 takes a network from a Compose file only.
+        services = {name: {'build': {'context': name, 'network': 'host'},
+                           'image': f'{self.registry.host}/{self.repository}:{name}'} for name in self.versions}
+        (self.project / 'compose.yaml').write_text(json.dumps({'services': services}))
         return ['chroot', self.daemon.root, 'env', f'--chdir={self.daemon.inside(str(self.project))}',
                 *(f'{name}={value}' for name, value in self.daemon.environment.items()),
                 'docker', 'buildx', 'bake', '--progress=plain', '--provenance=false', '--push']
@@ -299,7 +310,8 @@ def report(options: argparse.Namespace, stack: contextlib.ExitStack) -> None:
     registry.start()
     push_bases(inputs, registry)
     shared = options.images, registry, stack.enter_context(served(inputs / 'served'))
-    programs = {name: rounds.weft_program(path) for name, path in (('weft', options.weft), ('baseline', options.baseline)) if path}
+    paths = {'weft': options.weft, 'baseline': options.baseline}
+    programs = {name: rounds.weft_program(path) for name, path in paths.items() if path}
     engines: dict[str, Engine] = {name: Weft(program, work / name, *shared) for name, program in programs.items()}
     versions = {name: rounds.first_line([program, '--version']) for name, program in programs.items()}
     if not options.no_buildkit:
