@@ -151,7 +151,7 @@ let modules: [Target] = [
     module(
         "BlobExchange", in: .mesh,
         uses: [
-            "BlobStore", "Digests", "Fetching", "FileTrees", "Gossip", "HTTPMessages", "Images", "Linux",
+            "BlobStore", "Digests", "Fetching", "FileTrees", "Gossip", "HTTPMessages", "Images", "Layers", "Linux",
             "MeshProtocol", "NodeState", "PeerConnections", "RPC", "Registry", "RegistryServer", "Reports", "Settings",
             "Stages", "Tasks", "Transport", .httpTypes, .logging, .system,
         ]),
@@ -162,8 +162,9 @@ let modules: [Target] = [
         "RemoteExecution", in: .mesh,
         uses: [
             "BlobExchange", "BlobStore", "Claims", "Digests", "DockerfileFrontend", "Executor", "Fetching", "FileTrees",
-            "Git", "GoCompat", "Gossip", "HTTPMessages", "Images", "LedgerRPC", "Linux", "MeshProtocol", "NodeState",
-            "PKI", "PeerConnections", "RPC", "Reports", "Scheduling", "Solver", "Stages", "Tasks", "Transport",
+            "Git", "GoCompat", "Gossip", "HTTPMessages", "Images", "Layers", "LedgerRPC", "Linux", "MeshProtocol",
+            "NodeState", "PKI", "PeerConnections", "RPC", "Reports", "Scheduling", "Solver", "Stages", "Tasks",
+            "Transport",
             .httpTypes, .logging, .system,
         ]),
 
@@ -191,7 +192,7 @@ let modules: [Target] = [
         uses: [
             "BlobExchange", "BlobStore", "CommandSupport", "Digests", "DockerfileFrontend", "DockerfileStages",
             "Executor", "Fetching", "FileTrees", "Git", "GitMappings", "GoCompat", "ImageSpecFrontend", "Images",
-            "Includes", "Kubernetes", "LedgerRPC", "Ledgers", "Linux", "Locks", "MeshAccess", "MeshProtocol",
+            "Includes", "Kubernetes", "Layers", "LedgerRPC", "Ledgers", "Linux", "Locks", "MeshAccess", "MeshProtocol",
             "NodeState", "PeerConnections", "Projects", "Publishing", "Registry", "RegistryCleanup", "RemoteExecution",
             "Reports", "SSH",
             "Sandbox", "Scheduling", "Settings", "Solver", "Stages", "StapelFrontend", "StapelStages", "TLS", "Tasks",
@@ -362,8 +363,8 @@ let modules: [Target] = [
         name: "PeeringTests",
         dependencies: [
             "BlobExchange", "BlobStore", "Claims", "Digests", "DockerfileFrontend", "Executor", "Fetching", "Gossip",
-            "HTTPMessages", "Images", "Linux", "MeshProtocol", "NodeState", "PKI", "PeerConnections", "RPC", "Registry",
-            "RegistryServer", "RemoteExecution", "Reports", "Settings", "Solver", "Stages", "TLS", "Tasks",
+            "HTTPMessages", "Images", "Layers", "Linux", "MeshProtocol", "NodeState", "PKI", "PeerConnections", "RPC",
+            "Registry", "RegistryServer", "RemoteExecution", "Reports", "Settings", "Solver", "Stages", "TLS", "Tasks",
             "TestSupport", "Transport", .httpTypes, .logging, .system,
         ], swiftSettings: .house),
     tests(of: "Settings", with: ["Images"], inputs: true),

@@ -155,10 +155,44 @@ import Testing
         let layers = scratch.store.layers
         let summary = try scratch.adopt(["f": "x", "d/g": "y"], removed: ["d/h"])
         let first = try layers.compressed(summary.diffID, cores: 2)
-        #expect(first.compressor == GzipMembers.compressor)
+        #expect(first.compressor == CompressionSetting.standard.compressor)
         try scratch.store.blobs.remove(first.digest)
         #expect(try layers.compressed(summary.diffID, cores: 1) == first)
         #expect(scratch.store.blobs.size(first.digest) == first.byteCount)
+    }
+
+    @Test func `have a blob for each compression, and the standard one unless another is asked for`() throws {
+        let scratch = try Scratch()
+        let layers = scratch.store.layers
+        let diffID = try scratch.adopt(["f": String(repeating: "text ", count: 999)]).diffID
+        let settings = ["zstd:3", "zstd:1", "gzip:9"].compactMap { CompressionSetting($0) }
+        let made = try settings.map { try layers.compressed(diffID, as: $0, cores: 1) }
+        #expect(try made.map { try scratch.store.blobs.format(of: $0.digest) } == [.zstd, .zstd, .gzip])
+        let standard = try layers.compressed(diffID, cores: 1)
+        #expect(standard.setting == .standard && !made.map(\.digest).contains(standard.digest))
+        let record = try #require(layers.record(of: diffID))
+        #expect(record.blobs.last == standard && record.blobs.contains(made[1]) && record.blobs.contains(made[2]))
+        // Older releases take the last blob whose size is its file's for gzip.
+        #expect(record.text.contains("blob \(made[1].digest) -\(made[1].byteCount) zstd-1-"))
+    }
+
+    @Test(arguments: [LayerForm.unpacked, .packed])
+    func `that came as zstd give the standard bytes from that blob`(_ form: LayerForm) throws {
+        let (maker, scratch) = (try Scratch(), try Scratch())
+        let diffID = try maker.adopt(["f": "x"]).diffID
+        let zstd = try #require(CompressionSetting("zstd:3"))
+        let made = try maker.store.layers.compressed(diffID, as: zstd, cores: 1)
+        let store = try Store(root: scratch.store.root, layers: form)
+        try store.blobs.write { try $0.append(maker.store.blobs.read(made.digest, atMost: 1 << 20)) }
+        try store.layers.add(made.digest, expecting: diffID)
+        let standard = try maker.store.layers.compressed(diffID, cores: 1)
+        #expect(try store.layers.compressed(diffID, as: .standard, cores: 2) == standard)
+        #expect(try store.layers.compressed(diffID, cores: 1).digest == made.digest)
+        #expect(try store.layers.compressed(diffID, as: zstd, cores: 1) == made)
+        #expect(store.layers.record(of: diffID)?.blobs == [standard, made])
+        #expect(throws: LayerError.wrongDiffID(expected: standard.digest, actual: diffID)) {
+            try store.layers.recompress(made.digest, holding: standard.digest, as: .standard, cores: 1)
+        }
     }
 
     @Test func `of an earlier boot are looked at once and believed from then on`() throws {

@@ -10,7 +10,8 @@ struct Measure {
         usage: Measure list                      the benchmarks whose instructions are counted
                Measure list-all                  these and those on several threads
                Measure run NAME ITERATIONS       prepares one of them once and runs it that often
-               Measure layer FOLDER FILE CORES   writes FOLDER as a compressed layer; prints diff id and blob digest
+               Measure layer FOLDER FILE CORES [FORMAT:LEVEL]
+                                                 writes FOLDER as a compressed layer; prints diff id and blob digest
 
         """
 
@@ -33,7 +34,9 @@ struct Measure {
                 fail("Measure: no benchmark is named \(words[1]); Measure list names them\n", 2)
             }
             try run(body, times: try count(words[2]))
-        case ("layer", 4): try writeLayer(FilePath(words[1]), FilePath(words[2]), cores: try count(words[3]))
+        case ("layer", 4...5):
+            guard let setting = words.count == 5 ? CompressionSetting(words[4]) : .standard else { fail(usage, 2) }
+            try writeLayer(FilePath(words[1]), FilePath(words[2]), setting, cores: try count(words[3]))
         default: fail(usage, 2)
         }
     }
@@ -48,12 +51,14 @@ struct Measure {
         for _ in 0..<times { try iteration() }
     }
 
-    private static func writeLayer(_ folder: FilePath, _ path: FilePath, cores: Int) throws {
+    private static func writeLayer(_ folder: FilePath, _ path: FilePath, _ setting: CompressionSetting, cores: Int)
+        throws
+    {
         guard unsafe setlocale(LC_CTYPE, "C.UTF-8") != nil else { fail("Measure: the locale C.UTF-8 is missing\n", 1) }
         let file = try FileDescriptor.open(
             path, .writeOnly, options: [.create, .truncate, .closeOnExec], permissions: .ownerReadWrite)
         let layer = try file.closeAfter {
-            try LayerWriter(times: .kept).writeCompressed(folder, to: file, cores: cores)
+            try LayerWriter(times: .kept).writeCompressed(folder, as: setting, to: file, cores: cores)
         }
         print(layer.summary.diffID, layer.blob, layer.summary.byteCount, layer.blobByteCount)
     }

@@ -1,4 +1,4 @@
-// The compressed blob of a layer: a known one, or made again from the layer's files.
+// The compressed blob of a layer: a known one, or made from the layer's files or from another of its blobs.
 package import Digests
 package import Layers
 package import SystemPackage
@@ -15,29 +15,71 @@ extension LayerFolder {
         guard !layer.summary.isEmpty else { return nil }
         try writer.finish(as: layer.blob)
         let blob = CompressedBlob(
-            digest: layer.blob, byteCount: layer.blobByteCount, compressor: GzipMembers.compressor)
+            digest: layer.blob, byteCount: layer.blobByteCount, compressor: CompressionSetting.standard.compressor)
         return (layer.summary, blob)
     }
 
-    /// A compressed form that is in the store. When none is, the layer is written and compressed again; its diff id
-    /// must come out, which for a stranger's layer it seldom does.
+    /// A blob of the store that holds the layer in the format of `setting`, made now if there is none.
+    ///
+    /// - Parameter setting: nil for the standard one, except that a fetched layer may keep the format it came in.
     package func compressed(
-        _ diffID: BlobDigest, cores: Int, checkpoint: @escaping Checkpoint = {}
+        _ diffID: BlobDigest, as setting: CompressionSetting? = nil, cores: Int, checkpoint: @escaping Checkpoint = {}
     ) throws -> CompressedBlob {
         try pins.leaseLayers([diffID])
         guard let known = record(of: diffID) else { throw StoreError.absentLayer(diffID) }
         try pins.leaseBlobs(known.blobs.map(\.digest))
-        if let blob = storedBlobs(of: known).last { return blob }
+        let stored = storedBlobs(of: known)
+        if setting == nil, known.origin == .base, let fetched = stored.last(where: { $0.setting == nil }) {
+            return fetched
+        }
+        let setting = setting ?? .standard
+        if let blob = try choose(among: stored, for: setting) { return blob }
+        // The files of a fetched layer seldom give its tar again.
+        if known.origin == .base || !hasFiles(diffID), let source = stored.last {
+            return try recompress(source.digest, holding: diffID, as: setting, cores: cores, checkpoint: checkpoint)
+        }
         let writer = try blobs.begin()
         let layer = try LayerWriter(times: known.times, checkpoint: checkpoint)
-            .writeCompressed(path(diffID), to: writer.file, cores: cores)
+            .writeCompressed(path(diffID), as: setting, to: writer.file, cores: cores)
         guard layer.summary.diffID == diffID else {
             throw StoreError.notReproducible(expected: diffID, actual: layer.summary.diffID)
         }
         try writer.finish(as: layer.blob)
-        let blob = CompressedBlob(
-            digest: layer.blob, byteCount: layer.blobByteCount, compressor: GzipMembers.compressor)
+        let blob = CompressedBlob(digest: layer.blob, byteCount: layer.blobByteCount, compressor: setting.compressor)
         try remember(blob, of: diffID)
         return blob
+    }
+
+    /// Makes another blob of the same tar from a blob of the store. The layer itself need not be here.
+    package func recompress(
+        _ source: BlobDigest, holding diffID: BlobDigest, as setting: CompressionSetting, cores: Int,
+        checkpoint: @escaping Checkpoint = {}
+    ) throws -> CompressedBlob {
+        let writer = try blobs.begin()
+        let stream = try reading(source) {
+            try LayerReader(checkpoint: checkpoint)
+                .recompress($0, expecting: diffID, as: setting, to: writer.file, cores: cores)
+        }
+        try pins.leaseBlobs([stream.blob])
+        try writer.finish(as: stream.blob)
+        let blob = CompressedBlob(digest: stream.blob, byteCount: stream.blobByteCount, compressor: setting.compressor)
+        try remember(blob, of: diffID)
+        return blob
+    }
+
+    /// The level of a fetched blob is unknown: if it is gzip, it does for the standard setting only.
+    private func choose(among stored: [CompressedBlob], for setting: CompressionSetting) throws -> CompressedBlob? {
+        if let made = stored.last(where: { $0.setting == setting }) { return made }
+        guard setting == .standard else { return nil }
+        return try stored.last { try $0.setting == nil && blobs.format(of: $0.digest) == .gzip }
+    }
+}
+
+extension BlobFolder {
+    /// By its first bytes, since the store knows blobs and not media types; nil when it is not compressed.
+    package func format(of blob: BlobDigest) throws -> CompressionSetting.Format? {
+        let file = try open(blob)
+        defer { try? file.close() }
+        return try CompressionSetting.Format(of: ByteSource(file))
     }
 }

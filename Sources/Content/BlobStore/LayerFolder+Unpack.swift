@@ -84,9 +84,11 @@ extension LayerFolder {
         }
     }
 
-    /// Adds a compressed form that is known to be one to the record, if it is new.
+    /// Adds a compressed form that is known to be one to the record, if it is new, or its compressor is.
     func remember(_ blob: CompressedBlob, of diffID: BlobDigest) throws {
-        guard record(of: diffID)?.blobs.contains(where: { $0.digest == blob.digest }) == false else { return }
+        guard let known = record(of: diffID)?.blobs,
+            !known.contains(where: { $0 == blob || $0.digest == blob.digest && blob.setting == nil })
+        else { return }
         let lock = try lock(diffID) {}
         defer { lock.removeFile() }
         try change(diffID) { $0.add(blob) }

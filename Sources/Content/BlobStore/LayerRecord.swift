@@ -23,6 +23,9 @@ package struct CompressedBlob: Hashable, Sendable {
     }
 
     package static let unknownCompressor = "unknown"
+
+    /// Nil for a blob that was not made in this store.
+    package var setting: CompressionSetting? { CompressionSetting(compressor: compressor) }
 }
 
 package struct LayerRecord: Hashable, Sendable {
@@ -51,7 +54,11 @@ package struct LayerRecord: Hashable, Sendable {
             case .kept: "kept"
             case .fixed(let seconds): "\(seconds)"
             }
-        let lines = blobs.map { "blob \($0.digest) \($0.byteCount) \($0.compressor)\n" }
+        // Releases without `--compression` publish any blob of a built layer as gzip, but pass over one whose size is
+        // not its file's: that of a zstd blob is written with a minus sign.
+        let lines = blobs.map {
+            "blob \($0.digest) \($0.setting?.format == .zstd ? "-" : "")\($0.byteCount) \($0.compressor)\n"
+        }
         let boot = unsyncedIn ?? "synced"
         return "origin \(origin.rawValue)\ntimes \(time)\nbytes \(byteCount)\nboot \(boot)\n" + lines.joined()
     }
@@ -79,7 +86,8 @@ package struct LayerRecord: Hashable, Sendable {
         unsyncedIn = boot == "synced" ? nil : String(boot)
         while let line = lines.next() {
             let words = Substring(line).split(separator: " ")
-            guard words.count == 4, words[0] == "blob", let digest = BlobDigest(words[1]), let size = Int64(words[2])
+            guard words.count == 4, words[0] == "blob", let digest = BlobDigest(words[1]),
+                let size = Int64(words[2].drop { $0 == "-" })
             else { return nil }
             blobs.append(CompressedBlob(digest: digest, byteCount: size, compressor: String(words[3])))
         }

@@ -2,7 +2,7 @@
 package import BlobStore
 package import Digests
 package import Images
-import Layers
+package import Layers
 package import Registry
 package import Reports
 import Solver
@@ -53,6 +53,8 @@ package struct LayerSupply: Sendable {
     package let caches: CacheRepos?
     /// Nil on a host without a mesh.
     package let uploads: (any LayerUploads)?
+    /// Of layers that are published or exported; nil when the user chose none.
+    package var compression: CompressionSetting?
     let publishedPlaces = PublishedPlaces()
     private let syncsInBackground: Bool
     private let gate = KeyedFlights<BlobDigest>()

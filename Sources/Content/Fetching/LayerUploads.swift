@@ -1,14 +1,16 @@
 // Gets layers that nodes have into a registry without storing them on this host.
 package import Digests
 package import Images
+package import Layers
 package import Registry
 package import Reports
 
 /// A layer that a repository is to have.
 package struct LayerUpload: Sendable {
     package let diffID: BlobDigest
-    /// The blob that a manifest names for it; nil: whichever a node has.
+    /// The blob that a manifest names for it; nil: whichever a node has with `compression`.
     package let blob: Descriptor?
+    package let compression: CompressionSetting
     /// Other layers of the image: a node that built one of them has this one, too.
     package let above: [BlobDigest]
     package let repository: RepositoryName
@@ -18,11 +20,12 @@ package struct LayerUpload: Sendable {
     package let subject: String
 
     package init(
-        _ diffID: BlobDigest, as blob: Descriptor? = nil, above: [BlobDigest] = [], to repository: RepositoryName,
-        mountFrom: RepositoryName? = nil, subject: String
+        _ diffID: BlobDigest, as blob: Descriptor? = nil, compression: CompressionSetting = .standard,
+        above: [BlobDigest] = [], to repository: RepositoryName, mountFrom: RepositoryName? = nil, subject: String
     ) {
         self.diffID = diffID
         self.blob = blob
+        self.compression = compression
         self.above = above
         self.repository = repository
         self.mountFrom = mountFrom

@@ -44,22 +44,37 @@ package struct LayerReader {
         }
     }
 
+    /// Writes the same tar to `descriptor` under another setting: the bytes that `LayerWriter` would make of it.
+    package func recompress(
+        _ source: ByteSource, expecting diffID: BlobDigest, as setting: CompressionSetting,
+        to descriptor: FileDescriptor, cores: Int
+    ) throws -> CompressedStream {
+        let members = MemberStream(setting, cores: cores, to: descriptor)
+        try unsafe readUncompressed(source) { try unsafe members.append($0) }
+        let stream = try members.finish()
+        guard stream.content == diffID else { throw LayerError.wrongDiffID(expected: diffID, actual: stream.content) }
+        return stream
+    }
+
     /// SHA-256 of the uncompressed bytes, without unpacking them.
     package func diffID(of source: ByteSource) throws -> BlobDigest { try measure(source).diffID }
 
     /// The same with their count.
     package func measure(_ source: ByteSource) throws -> (diffID: BlobDigest, byteCount: Int64) {
+        let counter = TarCounter()
+        try unsafe readUncompressed(source, counter.take)
+        return (counter.finish(), counter.byteCount)
+    }
+
+    private func readUncompressed(_ source: ByteSource, _ sink: (UnsafeRawBufferPointer) throws -> Void) throws {
         let plain = try Compression.undone(source, allowed: Compression.ofLayers, limits: limits)
         let buffer = UnsafeMutableRawBufferPointer.allocate(byteCount: Self.chunkBytes, alignment: 16)
         defer { unsafe buffer.deallocate() }
-        var hasher = Hasher(.sha256)
-        var byteCount: Int64 = 0
         while true {
             try checkpoint()
             let count = try unsafe plain.read(buffer)
-            if count == 0 { return (BlobDigest(finishing: hasher), byteCount) }
-            byteCount += Int64(count)
-            unsafe hasher.update(UnsafeRawBufferPointer(rebasing: buffer[..<count]))
+            if count == 0 { return }
+            try unsafe sink(UnsafeRawBufferPointer(rebasing: buffer[..<count]))
         }
     }
 

@@ -84,19 +84,15 @@ package struct LayerWriter {
         return walk.entryCount
     }
 
-    /// The same in one pass with compression: gzip members of fixed size go to `descriptor`, whose bytes do not depend
+    /// The same in one pass with compression: members of fixed size go to `descriptor`, whose bytes do not depend
     /// on `cores`, the number of threads that hash and compress (this one, which also reads the files, included). A
-    /// layer of less than one member starts none. Memory does not grow with the layer's bytes: see `GzipMembers`.
+    /// layer of less than one member starts none. Memory does not grow with the layer's bytes: see `MemberStream`.
     package func writeCompressed(
-        _ path: FilePath, to descriptor: FileDescriptor, cores: Int
+        _ path: FilePath, as setting: CompressionSetting = .standard, to descriptor: FileDescriptor, cores: Int
     ) throws -> CompressedLayer {
-        let gzip = unsafe GzipMembers(cores: cores) { bytes in
-            do { _ = try unsafe descriptor.writeAll(bytes) } catch let code as Errno {
-                throw LayerError.system(action: "write", path: "a compressed layer", code: code)
-            }
-        }
-        let entryCount = try unsafe walk(path) { try unsafe gzip.append($0) }
-        let stream = try gzip.finish()
+        let members = MemberStream(setting, cores: cores, to: descriptor)
+        let entryCount = try unsafe walk(path) { try unsafe members.append($0) }
+        let stream = try members.finish()
         let summary = LayerSummary(
             diffID: stream.content, byteCount: stream.contentByteCount, entryCount: entryCount, times: times)
         return CompressedLayer(summary: summary, blob: stream.blob, blobByteCount: stream.blobByteCount)

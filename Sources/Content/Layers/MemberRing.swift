@@ -1,4 +1,4 @@
-// The gzip members in flight, and who does what to which of them: a bounded queue between threads.
+// The members in flight, and who does what to which of them: a bounded queue between threads.
 import Digests
 import Linux
 
@@ -7,7 +7,7 @@ import Linux
 
 /// Members in a circle. Counters only grow: written <= hashed <= submitted <= written + count, and the same of `claimed`.
 final class MemberRing: @unchecked Sendable {
-    private let members: [GzipMember]
+    private let members: [Member]
     private let signal = Signal()
     private(set) var submitted = 0
     /// Members whose content is in the hash, in order; one thread at a time adds the next.
@@ -19,15 +19,15 @@ final class MemberRing: @unchecked Sendable {
     private var written = 0
     private var done: [Bool]
     private var isStopping = false
-    private let callersCompressor = MemberCompressor()
+    private var callersCompressor: (any MemberCompressor)?
 
-    init(count: Int) {
-        members = (0..<count).map { _ in GzipMember() }
+    init(count: Int, _ setting: CompressionSetting) {
+        members = (0..<count).map { _ in Member(setting) }
         done = [Bool](repeating: false, count: count)
     }
 
     /// The member that the caller fills; only valid while `canFill`.
-    var filling: GzipMember { members[submitted % members.count] }
+    var filling: Member { members[submitted % members.count] }
     var canFill: Bool { submitted - written < members.count }
     var hasUnwritten: Bool { written < submitted }
 
@@ -37,7 +37,7 @@ final class MemberRing: @unchecked Sendable {
         signal.unlockAndWake()
     }
 
-    func takeOldestDone() -> GzipMember? {
+    func takeOldestDone() -> Member? {
         signal.lock()
         defer { signal.unlock() }
         return isOldestDone ? members[written % members.count] : nil
@@ -56,7 +56,7 @@ final class MemberRing: @unchecked Sendable {
         signal.lock()
         if let work = claim() {
             signal.unlock()
-            return run(work, with: callersCompressor)
+            return run(work, with: &callersCompressor)
         }
         // Nothing to claim and the oldest not done: a worker has it and will wake us.
         if !isOldestDone { signal.wait() }
@@ -64,7 +64,7 @@ final class MemberRing: @unchecked Sendable {
     }
 
     func work() {
-        let compressor = MemberCompressor()
+        var compressor: (any MemberCompressor)?
         while true {
             signal.lock()
             var work = claim()
@@ -75,7 +75,7 @@ final class MemberRing: @unchecked Sendable {
             let isStopping = isStopping
             signal.unlock()
             guard let work, !isStopping else { return }
-            run(work, with: compressor)
+            run(work, with: &compressor)
         }
     }
 
@@ -108,7 +108,7 @@ final class MemberRing: @unchecked Sendable {
         return .compress(slot: claimed % members.count)
     }
 
-    private func run(_ work: Work, with compressor: MemberCompressor) {
+    private func run(_ work: Work, with compressor: inout (any MemberCompressor)?) {
         switch work {
         case .hash(let slot):
             unsafe hasher?.update(members[slot].content)
@@ -116,7 +116,7 @@ final class MemberRing: @unchecked Sendable {
             hashed += 1
             isHashing = false
         case .compress(let slot):
-            members[slot].compress(with: compressor)
+            members[slot].compress(with: &compressor)
             signal.lock()
             done[slot] = true
         }

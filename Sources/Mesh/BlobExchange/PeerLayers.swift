@@ -188,10 +188,14 @@ package final class PeerLayers: LayersElsewhere {
             await beliefs.order(nodes(), for: HeldName(layer: diffID), hints: hints, othersMax: Self.askedMax))
     }
 
-    func blob(of diffID: BlobDigest, at holder: Holder, isDoubted: Bool) async throws -> LayerBlob? {
+    func blob(
+        of diffID: BlobDigest, at holder: Holder, isDoubted: Bool, compression: String? = nil,
+        preferred: BlobDigest? = nil
+    ) async throws -> LayerBlob? {
         do {
             let (_, desk) = try await links.node(at: holder.address)
-            let answer = try await desk.layerBlobs(LayerQuery(diffIDs: [diffID], isDoubted: isDoubted))
+            let answer = try await desk.layerBlobs(
+                LayerQuery(diffIDs: [diffID], isDoubted: isDoubted, compression: compression, preferred: preferred))
             let blob = answer.blobs.first { $0.diffID == diffID }
             if blob == nil { beliefs.note(HeldName(layer: diffID), wasAt: holder.name, false) }
             return blob

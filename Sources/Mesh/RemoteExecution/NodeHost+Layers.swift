@@ -2,6 +2,7 @@
 import BlobExchange
 import BlobStore
 import Digests
+import Layers
 import Logging
 package import MeshProtocol
 import RPC
@@ -9,9 +10,6 @@ import Reports
 import Stages
 
 extension NodeHost {
-    /// Threads that compress one layer for a peer.
-    private static let compressionCores = 2
-
     @concurrent package func layerBlobs(_ query: LayerQuery) async -> LayerBlobs {
         let (store, threads) = (store, threads)
         return await withTaskExecutorPreference(threads) {
@@ -19,28 +17,43 @@ extension NodeHost {
                 blobs: query.diffIDs.compactMap { diffID in
                     guard store.layers.contains(diffID) else { return nil }
                     if query.isDoubted { self.checkBlobs(of: diffID) }
-                    guard let blob = self.compressed(diffID) else { return nil }
-                    return LayerBlob(diffID: diffID, blob: blob.digest, byteCount: blob.byteCount)
+                    return self.blob(of: diffID, for: query)
                 })
         }
     }
 
     /// A peer got wrong bytes: damaged forms of the layer go, and it is compressed anew.
     private func checkBlobs(of diffID: BlobDigest) {
-        guard let blob = compressed(diffID) else { return }
-        do {
-            try store.blobs.verify(blob.digest)
-        } catch { logger.warning("corrupt blob", metadata: ["blob": "\(blob.digest)", "reason": "\(error)"]) }
+        for blob in store.layers.record(of: diffID)?.blobs ?? [] where store.blobs.contains(blob.digest) {
+            do {
+                try store.blobs.verify(blob.digest)
+            } catch { logger.warning("corrupt blob", metadata: ["blob": "\(blob.digest)", "reason": "\(error)"]) }
+        }
     }
 
-    /// Nil when it can't be made; the log says why.
-    private func compressed(_ diffID: BlobDigest) -> CompressedBlob? {
-        do {
-            return try store.layers.compressed(diffID, cores: Self.compressionCores)
-        } catch {
-            logger.error("failed to serve a layer", metadata: ["layer": "\(diffID)", "reason": "\(error)"])
-            return nil
+    /// Without a compression in the query the answer is gzip: older clients publish it as that. It is gzip, too, when this
+    /// node can't make what was asked for. Nil when no blob can be made; the log says why.
+    private func blob(of diffID: BlobDigest, for query: LayerQuery) -> LayerBlob? {
+        if let blob = query.preferred, store.layers.contains(diffID, as: blob) {
+            try? store.pins.leaseBlobs([blob])
+            if let size = store.blobs.size(blob) { return LayerBlob(diffID: diffID, blob: blob, byteCount: size) }
         }
+        let asked = query.compression.flatMap { CompressionSetting($0) }
+        for setting in [asked, .standard].compactMap(\.self) {
+            do {
+                // A high level takes minutes for a large layer, which stops with the client's build.
+                let blob = try store.layers.compressed(diffID, as: setting, cores: setting.threads) {
+                    if setting != .standard { try Task.checkCancellation() }
+                }
+                return LayerBlob(
+                    diffID: diffID, blob: blob.digest, byteCount: blob.byteCount, compression: setting.description)
+            } catch is CancellationError {
+                return nil
+            } catch {
+                logger.error("failed to serve a layer", metadata: ["layer": "\(diffID)", "reason": "\(error)"])
+            }
+        }
+        return nil
     }
 
     /// What neither this node nor, where a coordinator asks, any of its peers has.

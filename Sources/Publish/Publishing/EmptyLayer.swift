@@ -12,7 +12,7 @@ struct EmptyLayer {
 
     static func make() throws -> EmptyLayer {
         let collected = Collected()
-        let members = unsafe GzipMembers(cores: 1) { unsafe collected.bytes += $0 }
+        let members = unsafe MemberStream(cores: 1) { unsafe collected.bytes += $0 }
         try unsafe tar.withUnsafeBytes { try unsafe members.append($0) }
         let stream = try members.finish()
         return EmptyLayer(

@@ -3,6 +3,7 @@ package import BlobStore
 package import Digests
 package import Fetching
 package import Images
+import Layers
 package import Registry
 package import Reports
 import Stages
@@ -14,8 +15,7 @@ package struct ImageExport: Sendable {
     let images: any PublishedLayers
     private let report: @Sendable (BuildEvent) -> Void
 
-    /// Threads that compress one layer.
-    private static let compressionCores = 2
+    private var threads: Int { (supply.compression ?? .standard).threads }
 
     package init(
         store: Store, client: RegistryClient, supply: LayerSupply, images: any PublishedLayers,
@@ -41,21 +41,44 @@ package struct ImageExport: Sendable {
     /// The image of a stage as it will be exported.
     package func image(of stage: StageID, adding labels: [String: String]) async throws -> ExportedImage {
         let origin = try await images.image(of: stage)
-        return ExportedImage(origin, layers: try packedLayers(of: origin), addedLabels: labels)
+        var layers: [Descriptor] = []
+        for (layer, diffID) in zip(try packedLayers(of: origin), origin.config.diffIDs) {
+            layers.append(try await converted(layer, diffID, of: origin))
+        }
+        return ExportedImage(origin, layers: layers, addedLabels: labels)
     }
 
     func packedLayers(of origin: BaseImage) throws -> [Descriptor] {
         try zip(origin.manifest.layers, origin.config.diffIDs).map { try packed($0, $1) }
     }
 
-    /// A local image names its layers by their tars: here each gets a packed form, of a base the one it came in.
+    /// A local image names its layers by their tars: here each gets a packed form. Unless the user chose a compression, that
+    /// of a base is the one it came in.
     func packed(_ layer: Descriptor, _ diffID: BlobDigest) throws -> Descriptor {
         guard layer.mediaType.compression == LayerCompression.none, layer.digest == diffID,
             !store.blobs.contains(diffID)
         else { return layer }
-        let blob = try store.layers.compressed(diffID, cores: Self.compressionCores) { try Task.checkCancellation() }
-        let type = try PackedBlob.mediaType(OwnedBlob(store.blobs.open(blob.digest)))
-        return Descriptor(mediaType: type, digest: blob.digest, size: blob.byteCount)
+        return try store.layers
+            .compressed(diffID, as: supply.compression, cores: threads) { try Task.checkCancellation() }
+            .descriptor(in: store)
+    }
+
+    /// The layer in the format that the user chose. One that has that format stays as it is, whatever its level.
+    private func converted(_ layer: Descriptor, _ diffID: BlobDigest, of origin: BaseImage) async throws -> Descriptor {
+        guard let setting = supply.compression, layer.mediaType.compression != setting.format.mediaType.compression
+        else { return layer }
+        func convert() async throws -> Descriptor {
+            _ = try await opened(layer, of: origin)
+            return try store.layers.recompress(layer.digest, holding: diffID, as: setting, cores: threads) {
+                try Task.checkCancellation()
+            }.descriptor(in: store)
+        }
+        do {
+            return try await convert()
+        } catch StoreError.corrupt {
+            // The damaged blob was removed from the store, and is fetched again.
+            return try await convert()
+        }
     }
 
     /// Pushes `content` and puts it under `target`: blobs that the registry has are mounted, not sent. The images of an

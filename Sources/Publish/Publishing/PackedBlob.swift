@@ -1,4 +1,4 @@
-// Layer blobs of the store: how they are packed, and their bytes with a check on the way.
+// Layer blobs of the store: their bytes, with a check on the way.
 import BlobStore
 import Digests
 import Images
@@ -6,16 +6,6 @@ import Images
 enum PackedBlob {
     /// Bytes that are read and hashed at a time.
     private static let chunkBytes = 256 << 10
-    /// RFC 1952, RFC 8878.
-    private static let gzipMagic: [UInt8] = [0x1F, 0x8B]
-    private static let zstdMagic: [UInt8] = [0x28, 0xB5, 0x2F, 0xFD]
-
-    /// By its first bytes: the store knows blobs, not types.
-    static func mediaType(_ file: OwnedBlob) throws -> MediaType {
-        let head = try file.read(0, zstdMagic.count)
-        if head.starts(with: gzipMagic) { return .dockerLayerGzip }
-        return head.starts(with: zstdMagic) ? .dockerLayerZstd : .dockerLayerTar
-    }
 
     /// Gives all bytes to `sink`; throws at the end when they are not those that `layer` names.
     static func copy(_ layer: Descriptor, _ file: OwnedBlob, to sink: ([UInt8]) throws -> Void) throws {

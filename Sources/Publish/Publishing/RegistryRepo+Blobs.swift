@@ -3,6 +3,7 @@ import BlobStore
 import Digests
 import Fetching
 import Images
+import Layers
 import Registry
 import Reports
 import Solver
@@ -39,20 +40,18 @@ extension RegistryRepo {
             return (inherited, try await copy(inherited, layer.diffID, of: root, subject))
         }
         // Nodes may have the layer in different blobs: the manifest names the one that was uploaded.
-        let upload = LayerUpload(layer.diffID, to: repository, subject: subject)
+        let compression = supply.compression ?? .standard
+        let upload = LayerUpload(layer.diffID, compression: compression, to: repository, subject: subject)
         if let blob = try await supply.uploads?.upload(upload, with: client, report: report) { return (blob, false) }
         // This host built it, or only nodes have it whose word is not taken: then it is fetched, and checked.
         let name = LayerName(diffID: layer.diffID, byteCount: layer.byteCount ?? 0)
         try await supply.bring([name], report: report)
-        let blob = try store.layers.compressed(layer.diffID, cores: Self.compressionCores) {
+        let blob = try store.layers.compressed(layer.diffID, as: compression, cores: compression.threads) {
             try Task.checkCancellation()
         }
         try await push(blob.digest, blob.byteCount, subject: subject)
-        return (Descriptor(mediaType: .dockerLayerGzip, digest: blob.digest, size: blob.byteCount), false)
+        return (try blob.descriptor(in: store), false)
     }
-
-    /// Threads that compress one layer.
-    private static let compressionCores = 2
 
     /// A layer of another repository: where the registry neither has nor mounts it, it is fetched and read before it
     /// is published under the name that its image gives it. True when it was fetched.

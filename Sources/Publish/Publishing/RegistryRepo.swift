@@ -164,7 +164,7 @@ package final class RegistryRepo: RejectingRepo {
         return page.last
     }
 
-    /// Layers of one image that go up at once: each may hold a connection, and compress on two threads.
+    /// Layers of one image that go up at once: each may hold a connection, and compress on several threads.
     static let layersAtOnce = 4
 
     package func publish(_ order: PublishOrder) async throws -> PublishOutcome {

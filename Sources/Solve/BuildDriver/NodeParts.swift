@@ -11,6 +11,7 @@ import FileTrees
 import FoundationEssentials
 import Git
 import Images
+import Layers
 import Ledgers
 package import Linux
 package import Logging
@@ -41,6 +42,7 @@ package struct NodeParts {
     private let networks: BuildNetworks
     /// Nil: each image's own.
     private let backendNetwork: BackendNetwork?
+    private let compression: CompressionSetting?
     /// Shared by everything that reports.
     package let report: @Sendable (BuildEvent) -> Void
 
@@ -53,9 +55,10 @@ package struct NodeParts {
     ///   - network: --backend-network.
     ///   - isReadOnly: the command pushes nothing, so it never asks for the permission to.
     package init(
-        _ flags: RepoOptions, network: String? = nil, isReadOnly: Bool = false,
-        report: @escaping @Sendable (BuildEvent) -> Void
+        _ flags: RepoOptions, network: String? = nil, compression: CompressionOptions = CompressionOptions(),
+        isReadOnly: Bool = false, report: @escaping @Sendable (BuildEvent) -> Void
     ) throws {
+        self.compression = try compression.setting()
         lockPlace = try LockPlace(flags)
         hasFromStage = try Self.isSecondVersion(ProcessInfo.processInfo.environment)
         backendNetwork = BackendNetwork(network, ProcessInfo.processInfo.environment)
@@ -138,9 +141,11 @@ package struct NodeParts {
     func supply(
         _ project: Project, elsewhere: (any LayersElsewhere)? = nil, uploads: (any LayerUploads)? = nil
     ) throws -> LayerSupply {
-        LayerSupply(
+        var supply = LayerSupply(
             store: store, registry: client, published: try ownStages(project), elsewhere: elsewhere,
             caches: others.caches, uploads: uploads, syncsInBackground: true)
+        supply.compression = compression
+        return supply
     }
 
     /// Copies images out of the repo.

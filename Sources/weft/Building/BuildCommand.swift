@@ -58,7 +58,8 @@ struct BuildCommand: AsyncParsableCommand {
         }
         defer { opened.recordOutputs() }
         try project.options.keepRendered(opened.project)
-        let parts = try NodeParts(repo.options, network: network.backendNetwork) { event in
+        let parts = try NodeParts(repo.options, network: network.backendNetwork, compression: build.compressionOptions)
+        { event in
             trace?.record(event)
             console.show(event)
         }

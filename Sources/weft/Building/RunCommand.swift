@@ -54,7 +54,8 @@ struct RunCommand: AsyncParsableCommand {
         let reportPath = try build.saveBuildReport ? BuildReportPath(build.buildReportPath) : nil
         let opened = try OpenedProject.open(project.options.writing([reportPath?.path]), store: repo.options)
         let platform = try platform(in: opened.project)
-        let parts = try NodeParts(repo.options, network: network.backendNetwork) { console.show($0) }
+        let parts = try NodeParts(repo.options, network: network.backendNetwork, compression: build.compressionOptions)
+        { console.show($0) }
         let built: BaseImage
         let records: [ImageRecord]
         do {

@@ -31,6 +31,8 @@ extension RepoFlags {
 }
 
 extension BuildFlags {
+    var compressionOptions: CompressionOptions { CompressionOptions(format: compression, level: compressionLevel) }
+
     var options: BuildOptions {
         BuildOptions(
             parallel: parallel, parallelTasksLimit: parallelTasksLimit, keepGoing: keepGoing,

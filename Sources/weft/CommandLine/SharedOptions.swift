@@ -265,6 +265,17 @@ struct BuildFlags: ParsableArguments {
             valueName: "time"))
     var publishTimeout = "5m"
 
+    @Option(
+        help: ArgumentHelp(
+            "Compression of new and exported layers: gzip (default) or zstd, which older runtimes can't pull.",
+            valueName: "format"), completion: .list(["gzip", "zstd"]))
+    var compression: String?
+
+    @Option(
+        parsing: .unconditional,
+        help: ArgumentHelp("1 to 9 for gzip (default: 1), 1 to 19 for zstd (default: 3).", valueName: "level"))
+    var compressionLevel: String?
+
     func validate() throws {
         guard checkBuiltImages, noCache || !noCacheFilter.isEmpty else { return }
         throw ValidationError(
@@ -278,6 +289,7 @@ struct BuildFlags: ParsableArguments {
         EnvironmentFlag("--save-build-report", .isSet), EnvironmentFlag("--build-report-path", .text),
         EnvironmentFlag("--check-built-images", .isSet, "WERF_CHECK_BUILT_IMAGES", "WERF_REQUIRE_BUILT_IMAGES"),
         EnvironmentFlag("--final-images-only", .isSet), EnvironmentFlag("--no-cache", .isSet),
-        EnvironmentFlag("--no-cache-filter", .list),
+        EnvironmentFlag("--no-cache-filter", .list), EnvironmentFlag("--compression", .text),
+        EnvironmentFlag("--compression-level", .text),
     ]
 }

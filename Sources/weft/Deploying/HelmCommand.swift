@@ -104,7 +104,9 @@ struct HelmCommand: AsyncParsableCommand {
 
         private func built(_ opened: OpenedProject) async throws -> [ImageRecord] {
             let console = try Console(log, isResult: false)
-            let parts = try NodeParts(repo.options, network: network.backendNetwork) { console.show($0) }
+            let parts = try NodeParts(
+                repo.options, network: network.backendNetwork, compression: build.compressionOptions
+            ) { console.show($0) }
             var flags = build.options
             flags.finalImagesOnly = true
             do {

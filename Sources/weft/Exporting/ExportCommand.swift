@@ -58,7 +58,8 @@ struct ExportCommand: AsyncParsableCommand {
             try target.check(names, project: opened.project.name)
             try target.checkPlatforms(of: names.compactMap(opened.project.image(named:)))
         }
-        let parts = try NodeParts(repo.options, network: network.backendNetwork) { console.show($0) }
+        let parts = try NodeParts(repo.options, network: network.backendNetwork, compression: build.compressionOptions)
+        { console.show($0) }
         do {
             let session = BuildSession(opened: opened, parts: parts, flags: build.options)
             let result: BuildResult<[String]> = try await session.build(names, copyingTo: finals.finalRepo) {

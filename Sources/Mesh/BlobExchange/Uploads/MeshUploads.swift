@@ -2,12 +2,17 @@
 import BlobStore
 import Digests
 package import Fetching
+import HTTPMessages
+import HTTPTypes
 package import Images
+import Layers
 import MeshProtocol
 import NodeState
+import PeerConnections
 package import Registry
 package import Reports
 import Synchronization
+import Transport
 
 package final class MeshUploads: LayerUploads {
     struct Route: Hashable {
@@ -22,6 +27,7 @@ package final class MeshUploads: LayerUploads {
     /// Why a node does not upload to a repository; it is not asked again in this build.
     let obstacles = Mutex<[Route: String]>([:])
     private let isHinted = Atomic(false)
+    private let isCompressionHinted = Atomic(false)
 
     package init(_ layers: PeerLayers, buildClass: String, tokenRegistries: [String]) {
         (self.layers, self.buildClass, self.tokenRegistries) = (layers, buildClass, tokenRegistries)
@@ -36,7 +42,7 @@ package final class MeshUploads: LayerUploads {
         for holder in holders {
             // After wrong bytes the holder checks its disk, and compresses the layer anew.
             for isDoubted in [false, true] {
-                guard let blob = try await blob(of: layer, at: holder, isDoubted: isDoubted) else { break }
+                guard let blob = try await blob(of: layer, at: holder, isDoubted: isDoubted, report) else { break }
                 do {
                     try await push(blob, of: layer, from: holder, client, report)
                     return blob
@@ -52,14 +58,47 @@ package final class MeshUploads: LayerUploads {
         return nil
     }
 
-    /// Nil when the holder lacks the layer, or has it in another blob than the one that is wanted.
-    func blob(of layer: LayerUpload, at holder: NodePlace, isDoubted: Bool) async throws -> Descriptor? {
-        guard let found = try? await layers.blob(of: layer.diffID, at: holder, isDoubted: isDoubted) else {
+    /// Nil when the holder lacks the layer, or has it in another blob or compression than the one that is wanted.
+    func blob(
+        of layer: LayerUpload, at holder: NodePlace, isDoubted: Bool, _ report: (BuildEvent) -> Void = { _ in }
+    ) async throws -> Descriptor? {
+        let setting = layer.compression
+        let found = try? await layers.blob(
+            of: layer.diffID, at: holder, isDoubted: isDoubted,
+            compression: setting == .standard ? nil : setting.description, preferred: layer.blob?.digest)
+        try Task.checkCancellation()
+        guard let found else { return nil }
+        if let blob = layer.blob { return blob.digest == found.blob && blob.size == found.byteCount ? blob : nil }
+        if found.compression == nil, setting == .standard {
+            // An older node answers with any blob that it has of the layer, such as a zstd one that it pulled.
+            guard try await format(of: found.blob, at: holder) == .gzip else { return nil }
+        } else if found.compression != setting.description {
+            if !isCompressionHinted.exchange(true, ordering: .relaxed) {
+                report(
+                    .warning(
+                        "layers are fetched and compressed on this host: \(holder.name) can't compress with "
+                            + "\(setting.format) at level \(setting.level). Upgrade it, or see its log"))
+            }
+            return nil
+        }
+        return Descriptor(mediaType: setting.format.mediaType, digest: found.blob, size: found.byteCount)
+    }
+
+    /// By the blob's first bytes; nil when it is not compressed, or the holder does not send them.
+    private func format(of blob: BlobDigest, at holder: NodePlace) async throws -> CompressionSetting.Format? {
+        let count = CompressionSetting.Format.headBytes
+        var head = HTTPRequest.peer(.get, PeerPath.blob(blob))
+        head.headerFields[.range] = "bytes=0-\(count - 1)"
+        do {
+            let (answer, body) = try await layers.links.stream(to: holder.address)
+                .exchange(head, pace: PeerPatience.bytes)
+            defer { body.abandon() }
+            guard answer.status == .partialContent else { return nil }
+            return CompressionSetting.Format(head: try await body.bytes(atMost: count))
+        } catch {
             try Task.checkCancellation()
             return nil
         }
-        let blob = layer.blob ?? Descriptor(mediaType: .dockerLayerGzip, digest: found.blob, size: found.byteCount)
-        return blob.digest == found.blob && blob.size == found.byteCount ? blob : nil
     }
 
     private func push(

@@ -26,8 +26,19 @@ package struct LayerQuery: Hashable, Sendable {
     package let diffIDs: [BlobDigest]
     /// What the node gave before was damaged: it looks at its disk first.
     package let isDoubted: Bool
+    /// Format and level, such as `zstd:3`; nil for the standard gzip. Older nodes ignore it.
+    package let compression: String?
+    /// The blob to answer with if the node has the layer in it, whatever its compression.
+    package let preferred: BlobDigest?
 
-    package init(diffIDs: [BlobDigest], isDoubted: Bool = false) {
+    /// Bytes of the text of a compression.
+    static let compressionBytesMax = 64
+
+    package init(
+        diffIDs: [BlobDigest], isDoubted: Bool = false, compression: String? = nil, preferred: BlobDigest? = nil
+    ) {
+        self.compression = compression
+        self.preferred = preferred
         self.diffIDs = diffIDs
         self.isDoubted = isDoubted
     }
@@ -37,8 +48,12 @@ package struct LayerBlob: Hashable, Sendable {
     package let diffID: BlobDigest
     package let blob: BlobDigest
     package let byteCount: Int64
+    /// The setting that the blob satisfies, as in the query. Nil for a preferred blob, and from older nodes, whose blob
+    /// may have any format.
+    package let compression: String?
 
-    package init(diffID: BlobDigest, blob: BlobDigest, byteCount: Int64) {
+    package init(diffID: BlobDigest, blob: BlobDigest, byteCount: Int64, compression: String? = nil) {
+        self.compression = compression
         self.diffID = diffID
         self.blob = blob
         self.byteCount = byteCount
@@ -72,11 +87,15 @@ extension LayerQuery: Message {
     package func write(to fields: inout FieldWriter) {
         fields.digests(1, diffIDs)
         fields.flag(2, isDoubted)
+        fields.text(3, present: compression)
+        fields.digest(4, preferred)
     }
 
     package init(from fields: inout FieldReader) throws(MessageError) {
         diffIDs = try fields.blobDigests(1, "diffIDs")
         isDoubted = try fields.flag(2, "isDoubted")
+        compression = try fields.optionalText(3, "compression", max: Self.compressionBytesMax)
+        preferred = try fields.optionalBlobDigest(4, "preferred")
     }
 }
 
@@ -85,12 +104,14 @@ extension LayerBlob: Message {
         fields.digest(1, diffID)
         fields.digest(2, blob)
         fields.count(3, byteCount)
+        fields.text(4, present: compression)
     }
 
     package init(from fields: inout FieldReader) throws(MessageError) {
         self.init(
             diffID: try fields.blobDigest(1, "diffID"), blob: try fields.blobDigest(2, "blob"),
-            byteCount: try fields.count(3, "byteCount"))
+            byteCount: try fields.count(3, "byteCount"),
+            compression: try fields.optionalText(4, "compression", max: LayerQuery.compressionBytesMax))
     }
 }
 

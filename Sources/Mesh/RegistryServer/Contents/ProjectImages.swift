@@ -115,16 +115,12 @@ struct ProjectImages: Sendable {
         return Descriptor(mediaType: try type(of: blob.digest), digest: blob.digest, size: blob.byteCount)
     }
 
-    /// RFC 1952, RFC 8878: by its first bytes, since the store knows blobs and not types.
     private func type(of blob: BlobDigest) throws -> MediaType {
-        let file = try store.blobs.open(blob)
-        let head = try file.closeAfter {
-            try unsafe [UInt8](unsafeUninitializedCapacity: 4) { buffer, count in
-                count = try unsafe file.read(into: UnsafeMutableRawBufferPointer(buffer))
-            }
+        switch try store.blobs.format(of: blob) {
+        case .gzip: .dockerLayerGzip
+        case .zstd: .dockerLayerZstd
+        case nil: .dockerLayerTar
         }
-        if head.starts(with: [0x1F, 0x8B]) { return .dockerLayerGzip }
-        return head == [0x28, 0xB5, 0x2F, 0xFD] ? .dockerLayerZstd : .dockerLayerTar
     }
 
     /// Makes a packed layer that was cleaned away once more: its digest, or nil when that can't be.

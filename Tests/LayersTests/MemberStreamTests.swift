@@ -1,4 +1,4 @@
-// Compressed layers: the same bytes on any number of threads, readable by gzip.
+// Compressed layers: the same bytes on any number of threads, readable by gzip and zstd.
 import CISAL
 import Digests
 import Foundation
@@ -8,10 +8,12 @@ import Testing
 
 @testable import Layers
 
-@Suite struct `Gzip members` {
-    private func compress(_ bytes: [UInt8], cores: Int, pieces: Int) throws -> [UInt8] {
+@Suite struct `Compressed members` {
+    private func compress(_ bytes: [UInt8], as setting: CompressionSetting = .standard, cores: Int, pieces: Int) throws
+        -> [UInt8]
+    {
         var output: [UInt8] = []
-        let gzip = unsafe GzipMembers(cores: cores) { unsafe output.append(contentsOf: $0) }
+        let gzip = unsafe MemberStream(setting, cores: cores) { unsafe output.append(contentsOf: $0) }
         var rest = bytes[...]
         while !rest.isEmpty {
             try unsafe Array(rest.prefix(pieces)).withUnsafeBytes { try unsafe gzip.append($0) }
@@ -50,12 +52,64 @@ import Testing
         #expect(try scratch.read("layer.gz.plain") == bytes)
     }
 
+    @Test(.tags(.slow), arguments: ["gzip:2", "gzip:9", "zstd:1", "zstd:3", "zstd:9"])
+    func `so does every other setting, and the format's own program reads them`(_ text: String) throws {
+        let setting = try #require(CompressionSetting(text))
+        let scratch = try Scratch()
+        // One member that does not compress at all, then more than a compressor's first use.
+        let noise = try FileHandle(forReadingFrom: URL(filePath: "/dev/urandom")).read(upToCount: setting.memberBytes)
+        let words = Array((0..<20_000).map { "line \($0 * $0 % 9973) " }.joined().utf8)
+        var bytes = Array(try #require(noise))
+        while bytes.count <= 3 * setting.memberBytes { bytes += words }
+        let one = try compress(bytes, as: setting, cores: 1, pieces: 1 << 20)
+        for (cores, pieces) in [(2, 4096 * 3), (5, 700_001)] {
+            #expect(
+                try BlobDigest(of: compress(bytes, as: setting, cores: cores, pieces: pieces)) == BlobDigest(of: one))
+        }
+        #expect(CompressionSetting.Format(head: one) == setting.format)
+        #expect(try LayerReader().diffID(of: ByteSource(one)) == BlobDigest(of: bytes))
+        try scratch.write("layer", one)
+        try run("/bin/sh", "-c", "\(setting.format) -dc < \"$0\" > \"$0.plain\"", scratch["layer"].string)
+        #expect(try BlobDigest(of: scratch.read("layer.plain")) == BlobDigest(of: bytes))
+    }
+
+    @Test func `a higher level gives fewer bytes`() throws {
+        let words = Array((0..<20_000).map { "line \($0 * $0 % 9973) " }.joined().utf8)
+        for levels in [["gzip:1", "gzip:2", "gzip:9"], ["zstd:1", "zstd:19"]] {
+            let sizes = try levels.map {
+                try compress(words, as: #require(CompressionSetting($0)), cores: 1, pieces: 1 << 20).count
+            }
+            #expect(zip(sizes, sizes.dropFirst()).allSatisfy(>), "\(levels): \(sizes)")
+        }
+    }
+
+    @Test func `a setting is read from its text and from its compressor's name`() throws {
+        for format in CompressionSetting.Format.allCases {
+            for level in format.levels {
+                let setting = try #require(CompressionSetting(format, level: level))
+                #expect(CompressionSetting(setting.description) == setting)
+                #expect(CompressionSetting(compressor: setting.compressor) == setting)
+            }
+        }
+        for text in ["", "gzip", "gzip:", "gzip:0", "gzip:10", "zstd:20", "zstd:-1", "zstd:3:1", "xz:1"] {
+            #expect(CompressionSetting(text) == nil)
+        }
+        #expect(CompressionSetting(compressor: "unknown") == nil)
+    }
+
+    @Test func `a missing library is named with its package`() {
+        let error = #expect(throws: CompressionError.self) {
+            try LoadedLibrary("libmissing.so.0", package: "libmissing0")
+        }
+        #expect(error?.description.hasSuffix("install the package libmissing0") == true)
+    }
+
     @Test(arguments: [1, 2, 3, 8])
     func `no more members are in flight than the bound says`(_ cores: Int) throws {
         let piece = sample(100_000)
-        let bytesMax = GzipMembers.membersMax(cores: cores) * GzipMembers.memberBytes
+        let bytesMax = MemberStream.membersMax(cores: cores) * CompressionSetting.standard.memberBytes
         var (given, taken) = (0, 0)
-        let gzip = unsafe GzipMembers(cores: cores) { _ in taken += GzipMembers.memberBytes }
+        let gzip = unsafe MemberStream(cores: cores) { _ in taken += CompressionSetting.standard.memberBytes }
         while given < 2 * bytesMax {
             try unsafe piece.withUnsafeBytes { try unsafe gzip.append($0) }
             given += piece.count
@@ -74,13 +128,14 @@ import Testing
     }
 
     @Test func `the address of isa-l's memory changes nothing`() throws {
-        func compressed(_ bytes: [UInt8], _ compressor: MemberCompressor) throws -> [UInt8] {
-            let member = GzipMember()
+        func compressed(_ bytes: [UInt8], _ compressor: ISALCompressor) throws -> [UInt8] {
+            let member = Member(.standard)
             #expect(unsafe bytes.withUnsafeBytes { unsafe member.fill($0) } == bytes.count)
-            member.compress(with: compressor)
+            var own: (any MemberCompressor)? = compressor
+            member.compress(with: &own)
             return try unsafe Array(member.compressed())
         }
-        let (one, other) = (MemberCompressor(), MemberCompressor())
+        let (one, other) = (ISALCompressor(), ISALCompressor())
         for compressor in [one, other] { _ = try compressed(sample(5000), compressor) }
         let (first, second) = (try #require(one.addresses.first), try #require(other.addresses.first))
         // A beginning whose place in the table is the one that the first address spoils, and the second does not.
@@ -111,7 +166,7 @@ import Testing
         struct Full: Error {}
         let bytes = sample(6 << 20)
         for cores in [1, 4] {
-            let gzip = unsafe GzipMembers(cores: cores) { _ in throw Full() }
+            let gzip = unsafe MemberStream(cores: cores) { _ in throw Full() }
             #expect(throws: Full.self) {
                 try unsafe bytes.withUnsafeBytes { try unsafe gzip.append($0) }
                 _ = try gzip.finish()
@@ -120,7 +175,7 @@ import Testing
     }
 
     @Test func `the compressor's name tells its bytes apart`() {
-        #expect(GzipMembers.compressor.wholeMatch(of: /isa-l-1-1MiB-[0-9a-f]{12}/) != nil)
+        #expect(CompressionSetting.standard.compressor.wholeMatch(of: /isa-l-1-1MiB-[0-9a-f]{12}/) != nil)
     }
 
     @Test func `a directory is hashed and compressed in one pass`() throws {

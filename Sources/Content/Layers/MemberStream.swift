@@ -1,7 +1,8 @@
-// Hashes a stream and compresses it as gzip members of 1 MiB each, on several threads, to the same bytes on any number.
+// Hashes a stream and compresses it in members of fixed size, on several threads, to the same bytes on any number.
 package import Digests
 import Glibc
 import Linux
+import SystemPackage
 
 // Safety: the ring's members are each touched by one thread at a time, handed over under its lock; all threads are
 // joined before the ring goes away.
@@ -18,12 +19,10 @@ package struct CompressedStream: Hashable, Sendable {
 
 /// One thread, the caller's, gives bytes and takes the result, and helps to hash and compress while it would have to
 /// wait. Members are hashed one after the other, by whichever thread is free, and compressed side by side.
-/// Memory, however long the stream is: `membersMax` members of 2 MiB + 4 KiB each, bytes and result, of which only those
+/// A member is a gzip member or a zstd frame: readers of both formats take a sequence of them as one stream.
+/// Memory, however long the stream is: `membersMax` members of twice `memberBytes`, bytes and result, of which only those
 /// are allocated that a stream fills. Threads start when the first member is full.
-@safe package final class GzipMembers {
-    /// Uncompressed bytes of one member: another size would be another blob.
-    package static let memberBytes = 1 << 20
-
+@safe package final class MemberStream {
     /// Members that are filled, compressed or not yet given to the output at one time: one for each thread, one that is
     /// filled and one that waits for its turn meanwhile. The caller's thread alone does with one.
     package static func membersMax(cores: Int) -> Int { cores <= 1 ? 1 : cores + 2 }
@@ -37,10 +36,21 @@ package struct CompressedStream: Hashable, Sendable {
     private var blobByteCount: Int64 = 0
 
     /// The compressed bytes go to `output` in order, on the thread that calls `append` and `finish`.
-    package init(cores: Int, output: @escaping (UnsafeRawBufferPointer) throws -> Void) {
+    package init(
+        _ setting: CompressionSetting = .standard, cores: Int, output: @escaping (UnsafeRawBufferPointer) throws -> Void
+    ) {
         self.cores = max(1, cores)
         unsafe self.output = output
-        ring = MemberRing(count: Self.membersMax(cores: cores))
+        ring = MemberRing(count: Self.membersMax(cores: cores), setting)
+    }
+
+    /// The compressed bytes go to `descriptor`.
+    convenience init(_ setting: CompressionSetting, cores: Int, to descriptor: FileDescriptor) {
+        unsafe self.init(setting, cores: cores) { bytes in
+            do { _ = try unsafe descriptor.writeAll(bytes) } catch let code as Errno {
+                throw LayerError.system(action: "write", path: "a compressed layer", code: code)
+            }
+        }
     }
 
     deinit { stop() }

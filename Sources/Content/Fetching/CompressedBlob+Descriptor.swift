@@ -1,0 +1,16 @@
+// How a manifest names a compressed layer.
+package import BlobStore
+package import Images
+package import Layers
+
+extension CompressionSetting.Format {
+    /// `ImageForm` renames it for the manifest that it ends up in.
+    package var mediaType: MediaType { self == .gzip ? .dockerLayerGzip : .dockerLayerZstd }
+}
+
+extension CompressedBlob {
+    package func descriptor(in store: Store) throws -> Descriptor {
+        let format = try setting?.format ?? store.blobs.format(of: digest)
+        return Descriptor(mediaType: format?.mediaType ?? .dockerLayerTar, digest: digest, size: byteCount)
+    }
+}

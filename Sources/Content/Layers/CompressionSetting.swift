@@ -1,0 +1,60 @@
+// The format and level in which layers are compressed.
+import Glibc
+
+package struct CompressionSetting: Hashable, Sendable, CustomStringConvertible {
+    package enum Format: String, CaseIterable, Sendable {
+        case gzip, zstd
+
+        package var levels: ClosedRange<Int> { self == .gzip ? 1...9 : 1...19 }
+        package var defaultLevel: Int { self == .gzip ? 1 : 3 }
+
+        /// Bytes that `init(head:)` needs.
+        package static let headBytes = 4
+
+        /// By the first bytes of a blob (RFC 1952, RFC 8878); nil for anything else, such as a plain tar.
+        package init?(head: [UInt8]) {
+            if head.starts(with: [0x1F, 0x8B]) {
+                self = .gzip
+            } else if head.starts(with: [0x28, 0xB5, 0x2F, 0xFD]) {
+                self = .zstd
+            } else {
+                return nil
+            }
+        }
+
+        package init?(of source: ByteSource) throws { self.init(head: try source.peeking(Self.headBytes).0) }
+    }
+
+    package let format: Format
+    package let level: Int
+
+    /// gzip at level 1.
+    package static let standard = CompressionSetting()
+
+    private init() { (format, level) = (.gzip, Format.gzip.defaultLevel) }
+
+    /// Nil when the format has no such level.
+    package init?(_ format: Format, level: Int) {
+        guard format.levels.contains(level) else { return nil }
+        (self.format, self.level) = (format, level)
+    }
+
+    /// Reads a `description`.
+    package init?(_ text: String) {
+        let words = text.split(separator: ":", omittingEmptySubsequences: false)
+        guard words.count == 2, let format = Format(rawValue: String(words[0])), let level = Int(words[1]) else {
+            return nil
+        }
+        self.init(format, level: level)
+    }
+
+    /// As nodes exchange it: `zstd:3`.
+    package var description: String { "\(format):\(level)" }
+
+    /// Uncompressed bytes of one member: another size would be another blob. zstd finds matches megabytes back, deflate
+    /// only 32 KiB.
+    package var memberBytes: Int { format == .gzip ? 1 << 20 : 4 << 20 }
+
+    /// Threads for one layer. Two keep up with reading and hashing in the standard setting; the others are slower.
+    package var threads: Int { self == .standard ? 2 : min(max(sysconf(CInt(_SC_NPROCESSORS_ONLN)), 2), 4) }
+}
