@@ -18,15 +18,12 @@ extension LinkSession {
             counts.add(\.busy)
             return post(.failure(CallFailure(id: request.id, .busy, "")))
         }
-        group.addTask(executorPreference: executor(for: call, target)) { [self] in
-            await run(request, target, on: actor, call, system)
-        }
-    }
-
-    /// A child of the reader inherits the link's executor, on which only inline calls may run.
-    private func executor(for call: RunningCall, _ target: CallTarget) -> (any TaskExecutor)? {
-        guard let own = link.executor else { return nil }
-        return target.inline != nil && call.byteCount <= Self.inlineBytesMax ? own : globalConcurrentExecutor
+        let serve: @Sendable () async -> Void = { [self] in await run(request, target, on: actor, call, system) }
+        // Not `executorPreference: nil`: in an optimized build that child leaves its parent's executor, a simulation's too.
+        guard let own = link.executor else { return group.addTask { await serve() } }
+        // A child of the reader would inherit the link's executor, on which only inline calls may run.
+        let isInline = target.inline != nil && call.byteCount <= Self.inlineBytesMax
+        group.addTask(executorPreference: isInline ? own : globalConcurrentExecutor) { await serve() }
     }
 
     /// Nil when the peer has as much running as it may.
