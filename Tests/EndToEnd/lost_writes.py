@@ -1,5 +1,7 @@
 """A command that ignores ENOSPC and exits with 0: its incomplete files never become a layer."""
-import os, subprocess
+import os
+import subprocess
+
 from full_disk import BALLAST, fill, small_disk
 from images import push_shell
 from tiers import quick
