@@ -8,6 +8,11 @@ import Testing
         Seeds.check(Seeds.first(100)) { SeededStory.cleanupBesideBuilds.trouble(seed: $0) }
     }
 
+    /// With this seed a build lists a mark, the cleanup ends before the mark is read, and the next listing lags.
+    @Test func `deletes no stage of a build that could not read a listed mark`() throws {
+        #expect(try CleanupScenario.run(seed: 168_005_725).violations.isEmpty)
+    }
+
     @Test(.tags(.slow), arguments: CleanupScenario.Omission.allCases)
     func `deletes such a stage without a part of the protocol`(omission: CleanupScenario.Omission) throws {
         let seed = try (UInt64(0)..<200).first { seed in

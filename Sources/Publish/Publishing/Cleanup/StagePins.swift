@@ -90,7 +90,8 @@ final class StagePins: Sendable {
             // The stages must be listed after the marks were seen to be absent: a cleanup removes them when it has ended.
             let isInOrder = pages.pageCount <= 1 || Self.isLexical(pages.names)
             let names = areAllRead && isInOrder ? pages.names : try await store.listing().names
-            let deleted = try await missing(stages.subtracting(names))
+            // A listing that lags can still show the stages that a cleanup deleted before it removed its mark.
+            let deleted = try await missing(areAllRead ? stages.subtracting(names) : stages)
             let twins = manifests.filter { marked.contains($0.value) && !marked.contains($0.key) }.keys
             avoided.withLock { $0.formUnion(twins) }
             let lost = stages.intersection(marked).union(twins)
