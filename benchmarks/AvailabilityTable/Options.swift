@@ -3,7 +3,7 @@ import Gossip
 
 struct Options {
     static let help = """
-        AvailabilityTable [--sizes 10,30,100,300,1000] [--seconds 20] [--held 100] [--gained 1] [--loss 0] [--picture FILE.svg]
+        AvailabilityTable [--sizes 10,30,100] [--seconds 20] [--held 100] [--gained 1] [--loss 0] [--picture FILE.svg]
 
           --sizes    nodes of each mesh: 2 to \(Timing.membersMax)
           --seconds  virtual, of the idle mesh and of the busy one: 1 to \(secondsMax); "inf" is what took longer
@@ -20,7 +20,7 @@ struct Options {
 
     private static let secondsMax = 3600
 
-    private(set) var sizes = [10, 30, 100, 300, 1000]
+    private(set) var sizes = [10, 30, 100]
     private(set) var seconds = 20
     private(set) var held = 100
     private(set) var gained = 1

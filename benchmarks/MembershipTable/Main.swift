@@ -38,7 +38,7 @@ struct MembershipTable {
 }
 
 struct Options {
-    var sizes = [10, 30, 100, 300, 1000, 3000, 5000]
+    var sizes = [10, 30, 100]
     var kills = 5
     var seconds = 120
     /// Faults of more percent are left out.

@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 """Times builds of images that depend on each other: how busy a mesh's slots stay, and how the cost grows with a chain's length.
 
-    sudo benchmarks/peers/chains.py slots [--baseline PATH] [--slots N]... [--latency MS]... [--chains 30] [--depth 10]
-    sudo benchmarks/peers/chains.py length [--baseline PATH] [--repo local|registry|mesh]... [--images 200] [--factor 10]
+    sudo benchmarks/peers/chains.py slots [--baseline PATH] [--slots N]... [--latency MS]... [--chains N] [--depth N]
+    sudo benchmarks/peers/chains.py length [--baseline PATH] [--repo local|registry|mesh]... [--images N] [--factor 10]
 
   slots   Chains of images on three nodes with a ledger of one voter. Each image is FROM the one before, and has one RUN that
           sleeps for a second and writes a file. "Busy" is the time that the nodes report for their steps, as a share of all
@@ -31,6 +31,7 @@ from typing import Any
 HERE = pathlib.Path(__file__).resolve().parent
 sys.dont_write_bytecode = True
 sys.path.append(f'{HERE}/../../Tests/EndToEnd')
+import bounds  # noqa: E402
 import meshnodes  # noqa: E402
 import rounds  # noqa: E402
 from images import files, push_shell, sha256  # noqa: E402
@@ -187,20 +188,19 @@ def main() -> None:
     parser.add_argument('--baseline', metavar='PATH', help='a build of an earlier commit')
     parser.add_argument('--slots', type=rounds.positive, action='append', help='of a node; repeatable (default: 4 and 10)')
     parser.add_argument('--latency', type=float, action='append', metavar='MS', help='repeatable (default: 0 and 30)')
-    parser.add_argument('--chains', type=rounds.positive, default=30, help='default: %(default)s')
-    parser.add_argument('--depth', type=rounds.positive, default=10, help='images in each chain (default: %(default)s)')
+    parser.add_argument('--chains', type=rounds.positive, default=bounds.Sized(6, 30), help='default: %(default)s')
+    parser.add_argument('--depth', type=rounds.positive, default=bounds.Sized(3, 10),
+                        help='images in each chain (default: %(default)s)')
     parser.add_argument('--trace', metavar='FILE', help='keeps the trace of the last build of `slots`')
     parser.add_argument('--repo', choices=['local', 'registry', 'mesh'], action='append', help='repeatable (default: local)')
-    parser.add_argument('--images', type=rounds.positive, default=200, help='of the short chain (default: %(default)s)')
+    parser.add_argument('--images', type=rounds.positive, default=bounds.Sized(20, 200),
+                        help='of the short chain (default: %(default)s)')
     parser.add_argument('--factor', type=rounds.positive, default=10, help='default: %(default)s')
-    options = parser.parse_args()
+    options = bounds.parse(parser)
     if os.geteuid() != 0:
         sys.exit('chains: only root may create network namespaces: sudo benchmarks/peers/chains.py')
     rounds.need_programs({'git': 'git', 'ip': 'iproute2', 'docker-registry': 'docker-registry', 'etcd': 'etcd-server'})
-    if not os.environ.get('WEFT_BENCH_ISOLATED'):
-        # The nodes listen at fixed addresses.
-        script = 'ip link set lo up && WEFT_BENCH_ISOLATED=1 exec "$@"'
-        os.execvp('unshare', ['unshare', '--mount', '--net', 'sh', '-c', script, 'sh', sys.executable, *sys.argv])
+    bounds.enter(options)
     paths = {'weft': options.weft, 'baseline': options.baseline}
     programs = {name: rounds.weft_program(path) for name, path in paths.items() if path}
     load = os.getloadavg()

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Times `weft cleanup` on a real registry, at one size and at a tenth of it.
 
-    benchmarks/peers/cleanup.py [--registry docker-registry|crane] [--stages 10000] [--commits 20000] [--branches 200]
+    benchmarks/peers/cleanup.py [--registry docker-registry|crane] [--large] [--stages N] [--commits N] [--branches N]
 
 A fifth of the commits is on the branches, which fork along main. Builds are spread evenly over the commits; each has two
 stages and a `meta-` tag. Every stage has a config and a manifest of its own.
@@ -36,6 +36,7 @@ from dataclasses import dataclass
 from typing import Any
 
 sys.dont_write_bytecode = True
+import bounds  # noqa: E402
 import rounds  # noqa: E402
 
 HERE = pathlib.Path(__file__).resolve().parent
@@ -61,9 +62,10 @@ def parse() -> argparse.Namespace:
     rounds.add_options(parser, count=1)
     parser.add_argument('--weft', default=f'{HERE}/../../.build/release/weft', metavar='PATH')
     parser.add_argument('--registry', choices=['docker-registry', 'crane'], default='docker-registry')
-    for name, default in vars(Shape()).items():
-        parser.add_argument(f'--{name}', type=rounds.positive, default=default, help='default: %(default)s')
-    options = parser.parse_args()
+    for name, large in vars(Shape()).items():
+        parser.add_argument(f'--{name}', type=rounds.positive, default=bounds.Sized(large // 10, large),
+                            help='default: %(default)s')
+    options = bounds.parse(parser)
     if options.stages < 40 or options.branches < 10 or options.commits < max(options.stages // 2, options.branches * 5):
         parser.error('needs 40 stages, 10 branches, a commit for every two stages and five for each branch')
     return options
@@ -266,6 +268,7 @@ def main() -> None:
     program = options.registry
     rounds.need_programs({program: program, 'git': 'git', 'time': 'time'})
     weft, load, count = rounds.weft_program(options.weft), os.getloadavg(), rounds.round_count(options)
+    bounds.enter(options)
     shapes = [Shape(options.stages // part, options.commits // part, options.branches // part) for part in (10, 1)]
     with tempfile.TemporaryDirectory(prefix='cleanup-') as root:
         measured = [measure(weft, program, pathlib.Path(root, str(shape.stages)), shape, count) for shape in shapes]

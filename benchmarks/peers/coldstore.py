@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Counts and times builds of published images from an empty store, as in a CI job, beside an earlier weft.
 
-    sudo benchmarks/peers/coldstore.py --baseline PATH [--images 300] [--latency MS]... [--case NAME]... [--rounds N]
+    sudo benchmarks/peers/coldstore.py --baseline PATH [--images N] [--latency MS]... [--case NAME]... [--rounds N]
 
   same, commit             alone: the commit that was published, or a new one that changes no image
   mesh-same, mesh-commit   the same as the client of a mesh with one node, which is the ledger's voter
@@ -23,6 +23,7 @@ import sys
 HERE = pathlib.Path(__file__).resolve().parent
 sys.dont_write_bytecode = True
 sys.path.append(f'{HERE}/../../Tests/EndToEnd')
+import bounds  # noqa: E402
 import meshnodes  # noqa: E402
 import registry  # noqa: E402
 import rounds  # noqa: E402
@@ -111,17 +112,18 @@ def measure(options: argparse.Namespace, programs: dict[str, str], count: int) -
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    rounds.add_options(parser, count=3)
+    rounds.add_options(parser, count=bounds.Sized(1, 3))
     parser.add_argument('--weft', default=f'{HERE}/../../.build/release/weft', metavar='PATH')
     parser.add_argument('--baseline', metavar='PATH', help='a build of an earlier commit')
-    parser.add_argument('--images', type=rounds.positive, default=300, help='default: %(default)s')
+    parser.add_argument('--images', type=rounds.positive, default=bounds.Sized(60, 300), help='default: %(default)s')
     parser.add_argument('--latency', type=float, action='append', metavar='MS',
                         help='round-trip time; may be repeated (default: 0 and 30)')
     parser.add_argument('--case', choices=CASES, action='append', help='may be repeated (default: all)')
-    options = parser.parse_args()
+    options = bounds.parse(parser)
     rounds.need_programs({'git': 'git', 'docker-registry': 'docker-registry', 'etcd': 'etcd-server'})
     paths = {'weft': options.weft, 'baseline': options.baseline}
     programs = {name: rounds.weft_program(path) for name, path in paths.items() if path}
+    bounds.enter(options)
     load, count = os.getloadavg(), rounds.round_count(options)
     samples = measure(options, programs, count)
     report = {'machine': rounds.machine(os.environ.get('TMPDIR', '/tmp'), load), 'rounds': count, 'images': options.images,

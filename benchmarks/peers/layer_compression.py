@@ -25,6 +25,7 @@ from pathlib import Path
 from typing import Any
 
 sys.dont_write_bytecode = True
+import bounds  # noqa: E402
 import rounds  # noqa: E402
 
 HERE = Path(__file__).resolve().parent
@@ -118,13 +119,14 @@ def main() -> None:
     rounds.add_options(parser, count=3)
     parser.add_argument('--weft', default=str(HERE.parents[1] / '.build/release/weft'), metavar='PATH')
     parser.add_argument('--baseline', metavar='PATH', help='a build of an earlier commit')
-    parser.add_argument('--mebibytes', type=rounds.positive, default=128, metavar='N', help='of the layer; default: %(default)s')
+    parser.add_argument('--mebibytes', type=rounds.positive, default=bounds.Sized(32, 128), metavar='N',
+                        help='of the layer; default: %(default)s')
     parser.add_argument('--setting', action='append', metavar='FORMAT:LEVEL', help=f'repeatable; default: {" ".join(SETTINGS)}')
-    options, load = parser.parse_args(), os.getloadavg()
+    options, load = bounds.parse(parser), os.getloadavg()
     if os.geteuid():
         raise SystemExit('this needs root')
     rounds.need_programs({'git': 'git', 'go': 'golang-go', 'gzip': 'gzip', 'taskset': 'util-linux', 'zstd': 'zstd'})
-    os.environ['WEFT_MESH'] = 'none'
+    bounds.enter(options)
     with tempfile.TemporaryDirectory(prefix='weft-compression-') as work:
         rows = measure(options, Path(work))
         machine = rounds.machine(work, load)

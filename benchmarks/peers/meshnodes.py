@@ -12,7 +12,7 @@
   kernel when this program is.
 """
 import contextlib, json, os, re, shutil, signal, subprocess, threading, time, urllib.request
-import rounds
+import bounds, rounds
 PORT, METRICS_PORT, REGISTRY_PORT = 5090, 5070, 5080
 LOOPBACK = '127.0.77'
 CLIENT = 'bench'
@@ -61,7 +61,9 @@ class Quota:
 
     def __init__(self, name, cores):
         self.cores = cores
-        self.folders = {controller: f'{self.root(controller)}/weft-bench-{os.getpid()}-{name}' for controller in ('cpu', 'cpuacct')}
+        # Groups are shared with the host, where a process ID of this namespace is not unique.
+        group = f'weft-bench-{os.urandom(6).hex()}-{name}'
+        self.folders = {controller: f'{self.root(controller)}/{group}' for controller in ('cpu', 'cpuacct')}
         for folder in self.folders.values():
             os.makedirs(folder, exist_ok=True)
         self.set(cores)
@@ -295,6 +297,8 @@ class Mesh:
 
     def __init__(self, program, folder, names, slots, joined=True, space=None, wires=None, cores=None, quota=None, settings=None,
                  ca_flags=(), first=1):
+        # `stop` kills what `remains` finds in /proc, which must show this run's processes only.
+        bounds.require()
         self.program, self.folder, self.joined, self.space = program, os.path.abspath(folder), joined, space
         self.settings = settings or {}
         self.nodes = {}

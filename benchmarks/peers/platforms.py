@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Times a build for linux/amd64 and linux/arm64: weft beside BuildKit, with the same QEMU, both pushing to a loopback registry.
 
-    sudo benchmarks/peers/platforms.py [--rounds N] [--weft PATH]
+    sudo benchmarks/peers/platforms.py [--rounds N] [--weft PATH] [--buildkitd PATH] [--goroot DIR]
 
   emulated        six RUN steps on busybox for each platform, one of which sorts and compresses 10,000 lines
   cross-compiled  Go compiles a small program on the build platform, with a cache mount; one RUN on each target platform
@@ -11,17 +11,19 @@
   nothing to do   the same build again
 
 The clock runs around the whole command; buildkitd is running already, and committing is not timed. After each build, both
-images of the index are checked for the present source's text. BuildKit is that of Tests/Conformance/reference, which the first
-run compiles (some minutes); it runs rootless with the host's network and runc, as it has a binfmt table of its own.
+images of the index are checked for the present source's text. BuildKit runs rootless with host networking and runc, as it has
+a binfmt table of its own. Without a buildkitd, weft is measured alone.
 Needs root, git, runc, docker-registry, qemu-user-static, mmdebstrap and Linux 6.7. Run it on a quiet machine.
 """
 # mypy: allow-untyped-calls, disable-error-code="import-not-found"
 import argparse
+import contextlib
 import gzip
 import io
 import json
 import os
 import pathlib
+import runpy
 import shutil
 import subprocess
 import sys
@@ -32,8 +34,9 @@ from dataclasses import dataclass
 HERE = pathlib.Path(__file__).resolve().parent
 sys.dont_write_bytecode = True
 sys.path += [f'{HERE}/../../Tests/Conformance', f'{HERE}/../../Tests/EndToEnd']
-import emulating_buildkit  # noqa: E402
+import bounds  # noqa: E402
 import images  # noqa: E402
+import installed_buildkit  # noqa: E402
 import multiarch  # noqa: E402
 import rounds  # noqa: E402
 from emulating_buildkit import EmulatingBuildKit  # noqa: E402
@@ -186,25 +189,37 @@ class BuildKit(Engine):
         subprocess.run([*self.daemon.buildctl, 'prune', '--all'], check=True, stdout=subprocess.DEVNULL)
 
 
-def cases(weft: str, daemon: EmulatingBuildKit, work: pathlib.Path, registry: Registry) -> dict[str, dict[str, rounds.Command]]:
+def cases(weft: str, daemon: EmulatingBuildKit | None, work: pathlib.Path,
+          registry: Registry) -> dict[str, dict[str, rounds.Command]]:
     """In the order in which they must run: each build finds what the one before it left."""
     found = {}
     for name, project in PROJECTS.items():
-        engines = {'weft': Weft(weft, project, work / f'weft-{name}', registry),
-                   'BuildKit': BuildKit(daemon, project, work / f'buildkit-{name}', registry)}
+        engines: dict[str, Engine] = {'weft': Weft(weft, project, work / f'weft-{name}', registry)}
+        if daemon:
+            engines['BuildKit'] = BuildKit(daemon, project, work / f'buildkit-{name}', registry)
         for case, is_cold, is_edited in ('cold', True, True), ('one file', False, True), ('nothing to do', False, False):
             found[f'{name}, {case}'] = {title: engine.command(is_cold, is_edited) for title, engine in engines.items()}
     return found
 
 
-def report(options: argparse.Namespace, programs: pathlib.Path, work: pathlib.Path, registry: Registry) -> None:
+def debian_go(cache: str) -> pathlib.Path:
+    reference = runpy.run_path(f'{HERE}/../../Tests/Conformance/reference')
+    os.makedirs(cache, exist_ok=True)
+    root = reference['make_root'](os.path.abspath(cache))
+    go = pathlib.Path(root, 'usr/lib/go')
+    if not (go / 'bin/go').exists():
+        reference['install'](root, 'golang-go')
+    return go
+
+
+def report(options: argparse.Namespace, programs: tuple[str, str] | None, go: pathlib.Path, work: pathlib.Path,
+           registry: Registry) -> None:
     load, count = os.getloadavg(), rounds.round_count(options)
-    go = programs.parent.parent / 'lib/go'
     multiarch.push_base(registry, PLATFORMS)
     push_go(registry, go)
-    with EmulatingBuildKit(programs, work / 'buildkitd') as daemon:
+    with EmulatingBuildKit(programs, work / 'buildkitd') if programs else contextlib.nullcontext() as daemon:
         rows = rounds.summarize(rounds.measure(cases(options.weft, daemon, work, registry), count), own='weft')
-        versions = {'weft': rounds.first_line([options.weft, '--version']), 'BuildKit': daemon.version()}
+        versions = {'weft': rounds.first_line([options.weft, '--version']), 'BuildKit': daemon.version() if daemon else 'absent'}
     versions |= {name: rounds.first_line([name, '--version']) for name in ('qemu-aarch64-static', 'runc', 'crun')}
     versions['Go'] = (go / 'VERSION').read_text().split()[0]
     results = {'machine': rounds.machine(str(work), load), 'versions': versions, 'rounds': count, 'rows': rows}
@@ -218,22 +233,29 @@ def report(options: argparse.Namespace, programs: pathlib.Path, work: pathlib.Pa
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    rounds.add_options(parser, count=5)
-    emulating_buildkit.add_options(parser)
+    rounds.add_options(parser, count=bounds.Sized(1, 5))
+    installed_buildkit.add_option(parser)
+    parser.add_argument('--goroot', type=pathlib.Path, metavar='DIR', help="a Go with static programs (default: Debian 13's)")
+    parser.add_argument('--cache', default=os.path.expanduser('~/.cache/weft-conformance'), help='keeps the Debian 13 root')
     parser.add_argument('--weft', default=f'{HERE}/../../.build/release/weft', metavar='PATH')
-    options = parser.parse_args()
+    options = bounds.parse(parser)
     if os.geteuid() != 0:
         sys.exit('platforms: only root may build: sudo benchmarks/peers/platforms.py')
     options.weft = rounds.weft_program(options.weft)
     rounds.need_programs(
         {'git': 'git', 'runc': 'runc', 'docker-registry': 'docker-registry', 'qemu-aarch64-static': 'qemu-user-static'})
-    programs = pathlib.Path(emulating_buildkit.compile_buildkit(options))
+    programs = installed_buildkit.programs(options) if options.buildkitd else None
+    if not programs:
+        print(f'platforms: measuring weft alone, as {installed_buildkit.MISSING}', file=sys.stderr)
+    bounds.enter_setup()
+    go = options.goroot or debian_go(options.cache)
     multiarch.fetch()
+    bounds.enter(options)
     with tempfile.TemporaryDirectory(prefix='platforms-') as work:
         registry = Registry(f'{work}/registry')
         try:
             registry.start()
-            report(options, programs, pathlib.Path(work), registry)
+            report(options, programs, go, pathlib.Path(work), registry)
         finally:
             registry.stop()
 

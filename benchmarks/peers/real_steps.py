@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Times a monorepo with real apt, pip and gcc steps, pushed to a loopback registry: weft beside BuildKit and an earlier weft.
 
-    sudo benchmarks/peers/real_steps.py [--images 12] [--baseline PATH] [--rounds N] [--no-buildkit]
+    sudo benchmarks/peers/real_steps.py [--images N] [--baseline PATH] [--rounds N] [--no-buildkit]
 
 The images take turns: Debian packages on a minimal Debian 12; wheels on a Debian 12 with Python and gcc; a C program that is
 compiled there and copied onto the minimal one. No two images install the same set.
@@ -16,7 +16,7 @@ The clock runs around the whole command. What is not the RUN commands' is told i
 
 After each build the number of RUN commands that ran is checked, and that every image has the present text of its source.
 The first run makes the bases with mmdebstrap and downloads packages and wheels into --cache; builds get them from a server on
-loopback, through the host's network. BuildKit is the dockerd of benchmarks/peers/stages, with `docker buildx bake`.
+loopback, through `network: host`. BuildKit is the dockerd of benchmarks/peers/stages, with `docker buildx bake`.
 Needs root, git, pip, a runtime, docker-registry and mmdebstrap. Run it on a quiet machine.
 """
 # mypy: allow-untyped-calls, disable-error-code="import-not-found"
@@ -43,6 +43,7 @@ from typing import Any, Protocol
 HERE = pathlib.Path(__file__).resolve().parent
 sys.dont_write_bytecode = True
 sys.path.append(f'{HERE}/../../Tests/EndToEnd')
+import bounds  # noqa: E402
 import images  # noqa: E402
 import rounds  # noqa: E402
 from services import Registry  # noqa: E402
@@ -296,12 +297,15 @@ def table(rows: list[dict[str, Any]]) -> str:
 
 def report(options: argparse.Namespace, stack: contextlib.ExitStack) -> None:
     load, count, cache = os.getloadavg(), rounds.round_count(options), pathlib.Path(options.cache).resolve()
-    inputs, place = cache / 'real-steps', cache
+    inputs, place = cache / 'real-steps', None
+    bounds.enter_setup()
     prepare(inputs)
     if not options.no_buildkit:
         stages = runpy.run_path(f'{HERE}/stages')
         reference = stages['load_reference']()
         root = reference.make_root(str(cache))
+    bounds.enter(options, str(cache))
+    if not options.no_buildkit:
         stack.enter_context(reference.mounted(root))
         place = pathlib.Path(root, 'root')
     work = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory(prefix='real-steps-', dir=place)))
@@ -325,19 +329,17 @@ def report(options: argparse.Namespace, stack: contextlib.ExitStack) -> None:
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    rounds.add_options(parser, count=3)
+    rounds.add_options(parser, count=bounds.Sized(1, 3))
     parser.add_argument('--weft', default=f'{HERE}/../../.build/release/weft', metavar='PATH')
     parser.add_argument('--baseline', metavar='PATH', help='a build of an earlier commit')
-    parser.add_argument('--images', type=int, choices=range(3, 21), default=12, metavar='N', help='3 to 20; default: %(default)s')
+    parser.add_argument('--images', type=int, choices=range(3, 21), default=bounds.Sized(3, 12), metavar='N',
+                        help='3 to 20; default: %(default)s')
     parser.add_argument('--no-buildkit', action='store_true')
     parser.add_argument('--cache', default=os.path.expanduser('~/.cache/weft-conformance'))
-    options = parser.parse_args()
+    options = bounds.parse(parser)
     if os.geteuid() != 0:
         sys.exit('real_steps: only root may build: sudo benchmarks/peers/real_steps.py')
     rounds.need_programs({'git': 'git', 'docker-registry': 'docker-registry', 'mmdebstrap': 'mmdebstrap'})
-    if 'PEERS_NAMESPACE' not in os.environ:
-        os.environ['PEERS_NAMESPACE'] = '1'
-        os.execvp('unshare', ['unshare', '--mount', '--propagation', 'private', sys.executable, *sys.argv])
     with contextlib.ExitStack() as stack:
         report(options, stack)
 

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Counts and times the requests of builds that publish many small images to a docker-registry, beside an earlier weft.
 
-    sudo benchmarks/peers/registry.py --baseline PATH [--images 300] [--latency MS]... [--case NAME]... [--rounds N] [--kinds]
+    sudo benchmarks/peers/registry.py --baseline PATH [--images N] [--latency MS]... [--case NAME]... [--rounds N] [--kinds]
 
   first     an empty repo and an empty store: every image is built and published
   commit    then a new commit that changes no image: each gets a `meta-` tag
@@ -25,6 +25,7 @@ from dataclasses import dataclass
 HERE = pathlib.Path(__file__).resolve().parent
 sys.dont_write_bytecode = True
 sys.path.append(f'{HERE}/../../Tests/EndToEnd')
+import bounds  # noqa: E402
 import rounds  # noqa: E402
 from slowlink import SlowLink  # noqa: E402
 from world import World, image, werf  # noqa: E402
@@ -134,18 +135,19 @@ def table(samples: dict[tuple[str, float, str], list[Sample]], images: int, kind
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    rounds.add_options(parser, count=3)
+    rounds.add_options(parser, count=bounds.Sized(1, 3))
     parser.add_argument('--weft', default=f'{HERE}/../../.build/release/weft', metavar='PATH')
     parser.add_argument('--baseline', metavar='PATH', help='a build of an earlier commit')
-    parser.add_argument('--images', type=rounds.positive, default=300, help='default: %(default)s')
+    parser.add_argument('--images', type=rounds.positive, default=bounds.Sized(60, 300), help='default: %(default)s')
     parser.add_argument('--latency', type=float, action='append', metavar='MS',
                         help='round-trip time; may be repeated (default: 0 and 30)')
     parser.add_argument('--case', choices=list(CASES), action='append', help='may be repeated (default: all)')
     parser.add_argument('--kinds', action='store_true', help='also print the requests by method and kind')
-    options = parser.parse_args()
+    options = bounds.parse(parser)
     rounds.need_programs({'git': 'git', 'docker-registry': 'docker-registry'})
     paths = {'weft': options.weft, 'baseline': options.baseline}
     programs = {name: rounds.weft_program(path) for name, path in paths.items() if path}
+    bounds.enter(options)
     load, count = os.getloadavg(), rounds.round_count(options)
     samples: dict[tuple[str, float, str], list[Sample]] = {}
     for number in range(count):

@@ -10,7 +10,7 @@ repository, so that a late build costs what an early one does.
 
 Memory is the node process's RssAnon: its heap and stacks, without the pages of the executable and without etcd's process.
 Growth is the least-squares slope over the second half of the builds. The exit code is 1 if it exceeds --growth-max.
-Needs root, git, etcd, busybox-static, docker-registry and an OCI runtime. It runs in a network namespace of its own.
+Needs root, git, etcd, busybox-static, docker-registry and an OCI runtime.
 """
 # mypy: allow-untyped-calls, disable-error-code="import-not-found"
 import argparse
@@ -31,6 +31,7 @@ from dataclasses import asdict, dataclass
 from typing import Any
 
 sys.dont_write_bytecode = True
+import bounds  # noqa: E402
 import meshnodes  # noqa: E402
 import rounds  # noqa: E402
 
@@ -38,11 +39,14 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 REGISTRY = ('127.0.0.1', 5000)
 BUILDS_PER_STORE = 50
 BUILDS_PER_PUSH = 10
+# In a short run the slope mostly shows the heap's initial growth.
+STEADY_BUILDS = 5000
+GROWTH_KIB_MAX = 2
 SAMPLES = 50
 ROWS = 10
 STEPS = ['COPY source /source',
          'RUN --mount=type=cache,target=/cache ["/bin/busybox", "sh", "-c", "echo >/cache/used; /bin/busybox cp /source /out"]']
-PACKAGES = {'git': 'git', 'ip': 'iproute2', 'setpriv': 'util-linux', 'etcd': 'etcd-server', 'busybox': 'busybox-static',
+PACKAGES = {'git': 'git', 'setpriv': 'util-linux', 'etcd': 'etcd-server', 'busybox': 'busybox-static',
             'docker-registry': 'docker-registry'}
 
 
@@ -157,20 +161,22 @@ def table(samples: list[Sample]) -> str:
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument('--builds', type=rounds.positive, default=5000, metavar='N', help='default: %(default)s')
+    parser.add_argument('--builds', type=rounds.positive, default=bounds.Sized(100, STEADY_BUILDS), metavar='N',
+                        help='default: %(default)s')
     parser.add_argument('--nodes', type=int, choices=(1, 2, 3), default=2, help='default: %(default)s')
     parser.add_argument('--clients', type=rounds.positive, default=2, metavar='N', help='at once; default: %(default)s')
-    parser.add_argument('--growth-max', type=float, default=2, metavar='KIB', help='for each build; default: %(default)s')
+    parser.add_argument('--growth-max', type=float, metavar='KIB',
+                        help=f'for each build; default: {GROWTH_KIB_MAX} from {STEADY_BUILDS} builds on, else no limit')
     parser.add_argument('--weft', default=ROOT / '.build/release/weft', metavar='PATH')
     parser.add_argument('--json', metavar='FILE', help='all samples')
-    options, load = parser.parse_args(), os.getloadavg()
+    options, load = bounds.parse(parser), os.getloadavg()
+    if options.growth_max is None:
+        options.growth_max = GROWTH_KIB_MAX if options.builds >= STEADY_BUILDS else float('inf')
     if os.geteuid():
         sys.exit('soak: only root may run nodes: sudo benchmarks/peers/soak.py')
     rounds.need_programs(PACKAGES)
     program = rounds.weft_program(options.weft)
-    if 'WEFT_SOAK_NAMESPACE' not in os.environ:
-        os.execvpe('unshare', ['unshare', '--net', sys.executable, *sys.argv], {**os.environ, 'WEFT_SOAK_NAMESPACE': '1'})
-    meshnodes.ip('link', 'set', 'lo', 'up')
+    bounds.enter(options)
     names = 'abc'[:options.nodes]
     with tempfile.TemporaryDirectory(prefix='weft-soak-') as work, registry(work), start_mesh(program, work, names) as mesh:
         mesh.weft('mesh', 'ledger', 'init', '--mesh', mesh.client())

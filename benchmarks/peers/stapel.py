@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Times builds of a monorepo of Stapel images beside the Dockerfile monorepo of benchmarks/peers/nothing.
 
-    sudo benchmarks/peers/stapel.py [--keep DIR] [--images 1000] [--files 50000] [--commits 20000] [--rounds N]
+    sudo benchmarks/peers/stapel.py [--keep DIR] [--large] [--images N] [--files N] [--commits N] [--rounds N]
 
 The repository is made by stapel_monorepo.py. Its modules are first built in --slices groups, each at another commit of the
 first tenth of the history, so every later build has that many old commits to check and to compare with. Stages are kept in
@@ -13,7 +13,7 @@ the local store.
   one file        a new commit changes one source file, which rebuilds three images of its module and `bundle`: in a clone
                   with a tenth of the history, and with all of it
 
-Peak memory and git processes come from one more run of each. The first builds take minutes: --keep DIR keeps repositories
+Peak memory and git processes come from one more run of each. Large first builds take minutes: --keep DIR keeps repositories
 and stores for the next run of the same size. Needs root, git and what `weft doctor` asks for. Run it on a quiet machine.
 """
 # mypy: allow-untyped-calls
@@ -30,6 +30,7 @@ import time
 from typing import Any
 
 sys.dont_write_bytecode = True
+import bounds  # noqa: E402
 import monorepo  # noqa: E402
 import rounds  # noqa: E402
 from stapel_monorepo import Shape, name, source_path  # noqa: E402
@@ -46,12 +47,12 @@ def parse() -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     rounds.add_options(parser)
     parser.add_argument('--weft', default=f'{HERE}/../../.build/release/weft', metavar='PATH')
-    parser.add_argument('--images', type=rounds.positive, default=Shape.images)
-    parser.add_argument('--files', type=rounds.positive, default=Shape.files)
-    parser.add_argument('--commits', type=rounds.positive, default=Shape.commits)
-    parser.add_argument('--slices', type=rounds.positive, default=20, help='default: %(default)s')
+    for size, large in vars(Shape()).items():
+        parser.add_argument(f'--{size}', type=rounds.positive, default=bounds.Sized(large // 10, large),
+                            help='default: %(default)s')
+    parser.add_argument('--slices', type=rounds.positive, default=bounds.Sized(4, 20), help='default: %(default)s')
     parser.add_argument('--keep', type=pathlib.Path, metavar='DIR', help='default: a temporary directory')
-    return parser.parse_args()
+    return bounds.parse(parser)
 
 
 def git(folder: pathlib.Path, *arguments: str) -> str:
@@ -173,6 +174,7 @@ def main() -> None:
     options = parse()
     if os.geteuid() != 0:
         sys.exit('stapel: only root may build: sudo benchmarks/peers/stapel.py')
+    bounds.enter(options)
     if options.keep:
         report(options, options.keep)
         return

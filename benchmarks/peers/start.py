@@ -18,6 +18,7 @@ import sys
 import tempfile
 
 sys.dont_write_bytecode = True
+import bounds  # noqa: E402
 import monorepo  # noqa: E402
 import rounds  # noqa: E402
 
@@ -29,7 +30,7 @@ def parse() -> argparse.Namespace:
     rounds.add_options(parser, count=100)
     parser.add_argument('--weft', default=str(HERE / '../../.build/release/weft'), metavar='PATH')
     parser.add_argument('--baseline', required=True, metavar='PATH', help='a release build of an earlier commit')
-    return parser.parse_args()
+    return bounds.parse(parser)
 
 
 def printing(pattern: str, words: list[str]) -> rounds.Command:
@@ -40,6 +41,7 @@ def main() -> None:
     options = parse()
     rounds.need_programs({'git': 'git', 'cc': 'gcc'})
     programs = {'weft': rounds.weft_program(options.weft), 'baseline': rounds.weft_program(options.baseline)}
+    bounds.enter(options)
     load, count = os.getloadavg(), rounds.round_count(options)
     with tempfile.TemporaryDirectory(prefix='start-') as work:
         subprocess.run(['cc', '-O2', '-xc', '-', '-o', f'{work}/empty'], input=b'int main(void) { return 0; }', check=True)

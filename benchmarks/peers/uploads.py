@@ -25,6 +25,7 @@ from dataclasses import dataclass
 HERE = pathlib.Path(__file__).resolve().parent
 sys.dont_write_bytecode = True
 sys.path.append(f'{HERE}/../../Tests/EndToEnd')
+import bounds  # noqa: E402
 import rounds  # noqa: E402
 from mesh_world import CLIENT, Mesh, network  # noqa: E402
 from world import SHELL, World, busybox, image, werf  # noqa: E402
@@ -94,17 +95,15 @@ def measure(bench: Bench, count: int, rate: str) -> str:
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument('--rounds', type=int, default=6, metavar='N')
+    parser.add_argument('--rounds', type=int, default=bounds.Sized(2, 6), metavar='N', help='default: %(default)s')
     parser.add_argument('--weft', default=f'{HERE}/../../.build/release/weft', metavar='PATH')
-    parser.add_argument('--megabytes', type=int, default=200, metavar='N', help='size of the layer (default: 200)')
+    parser.add_argument('--megabytes', type=int, default=bounds.Sized(20, 200), metavar='N',
+                        help='size of the layer (default: %(default)s)')
     parser.add_argument('--rate', default='50mbit', help='of the slow link, as tc writes it (default: 50mbit)')
-    options = parser.parse_args()
+    options = bounds.parse(parser)
     if os.geteuid() != 0:
         sys.exit('uploads: only root may create network namespaces: sudo benchmarks/peers/uploads.py')
-    if not os.environ.get('WEFT_BENCH_ISOLATED'):
-        # The named namespaces end with this mount namespace, and the host's network stays as it is.
-        script = 'mkdir -p /run/netns && mount -t tmpfs none /run/netns && WEFT_BENCH_ISOLATED=1 exec "$@"'
-        os.execvp('unshare', ['unshare', '--mount', '--net', 'sh', '-c', script, 'sh', sys.executable, *sys.argv])
+    bounds.enter(options)
     world = World(rounds.weft_program(options.weft), 0)
     try:
         print(measure(Bench(world, options.megabytes), options.rounds, options.rate))
