@@ -2,6 +2,7 @@
 import CLinux
 import Glibc
 import SystemPackage
+import TestSupport
 import Testing
 
 enum FullDisk {
@@ -12,7 +13,7 @@ enum FullDisk {
     static func withSmallDisk(_ body: (FilePath) throws -> Void) throws {
         try #require(linux_unshare_mounts() == 0)
         try #require(unsafe setlocale(LC_CTYPE, "C.UTF-8") != nil)
-        let path = "/tmp/weft-test-disk-\(UInt64.random(in: .min ... .max))"
+        let path = TemporaryPath.unique()
         try #require(unsafe mkdir(path, 0o700) == 0)
         defer { unsafe rmdir(path) }
         let options = "size=4m"

@@ -6,6 +6,7 @@ import Glibc
 import Layers
 import Synchronization
 import SystemPackage
+import TestSupport
 import Testing
 
 @testable import BlobStore
@@ -29,7 +30,7 @@ final class Scratch: Sendable {
 
     init() throws {
         #expect(Self.hasLocale)
-        let (path, log) = (FilePath("/tmp/weft-test-\(UInt64.random(in: .min ... .max))"), Log())
+        let (path, log) = (FilePath(TemporaryPath.unique()), Log())
         try FileManager.default.createDirectory(atPath: path.string, withIntermediateDirectories: false)
         (self.path, self.log) = (path, log)
         store = try Store(root: path.appending("store")) { line in log.lines.withLock { $0.append(line) } }

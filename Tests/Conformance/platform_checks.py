@@ -62,7 +62,6 @@ def check_refused(world, name):
 
 def check(world, names, seconds):
     """Yields (image, problem or None). `seconds` limits the build of all."""
-    multiarch.fetch()
     platform_suite.push_bases(world.registry)
     if multiarch.HOST != platform_suite.BUILD_PLATFORM:
         left_out = list(filter(needs_build_platform, names))

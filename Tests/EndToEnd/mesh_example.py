@@ -24,7 +24,7 @@ def small_disks(mesh):
 
 def fill(node):
     """Its disk, to the last page."""
-    subprocess.run(['dd', 'if=/dev/zero', f'of={node.store}/ballast', 'bs=64K'], capture_output=True)
+    subprocess.run(['dd', 'if=/dev/zero', f'of={node.store}/ballast', 'bs=64K', f'count={DISK_MIB * 16}'], capture_output=True)
     wait_until(lambda: node.mesh.status()[node.name]['full'], f'{node.name} says that its disk is full')
 
 

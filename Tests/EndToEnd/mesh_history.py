@@ -124,7 +124,7 @@ class Faults:
     def fill(self, names):
         paths = [f'{self.mesh[name].store}/filler' for name in names]
         for path in paths:
-            subprocess.run(['dd', 'if=/dev/zero', f'of={path}', 'bs=1M'], capture_output=True)
+            subprocess.run(['dd', 'if=/dev/zero', f'of={path}', 'bs=1M', f'count={DISK_MIB}'], capture_output=True)
         return lambda: [os.unlink(path) for path in paths]
 
     def drawn(self, number):

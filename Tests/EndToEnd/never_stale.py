@@ -206,7 +206,7 @@ def check_seeds(world, chosen):
     reader = ImageReader(push_bases(registry, busybox()))
     # In memory, a build does not wait for the disk.
     os.makedirs(world.path('seeds'))
-    subprocess.run(['mount', '-t', 'tmpfs', 'tmpfs', world.path('seeds')], check=True)
+    subprocess.run(['mount', '-t', 'tmpfs', '-o', 'size=2g', 'tmpfs', world.path('seeds')], check=True)
     with concurrent.futures.ThreadPoolExecutor(len(os.sched_getaffinity(0)) + 1) as pool:
         results = list(pool.map(lambda seed: Trial(world, registry, reader, seed).result(), chosen))
     valid, changed = sum(result.is_valid for result in results), sum(result.is_changed for result in results)

@@ -15,6 +15,7 @@ from images import HandMade, entry, files, folder, link, tar
 from mesh_world import Mesh, built_by
 from packaging import bootstrap, output
 from tiers import host_network, long
+from workers import leave_host_network
 from world import Missing, busybox, need, werf
 
 PACKAGES = '/usr/lib/python3/dist-packages'
@@ -275,10 +276,11 @@ def apt_repository(world):
 @host_network
 def test_apt_modules_install_no_python(world):
     need_ansible('apt')
-    url = FileServer(world, apt_repository(world)).url
     debian = bootstrap(
         world.path('debian.tar'), '--variant=apt',
         '--customize-hook=rm -f "$1"/etc/apt/sources.list "$1"/etc/apt/sources.list.d/* "$1"/etc/apt/apt.conf.d/99mmdebstrap')
+    leave_host_network()
+    url = FileServer(world, apt_repository(world)).url
     registry = world.registry()
     with open(debian, 'rb') as file:
         base = HandMade([file.read()], {'Env': ['PATH=/usr/sbin:/usr/bin']}).push(registry, 'base', '1')

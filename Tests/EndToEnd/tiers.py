@@ -15,13 +15,13 @@ def quick(test):
 
 
 def long(test):
-    """Runs with `--long`; CI runs a share of these that depends on the commit."""
+    """Runs with `--long`; CI runs a share of these that depends on Tests/seed."""
     test.tier = 'long'
     return test
 
 
 def host_network(test):
-    """Runs without a network namespace of its own, to reach the host's package sources."""
+    """Starts in the host's network, to reach its package sources. It calls `leave_host_network` before it starts a daemon."""
     test.has_host_network = True
     return test
 

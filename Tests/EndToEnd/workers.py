@@ -25,9 +25,18 @@ HOST_REGISTRY_CONFIG = ('/etc/docker', '/etc/containers/registries.conf', '/etc/
 Outcome = collections.namedtuple('Outcome', 'result reason seconds retried', defaults=(0.0, ''))
 
 
-def isolate(has_host_network):
-    if ctypes.CDLL(None, use_errno=True).unshare(CLONE_NEWNS | (0 if has_host_network else CLONE_NEWNET)):
+def unshare(namespace):
+    if ctypes.CDLL(None, use_errno=True).unshare(namespace):
         raise Missing(f'namespaces are not allowed here: {os.strerror(ctypes.get_errno())}')
+
+
+def leave_host_network():
+    unshare(CLONE_NEWNET)
+    subprocess.run([need('ip'), 'link', 'set', 'lo', 'up'], check=True)
+
+
+def isolate(has_host_network):
+    unshare(CLONE_NEWNS)
     os.makedirs('/run/netns', exist_ok=True)
     # Private first, so that nothing reaches the host; then shared as under systemd, so that a mount that weft leaks is seen.
     commands = [['mount', '--make-rprivate', '/'], ['mount', '--make-rshared', '/'],
@@ -38,7 +47,7 @@ def isolate(has_host_network):
             source = ['-t', 'tmpfs', 'tmpfs'] if os.path.isdir(path) else ['--bind', '/dev/null']
             commands.append(['mount', *source, path])
     if not has_host_network:
-        commands.append([need('ip'), 'link', 'set', 'lo', 'up'])
+        leave_host_network()
     for command in commands:
         subprocess.run(command, check=True)
 

@@ -5,6 +5,7 @@ import Glibc
 import Layers
 import Linux
 import SystemPackage
+import TestSupport
 import Testing
 
 enum Privilege {
@@ -24,7 +25,7 @@ final class Scratch {
 
     init() throws {
         #expect(Self.hasLocale)
-        path = FilePath("/tmp/weft-test-\(UInt64.random(in: .min ... .max))")
+        path = FilePath(TemporaryPath.unique())
         try FileManager.default.createDirectory(atPath: path.string, withIntermediateDirectories: false)
     }
 

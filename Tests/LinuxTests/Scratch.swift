@@ -3,6 +3,7 @@ import Foundation
 import Glibc
 import Linux
 import SystemPackage
+import TestSupport
 import Testing
 
 enum Privilege {
@@ -15,7 +16,7 @@ final class Scratch: Sendable {
     let path: FilePath
 
     init() throws {
-        path = FilePath("/tmp/weft-test-\(UInt64.random(in: .min ... .max))")
+        path = FilePath(TemporaryPath.unique())
         try FileManager.default.createDirectory(atPath: path.string, withIntermediateDirectories: false)
     }
 

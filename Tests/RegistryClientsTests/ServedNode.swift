@@ -7,6 +7,7 @@ import HTTPMessages
 import Logging
 import Synchronization
 import SystemPackage
+import TestSupport
 import Testing
 import Transport
 
@@ -27,7 +28,7 @@ struct ServedNode: Sendable {
         _ body: (ServedNode) async throws -> Void
     ) async throws {
         #expect(hasLocale)
-        let folder = FilePath("/tmp/weft-test-\(UInt64.random(in: .min ... .max))")
+        let folder = FilePath(TemporaryPath.unique())
         try FileManager.default.createDirectory(atPath: folder.string, withIntermediateDirectories: false)
         defer { try? FileManager.default.removeItem(atPath: folder.string) }
         let store = try Store(root: folder.appending("store"))

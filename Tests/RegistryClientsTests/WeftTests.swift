@@ -42,7 +42,10 @@ import Testing
     @Test(
         .tags(.slow),
         .enabled(
-            if: Programs.areExpected("docker", "dockerd", "skopeo") && geteuid() == 0, "docker or root is missing"))
+            if: Programs.areExpected("docker", "dockerd", "skopeo") && geteuid() == 0, "docker or root is missing"),
+        .enabled(
+            if: ProcessInfo.processInfo.environment["WEFT_IN_NAMESPACE"] == "1",
+            "dockerd would delete the host's docker0: run this with Tests/Unit/run"))
     func `pull and push with a login: docker`() async throws {
         try await ServedNode.run(ServedNode.withUser) { node in
             let layout = node.folder.appending("layout")

@@ -4,6 +4,7 @@ import Glibc
 import Linux
 import Synchronization
 import SystemPackage
+import TestSupport
 import Testing
 
 /// The mount belongs to the thread and ends with it; so all that touches files runs there.
@@ -31,7 +32,7 @@ import Testing
         }
     }
 
-    private init() { path = FilePath("/tmp/weft-test-disk-\(UInt64.random(in: .min ... .max))") }
+    private init() { path = FilePath(TemporaryPath.unique()) }
 
     private func mountDisk() {
         guard linux_unshare_mounts() == 0 else { return }

@@ -4,6 +4,7 @@ import Glibc
 import Linux
 import Synchronization
 import SystemPackage
+import TestSupport
 import Testing
 
 @testable import Sandbox
@@ -14,7 +15,7 @@ final class World: Sendable {
     let path: String
 
     init() throws {
-        var template = Array("/tmp/weft-sandbox-XXXXXX".utf8CString)
+        var template = Array("\(TemporaryPath.root)/weft-sandbox-XXXXXX".utf8CString)
         let made: String? = unsafe template.withUnsafeMutableBufferPointer { buffer in
             guard let base = buffer.baseAddress, let path = unsafe mkdtemp(base) else { return nil }
             return unsafe String(cString: path)
@@ -97,7 +98,7 @@ enum Ground {
         return ready || variable("CI") == "true"
     }()
 
-    static let need: Comment = "needs root and a mount namespace of its own: cluster-config/in-namespace swift test"
+    static let need: Comment = "needs root and a mount namespace of its own: Tests/Unit/run"
 
     static let runtimes: [String] = ["crun", "runc"].filter { (try? Runtime.probe(preferred: $0)) != nil }
 
