@@ -2,7 +2,7 @@
 import os, signal, time
 from images import diff_ids, files, push_shell
 from services import wait_until
-from traces import areas, assert_clean, mounts, traces
+from traces import areas, assert_clean, mounts, processes, traces
 from two_builds import assert_once
 from world import busybox, finish, image, werf
 
@@ -84,6 +84,8 @@ def test_a_step_of_a_killed_weft_is_ended_by_the_next(world):
     while '42 is said' not in (line := process.stdout.readline()):
         assert line, process.communicate()
     states = areas(world.store)
+    [watchdog] = [line for line in processes(world.folder) if '--step-watchdog' in line]
+    os.kill(int(watchdog.split()[0]), signal.SIGKILL)
     process.kill()
     process.communicate()
     assert any(line.startswith('process') for line in traces(world)), 'the step should still run: nothing to clean up'

@@ -211,11 +211,13 @@ def test_a_step_ends_with_a_stopped_build_and_nothing_stays_of_a_killed_one(worl
             lambda: [line for line in processes(world.folder) if line.split()[1:] == ['sleep', '4343']], 'the step runs',
             RUN_SECONDS_MAX)
         ended = os.pidfd_open(int(step.split()[0]))
+        with open(f'/proc/{step.split()[0]}/oom_score_adj') as score:
+            assert score.read() == '1000\n'
         process.send_signal(number)
         finish(process)
+        assert select.select([ended], [], [], RUN_SECONDS_MAX)[0], f'the step outlived {number.name} with {runtime}'
         if number == signal.SIGKILL:
             clean_store(world)
-        assert select.select([ended], [], [], RUN_SECONDS_MAX)[0], f'the step outlived {number.name} with {runtime}'
         assert_clean(world)
 
 

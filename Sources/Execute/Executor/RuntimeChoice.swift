@@ -8,12 +8,14 @@ package final class RuntimeChoice: Sendable {
     static var filterFolder: String { Rootless.current?.stateDirectory ?? "/run/weft" }
 
     private let preferred: String?
+    private let watchdog: StepWatchdog?
     private let warn: @Sendable (String) -> Void
     private let found = OnceValue<Runtime>()
 
-    /// `preferred` is `crun` or `runc`; nil takes the faster one that works.
-    package init(preferred: String?, warn: @escaping @Sendable (String) -> Void) {
+    /// `preferred` is `crun` or `runc`; nil takes the faster one that works. `watchdog` starts with the first use.
+    package init(preferred: String?, watchdog: StepWatchdog? = nil, warn: @escaping @Sendable (String) -> Void) {
         self.preferred = preferred
+        self.watchdog = watchdog
         self.warn = warn
     }
 
@@ -23,6 +25,7 @@ package final class RuntimeChoice: Sendable {
             try HostMounts.prepareForRuntime()
             var runtime = try Runtime.probe(preferred: preferred)
             runtime.warn = warn
+            try watchdog?.start()
             return runtime
         }
     }

@@ -26,7 +26,8 @@ import VoterSupervisor
 extension NodeProcess {
     /// Runs until a signal asks for the end, and until what runs then has ended or its time is over.
     package func run() async throws {
-        let watchdog = try StepWatchdog(stateRoot: RuntimeState.root(of: store.work.path))
+        let watchdog = StepWatchdog(stateRoot: RuntimeState.root(of: store.work.path))
+        try watchdog.start()
         defer { watchdog.stop() }
         let listeners = try await listen()
         // Before it is said to be up: who reads that may send a signal at once.

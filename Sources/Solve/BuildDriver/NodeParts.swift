@@ -40,6 +40,8 @@ package struct NodeParts {
     let others: OtherRepos
     let lockPlace: LockPlace
     private let networks: BuildNetworks
+    private let watchdog: StepWatchdog
+    package let runtimes: RuntimeChoice
     /// Nil: each image's own.
     private let backendNetwork: BackendNetwork?
     private let compression: CompressionSetting?
@@ -72,6 +74,9 @@ package struct NodeParts {
         (store, obstacle) = try Self.openStore(flags, report)
         if obstacle == nil { try RuntimeState.makeDirectory() }
         try RuntimeState.reapDead(of: store, report)
+        watchdog = StepWatchdog(stateRoot: RuntimeState.root(of: store.work.path))
+        let preferred = ProcessInfo.processInfo.environment["WEFT_OCI_RUNTIME"]
+        runtimes = RuntimeChoice(preferred: preferred, watchdog: watchdog) { report(.warning($0)) }
         // What may throw comes first: a client must be closed.
         var configuration = RegistryConfiguration.ofCommand(
             dockerConfig: flags.dockerConfig, allowsPlainHTTP: flags.insecureRegistry,
@@ -254,9 +259,7 @@ package struct NodeParts {
     }
 
     package func runner(_ table: ImageTable, _ supply: LayerSupply) -> NodeRunner {
-        let preferred = ProcessInfo.processInfo.environment["WEFT_OCI_RUNTIME"]
-        let runtimes = RuntimeChoice(preferred: preferred) { [report] in report(.warning($0)) }
-        return NodeRunner(
+        NodeRunner(
             store: store, supply: supply, runtimes: runtimes, inputs: table, threads: threads,
             stateRoot: ownStateRoot,
             policy: StepPolicy(network: .ownOrHost(networks), limits: StepLimits()))
@@ -267,6 +270,7 @@ package struct NodeParts {
         try? await client.shutdown()
         try? await others.caches?.client.shutdown()
         await networks.end()
+        watchdog.stop()
         // Nothing of this process runs any more: what the runtime kept of it is empty.
         try? FileManager.default.removeItem(atPath: ownStateRoot)
         try? store.close()

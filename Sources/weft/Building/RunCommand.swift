@@ -126,8 +126,9 @@ struct RunCommand: AsyncParsableCommand {
     {
         let (config, layers) = (built.config.config, built.config.diffIDs)
         let words = try program.words(in: config, of: image)
-        try HostMounts.prepareForRuntime()
-        let runtime = try Runtime.probe(preferred: ProcessInfo.processInfo.environment["WEFT_OCI_RUNTIME"])
+        var runtime = try parts.runtimes.runtime()
+        // The console has ended, and the output is the container's.
+        runtime.warn = { _ in }
         let place = try RunPlace(in: parts.store)
         defer { place.remove() }
         let hold = try parts.store.layers.hold(layers)
@@ -135,10 +136,10 @@ struct RunCommand: AsyncParsableCommand {
         let overlay = Overlay(
             lower: try parts.store.layers.overlayLowerPaths(layers).map(\.string),
             writable: Overlay.Writable(upper: place.upper.string, work: place.work.string))
-        return try await withOverlay(overlay, at: place.merged.string) { merged in
+        return try await withOverlay(overlay, at: place.merged.string) { [runtime] merged in
             var request = RunRequest(
                 rootfs: merged, workDirectory: place.bundle.string, stateRoot: parts.ownStateRoot,
-                id: "weft-run-\(ProcessInfo.processInfo.processIdentifier)", arguments: words)
+                id: "weft-run-" + UUID().uuidString.lowercased(), arguments: words)
             request.environment = config.environment.entries
             request.workingDirectory = config.workingDirectory.isEmpty ? "/" : config.workingDirectory
             request.user = config.user

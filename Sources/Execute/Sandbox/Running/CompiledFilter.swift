@@ -80,7 +80,8 @@ extension Runtime {
             try Kernel.ensureDirectory(folder + name, mode: 0o755)
         }
         try Kernel.writeFile(try FileName(folder + "/rootfs/none"), [], mode: 0o755)
-        let id = "filter-\(getpid())"
+        // It names a cgroup of the host, where a process ID repeats in each PID namespace.
+        let id = "filter-\(UInt64.random(in: .min ... .max))"
         let spec = RuntimeSpec.unstarted(
             rootfs: folder + "/rootfs", cgroup: Rootless.isActive ? "" : Cgroup(id: id).path, filter: profile)
         try Kernel.writeFile(try FileName(folder + "/config.json"), spec.bytes, mode: 0o600)

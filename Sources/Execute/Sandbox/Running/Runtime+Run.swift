@@ -76,7 +76,7 @@ extension Runtime {
             rootfs: request.rootfs, readOnlyRoot: request.readOnlyRoot, arguments: request.arguments,
             environment: environment, workingDirectory: directory, user: user, hostname: request.hostname,
             network: request.network, cgroup: cgroup, ownCgroupNamespace: Cgroup.isUnified, mounts: [],
-            resources: control.resources, killsFirst: request.limits.memory != nil, filtersDevices: filtersDevices,
+            resources: control.resources, filtersDevices: filtersDevices,
             compiledFilter: filters.text(devices: filtersDevices),
             users: request.userMap,
             userNamespace: request.userNamespace.map { "/proc/\(getpid())/fd/\($0.handle.raw)" })

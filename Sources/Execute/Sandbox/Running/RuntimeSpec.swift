@@ -22,8 +22,6 @@ struct RuntimeSpec {
     var ownCgroupNamespace: Bool
     var mounts: [Mount]
     var resources: [(String, JSON)]
-    /// Where the runtime shares the step's memory limit, the step's processes are killed before it.
-    var killsFirst = false
     /// False where the runtime can't filter devices by control group: then none can be made, and those in the image are
     /// dead (`Runtime.prepare` sees to that).
     var filtersDevices: Bool
@@ -40,8 +38,9 @@ struct RuntimeSpec {
     /// network of its own.
     var isRootless = false
 
-    /// Of 1000: far above any process that runs as usual (proc_pid_oom_score_adj(5)).
-    private static let killsFirstScore: Int64 = 500
+    /// When memory runs out, the kernel kills a step before its runtime, weft or the host's services. The maximum, because a
+    /// score below the inherited one needs CAP_SYS_RESOURCE (proc_pid_oom_score_adj(5)).
+    private static let oomScore: Int64 = 1_000
 
     /// Docker's default set. In a stranger's network CAP_NET_RAW is missing, as packet sockets pass by its rules; users of
     /// the step's own have no power over that network anyway, and programs that want the capability start.
@@ -113,9 +112,9 @@ struct RuntimeSpec {
 
     private var process: JSON {
         let capabilities = JSON.texts(Self.capabilities.filter { $0 != "CAP_NET_RAW" || !hasRules || users != nil })
-        let score: [(String, JSON)] = killsFirst ? [("oomScoreAdj", .number(Self.killsFirstScore))] : []
         return .object(
-            score + [
+            [
+                ("oomScoreAdj", .number(Self.oomScore)),
                 ("terminal", false),
                 (
                     "user",

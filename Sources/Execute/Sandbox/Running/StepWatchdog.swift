@@ -1,6 +1,7 @@
 // A child process that kills the steps of a weft that dies without ending them.
 import Glibc
 import Linux
+import Synchronization
 import SystemPackage
 
 /// Steps run in cgroups of their own, and a parent-death signal does not reach them through the OCI runtime. The watchdog
@@ -16,19 +17,24 @@ package final class StepWatchdog: Sendable {
     private static let passMicroseconds: UInt32 = 100_000
     private static let commandLineBytesMax = 64 << 10
 
-    private let child: ChildProcess
-    private let pipe: Handle
+    private let stateRoot: String
+    private let running = Mutex<(child: ChildProcess, pipe: Handle)?>(nil)
 
-    package init(stateRoot: String) throws {
-        let (read, write) = try Kernel.pipe()
-        let command = Command(
-            ["/proc/self/exe", Self.argument, stateRoot], environment: Command.inheritedEnvironment(), .ownGroup)
-        child = try ChildProcess(command, input: read, output: .null, errors: .null)
-        pipe = write
+    package init(stateRoot: String) { self.stateRoot = stateRoot }
+
+    /// Before the first container. Further calls do nothing.
+    package func start() throws {
+        try running.withLock { running in
+            guard running == nil else { return }
+            let (read, write) = try Kernel.pipe()
+            let command = Command(
+                ["/proc/self/exe", Self.argument, stateRoot], environment: Command.inheritedEnvironment(), .ownGroup)
+            running = (try ChildProcess(command, input: read, output: .null, errors: .null), write)
+        }
     }
 
     /// For a parent that has ended its steps itself.
-    package func stop() { child.end() }
+    package func stop() { running.withLock { $0?.child.end() } }
 
     /// The watchdog's program: returns when the parent and its steps are gone.
     package static func run(stateRoot: String) throws {
@@ -37,14 +43,22 @@ package final class StepWatchdog: Sendable {
         for pass in 1...passesMax {
             let isRunning = hasRuntime(stateRoot)
             Runtime.killContainers(in: stateRoot)
-            if pass >= passesMin, !isRunning { return }
+            if pass >= passesMin, !isRunning { break }
             usleep(passMicroseconds)
         }
+        // A runtime's `kill` creates these again if the next weft has just reaped them. Only empty ones go.
+        for path in runtimeRoots(in: stateRoot) + [stateRoot] {
+            try? Kernel.remove(FileName(path), at: Kernel.workingDirectory, directory: true)
+        }
+    }
+
+    private static func runtimeRoots(in stateRoot: String) -> [String] {
+        Runtime.Kind.allCases.map { stateRoot + "/" + $0.rawValue }
     }
 
     /// Whether a process has one of the state root's directories as an argument, as `Runtime.command` gives it.
     private static func hasRuntime(_ stateRoot: String) -> Bool {
-        let roots = Runtime.Kind.allCases.map { Array((stateRoot + "/" + $0.rawValue).utf8)[...] }
+        let roots = runtimeRoots(in: stateRoot).map { Array($0.utf8)[...] }
         let names = (try? Kernel.names(in: Kernel.openDirectory(FileName("/proc")))) ?? []
         return names.compactMap { Int32($0.text) }.contains { process in
             let line = try? Kernel.readAll(Handle.open(path: "/proc/\(process)/cmdline"), limit: commandLineBytesMax)
