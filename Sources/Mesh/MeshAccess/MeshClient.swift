@@ -71,6 +71,9 @@ package struct MeshClient {
     /// For nodes to hear what they are to stop.
     private static let settleTimeMax = Duration.seconds(1)
 
+    /// The version of the protocol that this client and a node agreed on; nil without a link.
+    package func protocolVersion(of node: String) -> UInt32? { links.system.protocolVersion(of: node) }
+
     /// Runs `body` while the links run.
     package func run<Value: Sendable>(_ body: @escaping @Sendable () async throws -> Value) async throws -> Value {
         try await withThrowingTaskGroup(of: Value?.self) { group in

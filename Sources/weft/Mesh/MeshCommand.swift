@@ -74,6 +74,8 @@ private struct StatusRow: Encodable {
     let registry: String
     let zone: String
     let version: String
+    /// The newest that the node and this client share; 0 without an answer. It tells apart the releases named 0.1.0.
+    let protocolVersion: UInt32
     let slots: Int
     let running: Int
     let waiting: Int
@@ -109,13 +111,14 @@ struct MeshStatusCommand: AsyncParsableCommand {
             [
                 row.name, row.draining ? "draining" : row.full ? "full" : row.state, "\(row.running)/\(row.slots)",
                 "\(row.waiting)",
-                row.ledger, row.address, row.registry, row.zone, row.version, row.platform,
+                row.ledger, row.address, row.registry, row.zone, row.version,
+                row.protocolVersion == 0 ? "" : "\(row.protocolVersion)", row.platform,
                 row.emulatedPlatforms.map { $0.trimmingPrefix("linux/") }.joined(separator: ","),
             ]
         }
         let heads = [
-            "NODE", "STATE", "RUNNING", "WAITING", "LEDGER", "PEERS", "REGISTRY", "ZONE", "VERSION", "PLATFORM",
-            "EMULATES",
+            "NODE", "STATE", "RUNNING", "WAITING", "LEDGER", "PEERS", "REGISTRY", "ZONE", "VERSION", "PROTOCOL",
+            "PLATFORM", "EMULATES",
         ]
         Output.line(TextTable.lines([heads] + table).joined(separator: "\n"))
     }
@@ -131,7 +134,9 @@ struct MeshStatusCommand: AsyncParsableCommand {
         return StatusRow(
             name: member.name, state: card == nil && member.state == .alive ? "silent" : "\(member.state)",
             address: member.peerAddress, registry: card?.registryAddress ?? "", zone: member.zone,
-            version: card?.version ?? "", slots: card?.slots ?? member.slots, running: card?.running ?? 0,
+            version: card?.version ?? "",
+            protocolVersion: card == nil ? 0 : client.protocolVersion(of: member.name) ?? 0,
+            slots: card?.slots ?? member.slots, running: card?.running ?? 0,
             waiting: card?.waiting ?? 0, draining: card?.isDraining ?? member.isDraining, full: card?.isFull ?? false,
             ledger: card?.ledger ?? "", ledgerShort: voter?.isShort ?? false,
             platform: platforms?.host.description ?? "",
