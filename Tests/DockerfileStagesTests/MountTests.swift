@@ -23,7 +23,10 @@ import Testing
         #expect(source == "/b")
         #expect(target == "/t")
         #expect(!writable)
-        guard case .bind(_, _, _, let isWritable) = try mount("target=/t,rw") else { return }
+        guard case .bind(_, _, _, let isWritable) = try mount("target=/t,rw") else {
+            Issue.record("no bind mount")
+            return
+        }
         #expect(isWritable)
     }
 
@@ -65,7 +68,10 @@ import Testing
         #expect(!readOnly)
         #expect([mode, uid, gid] == [nil, nil, nil])
         let given = try mount("type=cache,target=/c,sharing=private,ro,mode=0700,uid=1,gid=2")
-        guard case .cache(_, _, _, _, let mine, let isReadOnly, let bits, let user, let group) = given else { return }
+        guard case .cache(_, _, _, _, let mine, let isReadOnly, let bits, let user, let group) = given else {
+            Issue.record("no cache mount")
+            return
+        }
         #expect(mine == .private)
         #expect(isReadOnly)
         #expect([bits, user, group] == [0o700, 1, 2])
@@ -85,7 +91,10 @@ import Testing
         }
         #expect(target == "/t")
         #expect(size == 1_024)
-        guard case .tmpfs(_, let none, let readOnly) = try mount("type=tmpfs,target=/t,ro") else { return }
+        guard case .tmpfs(_, let none, let readOnly) = try mount("type=tmpfs,target=/t,ro") else {
+            Issue.record("no tmpfs mount")
+            return
+        }
         #expect(none == nil)
         #expect(readOnly)
     }

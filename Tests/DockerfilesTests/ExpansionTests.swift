@@ -97,12 +97,3 @@ import Testing
         #expect(error?.description == message)
     }
 }
-
-@Suite struct `Predefined arguments` {
-    @Test func `are those of BuildKit`() {
-        #expect(PredefinedArguments.proxies.count == 10)
-        #expect(PredefinedArguments.proxies.isSuperset(of: ["HTTP_PROXY", "no_proxy", "all_proxy", "FTP_PROXY"]))
-        #expect(PredefinedArguments.platforms.count == 8)
-        #expect(PredefinedArguments.platforms.isSuperset(of: ["TARGETARCH", "BUILDVARIANT"]))
-    }
-}

@@ -83,7 +83,10 @@ import Testing
                         sources: SourcesAndDestination(paths: ["u"], files: [], destination: "d"), owner: "a",
                         mode: "u+x", isLinked: true, keepsGitDirectory: true, checksum: "sha256:1", unpacks: false,
                         excludes: ["x"])))
-        guard case .add(let plain) = try instruction("ADD a b") else { return }
+        guard case .add(let plain) = try instruction("ADD a b") else {
+            Issue.record("no ADD instruction")
+            return
+        }
         #expect(plain.keepsGitDirectory == nil && plain.unpacks == nil && !plain.isLinked)
     }
 

@@ -582,14 +582,16 @@ def test_a_host_that_can_give_stages_no_users(world):
 
 
 def test_limits_of_a_class(world):
-    mesh = Mesh(world, 'ab', classes=[{'name': 'default', 'publish': ['**'], 'time': '4s', 'processes': 60, 'memory': '64MiB'}])
+    limits = {'default': {}, 'time': {'time': '4s'}, 'processes': {'processes': 60}, 'memory': {'memory': '64MiB'}}
+    mesh = Mesh(world, 'ab', classes=[{'name': name, 'publish': ['**'], **limit} for name, limit in limits.items()])
     cases = {
-        'time': 'RUN sleep 60', 'processes': 'RUN for n in $(seq 200); do sleep 3 & done; wait',
+        'time': 'RUN sleep 60', 'processes': 'RUN for n in $(seq 200); do sleep 30 & done; wait',
         'memory': 'RUN head -c 200000000 /dev/zero | tail -c 190000000 > /dev/null'}
+    reasons = {'time': 'exceeded its timeout of 4.0s', 'processes': 'ran out of processes', 'memory': 'ran out of memory'}
     for what, line in cases.items():
         ours = world.project({'busybox': busybox(), 'Dockerfile': SHELL + line + '\n', 'werf.yaml': werf(image('app'))}, folder=what)
-        run = world.run(ours, 'build', *mesh.flags(work={'here': 'never'}), timeout=30)
-        assert run.code != 0, f'{what}: there is no limit: {run}'
+        mesh.ca('issue', 'client', f'{what}-user={what}')
+        world.fails(ours, 'build', *mesh.flags(client=f'{what}-user', work={'here': 'never'}, **{'class': what}), timeout=60, says=f'the command {reasons[what]}')
     assert_good(mesh)
 
 

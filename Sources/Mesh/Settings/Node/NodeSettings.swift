@@ -115,8 +115,6 @@ package struct BuildClass: Equatable, Sendable {
     package func mayPublish(to repo: String) -> Bool {
         publish.contains { $0.matchesInRegistry(repo) }
     }
-
-    package func mayReuse(from other: String) -> Bool { other == name || reuse.contains(other) }
 }
 
 package struct LogSettings: Equatable, Sendable {
