@@ -1,97 +1,111 @@
-"""What the released commit stored and accepted still works. Tests/Released/record wrote the fixtures with its binary."""
+"""What the releases stored and accepted still works. Tests/Released/record wrote the fixtures with their binaries."""
 import json
 import os
 import subprocess
 
 import released_world as released
-from images import push_shell
+from images import diff_ids, push_shell
+from layer_compression import formats
 from mesh_ledger import INIT_SECONDS, VOTES_SECONDS, votes
 from mesh_world import CLIENT, Mesh, built_by
+from released_world import HOUR, LATER_RELEASES, RELEASES, cut_to, for_each
 from services import wait_until
+from stapel_images import rebuilt, sha, stapel
 from tiers import long, quick
-from world import SHELL, Skipped, busybox, image, need, werf
+from world import SHELL, busybox, image, need, werf
 
-FIXTURES = os.path.join(os.path.dirname(os.path.abspath(__file__)), '../Released/0ea29c2')
-HOUR = 3600
-
-
-def expected(key):
-    with open(f'{FIXTURES}/expected.json') as file:
-        return json.load(file)[key]
+DOCKERFILE_IMAGES = ('staged', 'unstaged')
 
 
-def unpack(world, name):
-    subprocess.run([*released.TAR, '-C', world.folder, '-xpzf', f'{FIXTURES}/{name}'], check=True)
-
-
-def cut_to(found, recorded):
-    """`found` without the keys that the release did not have: JSON may gain keys."""
-    return {key: found.get(key) for key in recorded}
-
-
-def stored_project(world):
-    if os.uname().machine != 'x86_64':
-        raise Skipped('the stored images are for linux/amd64')
-    unpack(world, 'store.tar.gz')
-    return released.ExistingProject(world.path('shop'))
-
-
-@quick
-def test_stored_images_are_cache_hits_with_the_same_ids_and_files(world):
-    project = stored_project(world)
-    run = world.build(project)
+def assert_cache_hits(world, project, recorded, *flags):
+    run = world.build(project, *flags, env=released.BY_PLATFORM)
     assert 'damaged' not in run.all, run
-    for name, recorded in expected('images').items():
-        row = run.report['Images'][name]
-        assert not row['Rebuilt'], f'{name} was built again: {run}'
-        assert cut_to(row, recorded['ids']) == recorded['ids'], row
-        assert [stage['DockerTag'] for stage in row['Stages']] == recorded['stages'], row
-        assert (found := released.exported(world, project, name)) == recorded['export'], found
+    assert not (names := [name for name, row in run.report['Images'].items() if row['Rebuilt']]), f'built again: {names}: {run}'
+    found = released.images(world, project, run, *flags)
+    for name in recorded:
+        assert found[name] == recorded[name], f'{name}: {found[name]}'
 
 
+@for_each(RELEASES)
 @quick
-def test_stored_stages_and_steps_are_parents_of_new_ones(world):
+def stored_images_are_cache_hits_with_the_same_ids_and_files(world, release):
+    assert_cache_hits(world, release.project(world), release.expected('images'))
+
+
+@for_each(LATER_RELEASES)
+def published_zstd_stages_are_cache_hits_with_and_without_their_store(world, release):
+    project, registry = release.project(world), released.FixtureRegistry(world)
+    before = registry.digests('shop')
+    for store in ('store', 'empty-store'):
+        world.store = world.path(store)
+        assert_cache_hits(world, project, release.expected('published images'), registry.flag)
+    assert cut_to(registry.digests('shop'), before) == before, 'a tag was moved'
+
+
+@for_each(LATER_RELEASES)
+def stored_steps_with_zstd_blobs_are_published_in_either_format(world, release):
+    project, registry = release.project(world), released.FixtureRegistry(world)
+    layers = release.expected('published images')['unstaged']['export']['layers']
+    for name in ('gzip', 'zstd'):
+        run = world.build(project, 'unstaged', f'--repo={registry.host}/{name}', f'--compression={name}')
+        tag = run.report['Images']['unstaged']['DockerTag']
+        assert diff_ids(registry, name, tag) == layers and set(formats(registry, name, tag)) == {name}, run
+
+
+@for_each(LATER_RELEASES)
+def a_new_commit_is_a_patch_on_stored_stapel_stages(world, release):
+    project = release.project(world)
+    project.write({'notes': 'third\n'})
+    project.commit()
+    run = world.build(project, 'stapel')
+    assert rebuilt(run, 'stapel') == ['gitLatestPatch', 'imageSpec'], run
+    files = released.exported(world, project, 'stapel')['files']
+    assert files == {**release.expected('images')['stapel']['export']['files'], 'notes': '0 644 0:0 ' + sha('third\n')}, files
+
+
+@for_each(RELEASES)
+@quick
+def stored_stages_and_steps_are_parents_of_new_ones(world, release):
     """The stored RUN wrote random bytes, so equal layers were not built again."""
-    project = stored_project(world)
+    project = release.project(world)
     project.write({'busybox': busybox()})
-    for name in expected('images'):
+    for name in DOCKERFILE_IMAGES:
         with open(f'{project.folder}/Dockerfile.{name}', 'a') as file:
             file.write('COPY --chmod=755 busybox /busybox\n'
                        'RUN ["/busybox", "sh", "-ec", "/busybox cp random /seen; test ! -e deleted; test ! -e replaced/old"]\n')
     project.commit()
-    world.build(project)
-    for name, recorded in expected('images').items():
-        before, after = recorded['export'], released.exported(world, project, name)
+    world.build(project, *DOCKERFILE_IMAGES)
+    for name in DOCKERFILE_IMAGES:
+        before, after = release.expected('images')[name]['export'], released.exported(world, project, name)
         assert after['layers'][:len(before['layers'])] == before['layers'], f'{name}: {after["layers"]}'
         assert cut_to(after['files'], before['files']) == before['files'], f'{name}: {after["files"]}'
         assert after['files']['seen'].split()[-1] == before['files']['data/random'].split()[-1], after['files']
 
 
+@for_each(RELEASES)
 @quick
-def test_a_saved_ledger_is_restored_with_the_same_records(world):
+def a_saved_ledger_is_restored_with_the_same_records(world, release):
     mesh = Mesh(world, 'a', voters='a')
     wait_until(lambda: votes(mesh) == {'a': 'not made'}, 'a voter with an empty ledger', VOTES_SECONDS)
-    run = mesh.weft('mesh', 'ledger', 'restore', f'{FIXTURES}/ledger.copy', timeout=INIT_SECONDS + 10)
+    run = mesh.weft('mesh', 'ledger', 'restore', f'{release.folder}/ledger.copy', timeout=INIT_SECONDS + 10)
     assert run.code == 0, run
-    found, recorded = released.publications(mesh), expected('publications')
-    assert found.keys() == recorded.keys(), found.keys()
-    for repo, rows in recorded.items():
-        assert [cut_to(row, rows[0]) for row in found[repo]] == rows, f'{repo}: {found[repo]}'
+    released.assert_publications(mesh, release.expected('publications'))
 
 
-def issued_mesh(world):
+def issued_mesh(world, release):
     """A mesh whose node `a` is not started, and the clock at which the fixture's certificates are valid."""
     mesh = Mesh(world, 'a', start=False)
     # The certificates are for 127.0.0.1.
     world.prefix = mesh.inside('a')
-    unpack(world, 'mesh.tar.gz')
+    release.unpack(world, 'mesh.tar.gz')
     return mesh, released.clock_after_issue(mesh, HOUR)
 
 
+@for_each(RELEASES)
 @quick
-def test_a_ca_directory_is_read_and_renews_its_certificates(world):
-    _, clock = issued_mesh(world)
-    recorded, ca = expected('certificates'), world.path('ca')
+def a_ca_directory_is_read_and_renews_its_certificates(world, release):
+    _, clock = issued_mesh(world, release)
+    recorded, ca = release.expected('certificates'), world.path('ca')
     found = released.certificates(world, ca, clock)
     assert {name: cut_to(row, recorded[name]) for name, row in found.items()} == recorded, found
     for config in ('node-voter.yaml', 'node-etcd.yaml', 'ca/nodes/a/node.yaml'):
@@ -120,9 +134,10 @@ def start_etcd(mesh):
             stdin=subprocess.DEVNULL, stdout=log, stderr=log, env=mesh.environment())
 
 
+@for_each(RELEASES)
 @quick
-def test_a_node_and_clients_run_on_released_configs_certificates_and_token(world):
-    mesh, clock = issued_mesh(world)
+def a_node_and_clients_run_on_released_configs_certificates_and_token(world, release):
+    mesh, clock = issued_mesh(world, release)
     start_etcd(mesh)
     mesh['a'].launch(world.path('node-etcd.yaml'), **clock)
     mesh['a'].wait_up()
@@ -137,13 +152,13 @@ def test_a_node_and_clients_run_on_released_configs_certificates_and_token(world
     options = {'store': world.path('client-store'), 'env': {**clock, 'SSL_CERT_FILE': world.path('ca/authority.pem')}}
     os.mkdir(world.path('docker'))
     with open(world.path('docker/config.json'), 'w') as file:
-        json.dump({'auths': {'127.0.0.1:5080': {'username': 'ann', 'password': expected('token')}}}, file)
+        json.dump({'auths': {'127.0.0.1:5080': {'username': 'ann', 'password': release.expected('token')}}}, file)
     run = world.build(project, *flags, **options)
     tag = run.report['Images']['app']['DockerTag']
     assert [name for name, count in built_by(run).items() if count] == ['a'], run
     rows = json.loads(released.answer(world, 'mesh', 'ledger', 'show', repo, '--json', '--mesh=client.yaml', **clock))
     assert [(row['stage'], row['state'], row['publisher']) for row in rows] == [(tag, 'tagged', 'ci')], rows
-    for token, status in ((expected('token'), '200'), ('weft_' + '0' * (len(expected('token')) - 5), '401')):
+    for token, status in ((release.expected('token'), '200'), ('weft_' + '0' * (len(release.expected('token')) - 5), '401')):
         answer = subprocess.run(
             [*world.prefix, need('curl'), '-sS', '-m', '20', '-o', os.devnull, '-w', '%{http_code}', '-u', f'ann:{token}',
              '--cacert', world.path('ca/authority.pem'), 'https://127.0.0.1:5080/v2/shop/tags/list'],
@@ -151,10 +166,11 @@ def test_a_node_and_clients_run_on_released_configs_certificates_and_token(world
         assert answer.stdout == status, answer
 
 
+@for_each(RELEASES)
 @quick
-def test_all_released_commands_and_flags_are_there(world):
+def all_released_commands_and_flags_are_there(world, release):
     found, changes = released.command_line(world), []
-    for command, lines in expected('commands').items():
+    for command, lines in release.expected('commands').items():
         if command not in found:
             changes.append(f'{command} is gone')
             continue
@@ -162,12 +178,14 @@ def test_all_released_commands_and_flags_are_there(world):
         changes += [f'{command}: gone: {line}' for line in sorted(gone) if not line.endswith('is required')]
         changes += [f'{command}: new: {line}' for line in sorted(new) if line.endswith('is required')]
     assert not changes, changes
-    world.weft(world.project(released.Probe.FILES), 'build', *expected('ignored flags of werf'))
+    world.weft(world.project(released.Probe.FILES), 'build', *release.expected('ignored flags of werf'))
 
 
 def test_released_variables_have_the_effect_of_their_flags(world):
     probe = released.Probe(world)
-    differences = [difference for row in expected('variables') if (difference := probe.difference(**row))]
+    # One probe for a variable that several releases have: that of the oldest.
+    rows = {(row['variable'], row['flag']): row for release in reversed(RELEASES) for row in release.expected('variables')}
+    differences = [difference for row in rows.values() if (difference := probe.difference(**row))]
     assert not differences, '\n'.join(differences)
 
 
@@ -189,7 +207,7 @@ class Upgrade:
         self.registry = registry = self.mesh.registry()
         self.repo = f'{registry.host}/shop'
         self.base = push_shell(registry, busybox())
-        # The two binaries have different keys for the steps of an unstaged image on a base, and the same on scratch.
+        # 0ea29c2 has other keys for the steps of an unstaged image on a base, and the same on scratch.
         self.dockerfiles = {'Dockerfile.staged': f'FROM {self.base}\n', 'Dockerfile': SHELL}
         self.project = world.project(
             {'busybox': busybox(), 'werf.yaml': werf(image('staged', 'Dockerfile.staged', staged=True), image('plain'))})
@@ -212,6 +230,31 @@ class Upgrade:
     def drain_all_but(self, nodes):
         for name in self.mesh.nodes:
             self.succeed('mesh', 'drain', name, *['--undo'] * (name in nodes))
+
+    def assert_versions(self, older, newer):
+        versions = {}
+        for name, program in ((older, self.first), (newer, self.second)):
+            with released.running(self.world, program):
+                versions[name] = 'weft-' + released.answer(self.world, '--version').split()[0]
+        assert versions[older] != versions[newer], f'both binaries are {versions[older]}'
+        wait_until(lambda: versions.items() <= {name: row['version'] for name, row in self.mesh.status().items()}.items(),
+                   f'the versions {versions}')
+        table = self.mesh.weft('mesh', 'status').output
+        for name, version in versions.items():
+            assert any(line.startswith(f'{name} ') and version in line.split() for line in table.splitlines()), table
+
+    def share_work_of_version_4(self, older, newer):
+        """A node of each binary builds a Stapel stage for a client of the other."""
+        for program, node in ((self.second, older), (self.first, newer)):
+            config = werf(stapel('app', self.base, shell={'install': f'echo {node} > /node'}))
+            project, store = self.world.project({'werf.yaml': config}, folder=f'on-{node}'), self.world.path(f'store-{node}')
+            self.drain_all_but(node)
+            flags = ['--insecure-registry', *self.mesh.flags(via=[node], work={'here': 'never'})]
+            with released.running(self.world, program):
+                run = self.world.build(project, *flags, store=store)
+                files = released.exported(self.world, project, 'app', *flags, store=store)['files']
+            assert [name for name, count in built_by(run).items() if count] == [node], run
+            assert files['node'].endswith(sha(f'{node}\n')), files
 
     def place_by_version(self, older, newer):
         """With a cacheVersion, a RUN is work for any node, and a linked COPY needs version 2 of the protocol."""
@@ -260,14 +303,15 @@ class Upgrade:
 
 @long
 def test_a_mesh_mixes_an_older_binary_with_this_one(world):
-    if not os.environ.get('WEFT_OLDER_BINARY'):
-        raise Skipped('set WEFT_OLDER_BINARY to the weft of an earlier release')
-    older, present = os.path.abspath(os.environ['WEFT_OLDER_BINARY']), world.program
-    assert os.access(older, os.X_OK), f'WEFT_OLDER_BINARY={older} is not an executable file'
+    older, present = released.older_binary(), world.program
     upgrade = Upgrade(world, older, present)
     upgrade.build(present, CLIENT, 'a')
     upgrade.change('b')
-    upgrade.place_by_version(older='a', newer='b')
+    upgrade.assert_versions(older='a', newer='b')
+    if released.is_first_release(world, older):
+        upgrade.place_by_version(older='a', newer='b')
+    else:
+        upgrade.share_work_of_version_4(older='a', newer='b')
     # Results and layers go from an older node to a present one, and back.
     upgrade.build(older, 'other', 'b')
     upgrade.build(present, 'other', 'c')

@@ -1,5 +1,7 @@
 """What Tests/Released/record and the tests of released.py share: both look at a weft in the same way."""
 import contextlib
+import functools
+import io
 import json
 import os
 import re
@@ -11,12 +13,77 @@ import time
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
 from images import merge
-from world import Project, finish
+from services import Registry
+from world import Project, Skipped, finish, need
 
 # When the fixture's certificates are issued, by a shifted clock. They have all expired, so no test depends on today's date.
 ISSUED = 1735689600  # 2025-01-01T00:00:00Z
 # Keeps owners, device files (whiteouts), overlay attributes and exact times.
 TAR = ['tar', '--format=posix', '--numeric-owner', '--xattrs', '--xattrs-include=*']
+HOUR = 3600
+BY_PLATFORM = {'WERF_ENABLE_REPORT_BY_PLATFORM': '1'}
+
+
+class Release:
+    """The fixtures in Tests/Released/COMMIT."""
+
+    def __init__(self, commit):
+        self.commit, self.folder = commit, os.path.abspath(f'{__file__}/../../Released/{commit}')
+
+    def expected(self, key):
+        with open(f'{self.folder}/expected.json') as file:
+            return json.load(file)[key]
+
+    def unpack(self, world, name):
+        subprocess.run([*TAR, '-C', world.folder, '-xpzf', f'{self.folder}/{name}'], check=True)
+
+    def project(self, world, archive='store.tar.gz'):
+        """Unpacks a project with what was built from it."""
+        if os.uname().machine != 'x86_64':
+            raise Skipped('the stored images are for linux/amd64')
+        self.unpack(world, archive)
+        return ExistingProject(world.path('shop'))
+
+
+# Oldest first. The first has no Stapel, platforms, zstd or `weft mesh join`.
+RELEASES = [Release('0ea29c2'), Release('30c0890b')]
+LATER_RELEASES = RELEASES[1:]
+
+
+def for_each(releases):
+    """Makes a test `test_NAME_COMMIT(world)` of the function `NAME(world, release)` for each release. Goes above a tier."""
+    def add(check):
+        for release in releases:
+            test = functools.wraps(check)(functools.partial(check, release=release))
+            check.__globals__[f'test_{check.__name__}_{release.commit}'] = test
+        return check
+    return add
+
+
+def cut_to(found, recorded):
+    """`found` without the keys that the release did not have: JSON may gain keys."""
+    return {key: found.get(key) for key in recorded}
+
+
+def older_binary():
+    if not os.environ.get('WEFT_OLDER_BINARY'):
+        raise Skipped('set WEFT_OLDER_BINARY to the weft of an earlier release')
+    path = os.path.abspath(os.environ['WEFT_OLDER_BINARY'])
+    assert os.access(path, os.X_OK), f'WEFT_OLDER_BINARY={path} is not an executable file'
+    return path
+
+
+def is_first_release(world, program):
+    """0ea29c2 and 30c0890b both have the version 0.1.0, so this goes by their commands."""
+    with running(world, program):
+        return 'weft mesh join' not in command_line(world)
+
+
+def first_release_binary(world):
+    """For tests of what only 0ea29c2 lacks: protocol versions above 1, platforms, uploads and zstd."""
+    if not is_first_release(world, path := older_binary()):
+        raise Skipped('set WEFT_OLDER_BINARY to the weft of 0ea29c2')
+    return path
 
 
 @contextlib.contextmanager
@@ -52,10 +119,43 @@ class ExistingProject(Project):
         self.folder = folder
 
 
-def exported(world, project, name):
-    """An image as `weft export` writes it: its settings, layers and files."""
+class FixtureRegistry(Registry):
+    """A running docker-registry on the data of store.tar.gz. Its port is fixed, as the store and image names have it."""
+
+    DATA = 'registry-data'
+
+    def __init__(self, world):
+        need('docker-registry')
+        super().__init__(world.path('registry'))
+        self.port, self.host = 5001, '127.0.0.1:5001'
+        self.flag = f'--repo={self.host}/shop'
+        with open(f'{self.folder}/config.yml') as file:
+            config = json.load(file)
+        config['http']['addr'], config['storage']['filesystem']['rootdirectory'] = self.host, world.path(self.DATA)
+        with open(f'{self.folder}/config.yml', 'w') as file:
+            json.dump(config, file)
+        world.services.append(self)
+        self.start()
+
+
+def images(world, project, run, *flags):
+    """name → ids, stage tags and contents, of a build with BY_PLATFORM."""
+    return {name: {'ids': {key: row[key] for key in ('DockerImageName', 'DockerImageID', 'DockerImageDigest')},
+                   'stages': [stage['DockerTag'] for _, part in sorted(run.report['ImagesByPlatform'][name].items())
+                              for stage in part['Stages']],
+                   'export': exported(world, project, name, *flags)} for name, row in run.report['Images'].items()}
+
+
+def open_layer(path, media_type):
+    if media_type.endswith('zstd'):
+        return tarfile.open(fileobj=io.BytesIO(subprocess.check_output([need('zstd'), '-dc', path])))
+    return tarfile.open(path)
+
+
+def exported(world, project, name, *flags, **options):
+    """An image as `weft export` writes it: its settings, layers and files; of an index, those of each architecture."""
     layout = world.path(f'export-{world.random.randrange(1 << 40):x}')
-    world.weft(project, 'export', name, f'--output=oci:{layout}')
+    world.weft(project, 'export', name, f'--output=oci:{layout}', *flags, **options)
 
     def path(descriptor):
         return f'{layout}/blobs/{descriptor["digest"].replace(":", "/")}'
@@ -64,15 +164,20 @@ def exported(world, project, name):
         with open(place) as file:
             return json.load(file)
 
-    manifest, files = document(path(document(f'{layout}/index.json')['manifests'][0])), {}
-    for layer in manifest['layers']:
-        with tarfile.open(path(layer)) as archive:
-            for member in archive:
-                merge(files, archive, member)
-    config = document(path(manifest['config']))
-    return {'config': config['config'], 'layers': config['rootfs']['diff_ids'],
-            'files': {place: f'{kind.decode()} {mode:o} {user}:{group} {content}'.strip()
-                      for place, (kind, mode, user, group, content) in files.items()}}
+    def contents(descriptor):
+        manifest, files = document(path(descriptor)), {}
+        if 'manifests' in manifest:
+            return {entry['platform']['architecture']: contents(entry) for entry in manifest['manifests']}
+        for layer in manifest['layers']:
+            with open_layer(path(layer), layer['mediaType']) as archive:
+                for member in archive:
+                    merge(files, archive, member)
+        config = document(path(manifest['config']))
+        return {'config': config['config'], 'layers': config['rootfs']['diff_ids'],
+                'files': {place: f'{kind.decode()} {mode:o} {user}:{group} {content}'.strip()
+                          for place, (kind, mode, user, group, content) in files.items()}}
+
+    return contents(document(f'{layout}/index.json')['manifests'][0])
 
 
 def publications(mesh):
@@ -82,6 +187,13 @@ def publications(mesh):
         assert run.code == 0, run
         return json.loads(run.output)
     return {repo: shown(repo) for repo in shown()}
+
+
+def assert_publications(mesh, recorded):
+    found = publications(mesh)
+    assert found.keys() == recorded.keys(), found.keys()
+    for repo, rows in recorded.items():
+        assert [cut_to(row, rows[0]) for row in found[repo]] == rows, f'{repo}: {found[repo]}'
 
 
 def certificates(world, directory, clock):

@@ -1,0 +1,149 @@
+"""mesh.tar.gz: a CA directory, a registry token, and configs that have every key."""
+import os
+import re
+
+import released_world as released
+from mesh_world import Mesh
+from recording import pack, source
+
+NODE = '''name: a
+zone: rack-1
+store: store
+tls:
+  certificate: ca/nodes/a/a.pem
+  key: ca/nodes/a/a.key
+  authority: ca/authority.pem
+  denied: ca/denied
+  authorityKey: ca/authority.key
+  renews: ['client:ci']
+  enrollment: ca
+peers:
+  listen: 127.0.0.1:5090
+  advertise: 127.0.0.1:5090
+  join: [127.0.0.1:5090]
+registry:
+  listen: 127.0.0.1:5080
+  advertise: 127.0.0.1:5080
+  names: [registry.example.com]
+  tls:
+    certificate: ca/nodes/a/a.pem
+    key: ca/nodes/a/a.key
+  auth:
+    anonymousPull: false
+    users: users
+  push:
+    - repos: ['shop/**', shop]
+      who: ['class:default', 'user:ann']
+  pull:
+    - repos: ['**']
+      who: [anyone]
+  caches: ['cache/**']
+  upstreams:
+    - name: mirror.example.com
+      url: https://127.0.0.1:5001
+      allow: ['library/**']
+capacity:
+  slots: 3
+  transfers: 8
+  memory: 1GiB
+  disk: 10GiB
+  reserve: 1MiB
+  users: 1879048192
+classes:
+  - name: default
+    network: none
+    users: auto
+    publish: ['**']
+    memory: 256MiB
+    processes: 512
+    time: 10m
+    reuse: [release]
+  - name: release
+administrators: ['client:me']
+uploads:
+  - registry: registry.example.com
+    classes: [release]
+    dockerConfig: node-docker
+    plainHTTP: true
+metrics:
+  listen: 127.0.0.1:5070
+log:
+  level: debug
+  format: text
+drainTimeout: 20s
+ledger:
+  certificate: ca/nodes/a/ledger.pem
+  key: ca/nodes/a/ledger.key
+  authority: ca/nodes/a/ledger-authority.pem
+  repos:
+    - name: registry.example.com
+      aliases: [registry.example.org]
+'''
+# `ledger.voters` and `ledger.etcd` exclude each other.
+CONFIGS = {
+    'node-docker/config.json': '{}\n',
+    'node-voter.yaml': NODE + '''  voters: [a]
+  bootstrap: false
+  listen: 127.0.0.1:5095
+  client: 127.0.0.1:5096
+  data: store/ledger
+  quota: 1GiB
+locks:
+  listen: 127.0.0.1:55581
+platforms:
+  emulate: false
+  native: linux/amd64
+''',
+    'node-etcd.yaml': NODE + '''  etcd: [https://127.0.0.1:2379]
+  prefix: shop/
+''',
+    'client.yaml': '''certificate: ca/clients/ci/ci.pem
+key: ca/clients/ci/ci.key
+authority: ca/authority.pem
+join: [127.0.0.1:5090]
+class: default
+work:
+  here: never
+  slots: 2
+  verify: false
+  emulate: false
+  cachePaths: [/var/cache/ci]
+uploads:
+  shareTokens: [registry.example.com]
+locks:
+  - repos: ['shop/**', shop]
+    at: ':local'
+'''}
+
+
+def assert_all_keys(commit, table, text):
+    keys = re.findall(r'DocumentedKey\(\s*"([^"]+)"', source(commit, f'let {table} = KeyTable'))
+    written, path = set(), []
+    for indent, name in re.findall(r'^([ -]*)(\w+):', text, re.MULTILINE):
+        path = [(depth, above) for depth, above in path if depth < len(indent)] + [(len(indent), name)]
+        written.add('.'.join(above for _, above in path))
+    assert keys and written == {key.replace('[]', '') for key in keys}, written ^ {key.replace('[]', '') for key in keys}
+
+
+def record_ca(world, out, commit):
+    clock = released.clock_after_issue(Mesh(world, 'a', start=False), 0)
+    place = world.path('made')
+    os.makedirs(f'{place}/node-docker')
+
+    def weft(*words):
+        return released.answer(world, *words, cwd=place, **clock)
+
+    weft('ca', 'init', '--dir=ca', '--node=a=127.0.0.1', '--voters=1', '--client=me', '--client=ci=default,release',
+         '--client=left', '--client=stolen')
+    weft('ca', 'deny', '--dir=ca', 'left', '--reason=left the team')
+    serial = released.certificates(world, f'{place}/ca', clock)['stolen']['serial']
+    weft('ca', 'deny', '--dir=ca', serial, '--reason=lost laptop')
+    token = weft('ca', 'token', 'ann', '--file=users').strip()
+    assert_all_keys(commit, 'node', CONFIGS['node-voter.yaml'] + CONFIGS['node-etcd.yaml'])
+    assert_all_keys(commit, 'client', CONFIGS['client.yaml'])
+    for name, text in CONFIGS.items():
+        with open(f'{place}/{name}', 'w') as file:
+            file.write(text)
+    # Packed, since git keeps no mode 0600.
+    pack(f'{out}/mesh.tar.gz', place, *sorted(os.listdir(place)))
+    return {'token': token, 'certificates': released.certificates(world, f'{place}/ca', clock)}
