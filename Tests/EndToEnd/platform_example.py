@@ -8,6 +8,7 @@ from images import files
 from mesh_example import EXAMPLE
 from multiarch import HOST, MACHINE, PLATFORMS, busybox_for, index_entries, platform_fields, platform_of
 from other_tools import Docker, checked
+from workers import PODMAN_RUNROOT
 from world import need
 
 QEMU = {'linux/amd64': 'qemu-x86_64-static', 'linux/arm64': 'qemu-aarch64-static', 'linux/arm/v7': 'qemu-arm-static'}
@@ -56,7 +57,7 @@ def picked_by_skopeo(world, name, platform):
 def podman(world, *arguments):
     directory = world.path('podman')
     return checked(
-        'podman', f'--root={directory}/root', f'--runroot={directory}/run', f'--tmpdir={directory}/tmp',
+        'podman', f'--root={directory}/root', f'--runroot={PODMAN_RUNROOT}', f'--tmpdir={directory}/tmp',
         '--storage-driver=vfs', '--runtime=runc', '--cgroup-manager=cgroupfs', '--events-backend=none', *arguments,
         env={**os.environ, 'TMPDIR': world.folder})
 

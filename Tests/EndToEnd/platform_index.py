@@ -14,6 +14,7 @@ from multiarch import FOREIGN, HOST, LIST_TYPE, MACHINE, PLATFORMS, busybox_for,
 from other_tools import Docker, checked
 from registry_proxy import error, start_proxy
 from tiers import long, quick
+from workers import PODMAN_RUNROOT
 from world import image, need, werf
 
 SORTED = sorted(PLATFORMS)
@@ -334,7 +335,7 @@ def test_skopeo_docker_and_podman_pick_the_platform(world):
     name = app(world, project(world), f'--repo={world.registry().host}/shop')['DockerImageName']
     world.services.append(docker)
     docker.start()
-    podman = [podman, '--root', world.path('podman'), '--runroot', world.path('podman-run'), '--tmpdir', world.path('podman-tmp'),
+    podman = [podman, '--root', world.path('podman'), '--runroot', PODMAN_RUNROOT, '--tmpdir', world.path('podman-tmp'),
               '--storage-driver', 'vfs', '--events-backend', 'none', '--cgroup-manager', 'cgroupfs']
     for platform in PLATFORMS:
         wanted, directory = architecture(platform), world.path(architecture(platform))

@@ -20,6 +20,8 @@ CLONE_NEWNS, CLONE_NEWNET, PR_SET_PDEATHSIG = 0x20000, 0x40000000, 1
 # For a test that blocks where it has no deadline of its own. The longest takes ten minutes.
 TEST_SECONDS_MAX = 1500
 HOST_REGISTRY_CONFIG = ('/etc/docker', '/etc/containers/registries.conf', '/etc/containers/registries.conf.d', '/run/containers')
+# Each test has its own /run/containers. podman refuses more than 50 characters, which a path below TMPDIR can have.
+PODMAN_RUNROOT = '/run/containers/storage'
 
 # `result` is passed, failed, skipped, or timeout; `retried` is the reason of a first try that timed out.
 Outcome = collections.namedtuple('Outcome', 'result reason seconds retried', defaults=(0.0, ''))

@@ -86,8 +86,12 @@ import Testing
                 "skopeo", "copy", "--dest-tls-verify=false", "--dest-creds", "ann:secret", "oci:\(layout):v1",
                 "docker://\(name)")
             try #require(put.isGood, "\(put.output)")
+            // podman refuses a runroot of more than 50 characters, which one below TMPDIR can have.
+            let runRoot = "/dev/shm/weft-podman-\(UInt64.random(in: .min ... .max))"
+            defer { try? FileManager.default.removeItem(atPath: runRoot) }
             func podman(_ command: String, _ arguments: [String]) async throws -> ProgramResult {
-                let places = ["root", "runroot", "tmpdir"].map { "--\($0)=\(node.folder)/podman/\($0)" }
+                let places =
+                    ["root", "tmpdir"].map { "--\($0)=\(node.folder)/podman/\($0)" } + ["--runroot=\(runRoot)"]
                 return try await node.program("podman", places + [command, "--tls-verify=false"] + arguments)
             }
             let pull = try await podman("pull", [name])
