@@ -10,10 +10,10 @@ from multiarch import PLATFORMS
 from other_tools import Docker, checked
 from platform_index import OCI_INDEX
 from platform_index import project as platforms_project
-from released_world import running
+from released_world import first_release_binary, running
 from thin_world import ThinClient
 from tiers import long
-from world import Skipped, busybox, image, need, werf
+from world import busybox, image, need, werf
 
 ZSTD = '--compression=zstd'
 OCI = 'application/vnd.oci.image.manifest.v1+json'
@@ -152,10 +152,9 @@ def test_a_node_compresses_and_uploads_for_a_thin_client(world):
 
 @long
 def test_the_client_compresses_for_an_older_node(world):
-    if not os.environ.get('WEFT_OLDER_BINARY'):
-        raise Skipped('set WEFT_OLDER_BINARY to the weft of an earlier release')
+    older = first_release_binary(world)
     site = Site(world)
-    with running(world, os.path.abspath(os.environ['WEFT_OLDER_BINARY'])):
+    with running(world, older):
         site.start({})
     project = copy_only(world)
     run = site.build('zstd', ZSTD, project=project, work={'here': 'never'})

@@ -9,9 +9,8 @@ from images import files, sha256
 from mesh_ledger import VOTES_SECONDS, with_ledger
 from mesh_nodes import METRICS, numbers
 from mesh_world import Mesh, built_by
-from platform_placement import older_binary
 from released import Upgrade
-from released_world import answer
+from released_world import answer, older_binary
 from services import wait_until
 from tiers import long
 from world import SHELL, busybox, finish, image, werf

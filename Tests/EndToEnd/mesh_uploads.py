@@ -1,7 +1,6 @@
 """Layers on their way from a node to the registry: who uploads them, with which credentials, and how often."""
 import base64
 import json
-import os
 import re
 import subprocess
 import threading
@@ -11,9 +10,10 @@ from images import push_shell, sha256
 from mesh_world import CLIENT, NET, Mesh, within
 from registries import docker_config
 from registry_proxy import RegistryProxy, error, respond
+from released_world import first_release_binary
 from services import wait_until
 from tiers import long
-from world import RUN_SECONDS_MAX, SHELL, Skipped, busybox, finish, image, need, werf
+from world import RUN_SECONDS_MAX, SHELL, busybox, finish, image, need, werf
 
 BIG_BYTES = 3_000_000
 LAYERS = 3  # of a project on SHELL
@@ -355,9 +355,7 @@ def test_a_registry_that_restarts_during_an_upload(world):
 
 @long
 def test_an_older_node_and_an_older_client(world):
-    older, current = os.environ.get('WEFT_OLDER_BINARY'), world.program
-    if not older:
-        raise Skipped('WEFT_OLDER_BINARY names no older release')
+    older, current = first_release_binary(world), world.program
     site = Site(world)
     world.program = older
     site.mesh.start()

@@ -1,6 +1,5 @@
 """Which node of a mesh runs the steps of a platform."""
 import json
-import os
 import re
 
 import released_world
@@ -9,7 +8,7 @@ from mesh_world import Mesh, built_by
 from multiarch import FOREIGN, HOST, MACHINE, index_entries, push_base
 from services import wait_until
 from tiers import long
-from world import Skipped, finish, image, werf
+from world import finish, image, werf
 
 NEVER = {'here': 'never'}
 BOTH = f'--platform={HOST},{FOREIGN}'
@@ -41,12 +40,6 @@ def steps(label):
 
 def assert_machine(registry, reference, platform):
     assert files(registry, 'shop', reference)['machine'][-1] == sha256(f'{MACHINE[platform]}\n'.encode())[7:]
-
-
-def older_binary():
-    if not os.environ.get('WEFT_OLDER_BINARY'):
-        raise Skipped('set WEFT_OLDER_BINARY to the weft of an earlier release')
-    return os.path.abspath(os.environ['WEFT_OLDER_BINARY'])
 
 
 def test_steps_go_to_the_native_node_and_are_emulated_when_it_is_killed(world):
@@ -103,7 +96,7 @@ def test_a_node_does_not_start_with_a_platform_that_it_cannot_run(world):
 
 @long
 def test_an_older_node_gets_only_steps_of_the_clients_platform(world):
-    older = older_binary()
+    older = released_world.first_release_binary(world)
     mesh = Mesh(world, 'a', start=False)
     with released_world.running(world, older):
         mesh.start()
@@ -116,7 +109,7 @@ def test_an_older_node_gets_only_steps_of_the_clients_platform(world):
 
 @long
 def test_a_node_refuses_the_steps_of_an_older_client_that_it_cannot_run(world):
-    older = older_binary()
+    older = released_world.first_release_binary(world)
     mesh = Mesh(world, 'ab', start=False)
     # The second of two images finds the only slot of a taken, and goes to b, more often than a stage may be retried.
     mesh['a'].settings = {'capacity': {'slots': 1, 'memory': '1GiB', 'reserve': '1MiB'}}

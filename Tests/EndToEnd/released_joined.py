@@ -99,4 +99,5 @@ def joined_nodes_keep_their_ledger_registry_steps_and_tokens(world, release):
     run = hosts.run('me', *recorded['used token'], *new)
     assert run.code == 1 and 'used up' in run.errors, run
     hosts.ok('me', *recorded['unused token'], *new)
-    hosts.ok('me', 'mesh', 'status', '--mesh', hosts.directory('new') / 'mesh.yaml')
+    status = hosts.ok('me', 'mesh', 'status', '--json', '--mesh', hosts.directory('new') / 'mesh.yaml')
+    assert [(row['version'], row['protocolVersion']) for row in json.loads(status.output)] == [('weft-0.2.0', 4)] * 2, status

@@ -9,7 +9,7 @@ from services import wait_until
 from stapel_images import allowing, edit, rebuilt, sha, stapel, tag
 from stapel_mounts import KEPT, TEMPORARY, hide_bash, temporary_directories
 from tiers import long
-from world import SHELL, Skipped, busybox, finish, image, need, werf
+from world import SHELL, busybox, finish, image, need, werf
 
 SECRET = 'a-long-token'
 ALLOWED = allowing(
@@ -152,10 +152,9 @@ def test_a_node_removes_tmp_dirs_when_their_clients_are_gone(world):
 
 @long
 def test_an_older_node_gets_no_stapel_stage(world):
-    if not os.environ.get('WEFT_OLDER_BINARY'):
-        raise Skipped('set WEFT_OLDER_BINARY to the weft of an earlier release')
+    older = released_world.first_release_binary(world)
     mesh = Mesh(world, 'a', start=False)
-    with released_world.running(world, os.path.abspath(os.environ['WEFT_OLDER_BINARY'])):
+    with released_world.running(world, older):
         mesh.start()
     _, base, repo = served(mesh)
     ours = world.project({'werf.yaml': werf(relay('app', base), relay('web', base))})
@@ -180,10 +179,9 @@ def test_a_plan_without_any_node_does_not_call_the_nodes_too_old_for_ssh(world):
 
 @long
 def test_an_older_node_runs_an_optional_ssh_mount_without_the_agent(world):
-    if not os.environ.get('WEFT_OLDER_BINARY'):
-        raise Skipped('set WEFT_OLDER_BINARY to the weft of an earlier release')
+    older = released_world.first_release_binary(world)
     mesh = Mesh(world, 'a', start=False)
-    with released_world.running(world, os.path.abspath(os.environ['WEFT_OLDER_BINARY'])):
+    with released_world.running(world, older):
         mesh.start()
     key = world.path('key')
     subprocess.run([need('ssh-keygen'), '-q', '-t', 'ed25519', '-N', '', '-f', key], check=True)
