@@ -93,6 +93,17 @@ extension `A network of its own` {
             #expect(try NodeWorld.processes() == [])
         }
 
+        @Test(.timeLimit(.minutes(5))) func `calls back on a thread that can create threads`() async throws {
+            let world = try await NodeWorld()
+            let started = Mutex<Set<Bool>>([])
+            let pool = try world.pool(size: 0, nat: "/bin/false") { _ in
+                let isStarted = WorkerThread.detach {}
+                started.withLock { _ = $0.insert(isStarted) }
+            }
+            try await withNetworks(pool) { _ = try? await pool.take() }
+            #expect(started.withLock { $0 } == [true])
+        }
+
         @Test(.timeLimit(.minutes(5))) func `ends with a cancelled taker, and with its last holder`() async throws {
             let world = try await NodeWorld()
             let pool = try world.pool(size: 0)

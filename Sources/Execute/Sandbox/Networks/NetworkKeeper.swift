@@ -15,6 +15,8 @@ struct NetworkKeeper {
     }
 
     private let pool: NetworkPool
+    /// For every call of the pool that may resume a task or warn.
+    private let relay: ThreadRelay
     private let maker: NetworkMaker
     private let stop: StopSignal
     private let firstProcess: ChildProcess
@@ -24,8 +26,9 @@ struct NetworkKeeper {
     private var live: [Int: NetworkMaker.Made] = [:]
 
     /// On the thread that will call `run`, which must not be used for anything afterwards.
-    init(pool: NetworkPool, stop: StopSignal) throws {
+    init(pool: NetworkPool, stop: StopSignal, relay: ThreadRelay) throws {
         self.pool = pool
+        self.relay = relay
         self.stop = stop
         if let host = pool.configuration.host {
             try Kernel.checkShim(linux_enter_network(host.raw), "enter", "the NAT network namespace")
@@ -59,13 +62,13 @@ struct NetworkKeeper {
         do {
             let made = try maker.make(rules)
             live[number] = made
-            pool.add(number, made)
+            relay.perform { [pool] in pool.add(number, made) }
         } catch is CancellationError {
             return false
         } catch let lost as Lost {
             throw lost
         } catch {
-            pool.failed(error)
+            relay.perform { [pool] in pool.failed(error) }
         }
         return true
     }
@@ -91,7 +94,7 @@ struct NetworkKeeper {
     private mutating func lose(_ number: Int) {
         let complaint = live[number]?.nat.complaint ?? ""
         end(number)
-        pool.lost(number, complaint: complaint)
+        relay.perform { [pool] in pool.lost(number, complaint: complaint) }
     }
 
     private mutating func end(_ number: Int) { live.removeValue(forKey: number)?.nat.end() }

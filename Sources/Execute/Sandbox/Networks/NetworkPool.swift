@@ -80,8 +80,10 @@ package final class NetworkPool: Sendable {
         while !Task.isCancelled {
             do {
                 return try await onOwnThread { stop in
-                    var keeper = try NetworkKeeper(pool: self, stop: stop)
-                    try keeper.run()
+                    try ThreadRelay.run { relay in
+                        var keeper = try NetworkKeeper(pool: self, stop: stop, relay: relay)
+                        try keeper.run()
+                    }
                 }
             } catch let lost as NetworkKeeper.Lost {
                 if configuration.trustsSteps {
