@@ -40,7 +40,7 @@ REGISTRY = ('127.0.0.1', 5000)
 BUILDS_PER_STORE = 50
 BUILDS_PER_PUSH = 10
 # In a short run the slope mostly shows the heap's initial growth.
-STEADY_BUILDS = 5000
+SHORT_BUILDS = 100
 GROWTH_KIB_MAX = 2
 SAMPLES = 50
 ROWS = 10
@@ -161,17 +161,17 @@ def table(samples: list[Sample]) -> str:
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument('--builds', type=rounds.positive, default=bounds.Sized(100, STEADY_BUILDS), metavar='N',
+    parser.add_argument('--builds', type=rounds.positive, default=bounds.Sized(SHORT_BUILDS, 5000), metavar='N',
                         help='default: %(default)s')
     parser.add_argument('--nodes', type=int, choices=(1, 2, 3), default=2, help='default: %(default)s')
     parser.add_argument('--clients', type=rounds.positive, default=2, metavar='N', help='at once; default: %(default)s')
     parser.add_argument('--growth-max', type=float, metavar='KIB',
-                        help=f'for each build; default: {GROWTH_KIB_MAX} from {STEADY_BUILDS} builds on, else no limit')
+                        help=f'for each build; default: {GROWTH_KIB_MAX} above {SHORT_BUILDS} builds, else no limit')
     parser.add_argument('--weft', default=ROOT / '.build/release/weft', metavar='PATH')
     parser.add_argument('--json', metavar='FILE', help='all samples')
     options, load = bounds.parse(parser), os.getloadavg()
     if options.growth_max is None:
-        options.growth_max = GROWTH_KIB_MAX if options.builds >= STEADY_BUILDS else float('inf')
+        options.growth_max = GROWTH_KIB_MAX if options.builds > SHORT_BUILDS else float('inf')
     if os.geteuid():
         sys.exit('soak: only root may run nodes: sudo benchmarks/peers/soak.py')
     rounds.need_programs(PACKAGES)
