@@ -91,7 +91,7 @@ def test_files_come_from_every_kind_of_source(world):
         # The artifact's target is excluded from the import around it.
         'all/sub': directory, 'all/sub/o': regular('o\n'),
         'texts': owned, 'texts/a.txt': regular('late\n', uid=70, gid=50),
-        'texts/sub': owned, 'texts/sub/b.txt': regular('b\n', uid=70, gid=50),
+        'texts/logs': owned, 'texts/sub': owned, 'texts/sub/b.txt': regular('b\n', uid=70, gid=50),
         'usr/lib/b.txt': regular('b\n'), 'tmp/c.log': regular('c\n', uid=11111),
         'link': (tarfile.SYMTYPE, 0o777, 0, 0, '/out/a.txt'),
         'opt': directory, 'opt/tool': regular('tool', 0o4755), 'made': regular('made\n')}, added

@@ -46,12 +46,23 @@ def test_tmp_dir_lives_for_one_build_of_one_image(world):
         found = files(registry, 'shop', tag(run, name))
         assert found['seen'][-1] == sha(f'{name} second 1777\n'), found
         assert found['scratch'][:2] == (tarfile.DIRTYPE, 0o750), found['scratch']
-        assert not [path for path in found if path.startswith(('scratch/', 'new'))], found
+        assert [path for path in found if path.startswith(('scratch/', 'new'))] == ['new', 'new/other'], found
     assert not temporary_directories(world.store)
 
     edit(ours, *images('2'))
     run = world.build(ours, repo)
     assert rebuilt(run) == ['setup'] and files(registry, 'shop', tag(run))['seen'][-1] == sha('1777\n'), run
+
+
+def test_mount_points_and_their_parents_stay(world):
+    registry, base, repo = started(world)
+    mounts = [TEMPORARY | {'to': '/home/app/.cache'}, KEPT | {'to': '/var/kept'}, {'fromPath': 'settings', 'to': '/opt/settings'}]
+    app = stapel('app', base, mount=mounts, shell={'install': 'touch /home/app/.cache/x; busybox chown 7 /home/app /var /opt'})
+    ours = world.project({'werf.yaml': werf(app), 'werf-giterminism.yaml': MOUNTS_ALLOWED, 'settings': 'private'})
+    found = files(registry, 'shop', tag(world.build(ours, repo)))
+    owners = {path: facts[2] for path, facts in found.items() if path.startswith(('home', 'var', 'opt', '.werf', 'run'))}
+    assert owners == {'home': 0, 'home/app': 7, 'home/app/.cache': 0, 'var': 7, 'var/kept': 0, 'opt': 7, 'opt/settings': 0}, owners
+    assert found['opt/settings'][1:] == (0o644, 0, 0, sha(''))
 
 
 def test_tmp_dir_of_a_killed_build_is_removed_by_the_next(world):
@@ -96,7 +107,8 @@ def test_from_path_mounts_files_and_directories_of_the_host(world):
     ours.write({'werf-giterminism.yaml': MOUNTS_ALLOWED})
     ours.commit()
     found = files(registry, 'shop', tag(world.build(ours, repo)))
-    assert found.keys() - files(registry, 'base', '1').keys() == {'seen'} | KERNEL_DIRECTORIES, found
+    assert found.keys() - files(registry, 'base', '1').keys() == {'seen', 'etc/note', 'home'} | KERNEL_DIRECTORIES, found
+    assert found['etc/note'][-1] == sha('')
     assert found['seen'][-1] == sha('host\n') and note.read_text() == 'host\nstage\n'
     assert os.path.exists(world.path('user/cache/new/one')) and os.listdir(f'{ours.folder}/made') == ['two']
 

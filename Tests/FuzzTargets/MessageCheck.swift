@@ -11,6 +11,7 @@ package enum MessageReaders {
         AvailabilityAnswer.self, AvailabilityQuery.self, CertificateAnswer.self, CertificateQuery.self,
         ClaimAnswers.self, ClaimQuery.self, ClaimRefresh.self, ClaimReleases.self, DrainReason.self,
         GossipPacket.self, ImportAnswer.self, ImportQuery.self, Lacking.self, LayerBlobs.self, LayerQuery.self,
+        PatchAnswer.self, PatchQuery.self,
         LedgerAnswer.self, LedgerQuery.self,
         MemberRows.self, NeedsQuery.self, NodeCard.self, RememberedSteps.self, ShippedOrder.self, SSHReply.self,
         SSHRequest.self, StageEvents.self,

@@ -70,6 +70,7 @@ final class DeskServices: NodeServices {
     @concurrent func lacking(_ query: NeedsQuery) async -> Lacking { Lacking(objects: query.objects, layers: []) }
     @concurrent func layerBlobs(_ query: LayerQuery) async -> LayerBlobs { LayerBlobs(blobs: []) }
     @concurrent func importChecksum(_ query: ImportQuery) async -> ImportAnswer { .invalid(message: query.build) }
+    @concurrent func patchConflict(_ query: PatchQuery) async -> PatchAnswer { .unavailable(reason: query.build) }
     @concurrent func takeOver(_ request: HandoverRequest, from peer: PeerIdentity) async -> Lacking {
         Lacking(objects: [], layers: request.layers.map(\.diffID))
     }

@@ -44,6 +44,7 @@ import Testing
             diary.write("\(try await desk.lacking(NeedsQuery(objects: [], layers: [])).objects.count)")
             diary.write("\(try await desk.layerBlobs(LayerQuery(diffIDs: [])).blobs.count)")
             diary.write("\(try await desk.importChecksum(GoldenMessages.importQuery))")
+            diary.write("\(try await desk.patchConflict(GoldenMessages.patchQuery))")
             try await desk.refreshClaims(GoldenMessages.claimRefresh)
             try await desk.releaseClaims(GoldenMessages.claimReleases)
             diary.write("\(try await desk.claim(GoldenMessages.claimQuery).answers)")
@@ -59,6 +60,7 @@ import Testing
         #expect(
             told.lines == [
                 "n1.example", "0", "[3, 2, 1]", "0", "0", "0", "0", #"invalid(message: "b")"#,
+                #"unavailable(reason: "b")"#,
                 #"[MeshProtocol.ClaimAnswer.held(by: "left", build: "b")]"#,
                 "keyless", #"repos(["left"])"#, "1", "made",
             ])

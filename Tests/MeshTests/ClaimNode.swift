@@ -95,6 +95,7 @@ final class ClaimNode: NodeServices {
     func availability(_ query: AvailabilityQuery) async -> AvailabilityAnswer { .init(rows: [], holders: []) }
     func lacking(_ query: NeedsQuery) async -> Lacking { Lacking(objects: [], layers: []) }
     func importChecksum(_ query: ImportQuery) async -> ImportAnswer { .unavailable(reason: "") }
+    func patchConflict(_ query: PatchQuery) async -> PatchAnswer { .unavailable(reason: query.build) }
     func layerBlobs(_ query: LayerQuery) async -> LayerBlobs { LayerBlobs(blobs: []) }
     func drain(_ reason: String, for peer: PeerIdentity) async {}
     func resume(_ reason: String, for peer: PeerIdentity) async {}

@@ -19,6 +19,25 @@ extension GoldenMessages {
         return StapelWork(emptied: ["/m"], git: [git], imports: [imported], commands: commands)
     }
 
+    /// With the fields of protocol version 5.
+    static var keepingStapel: StapelWork {
+        var git = GitFiles(context: [], directory: "/")
+        git.edited = [Array("a".utf8)]
+        var commands = StapelCommands(language: .bash, items: [], network: .none)
+        commands.keptMountPoints = ["/m"]
+        return StapelWork(git: [git], commands: commands)
+    }
+
+    static var rsyncImportQuery: ImportQuery {
+        var selection = ImportSelection(add: "/a")
+        selection.hasRsyncGlobs = true
+        return ImportQuery(build: "b", buildClass: "ci", layers: [], selection: selection)
+    }
+
+    static let patchQuery = PatchQuery(
+        build: "b", buildClass: "ci", layers: [blob],
+        check: PatchCheck(before: 1, after: 2, owner: "u", group: "g", conflicts: [[PathProbe([97], .metadataSet)]]))
+
     static var interpretersCard: NodeCard {
         var card = lockingCard
         card.interpreters = [.bash, .ansible]

@@ -36,6 +36,7 @@ struct ScriptedNode: NodeServices {
     func remembered(_ query: StepQuery) async -> RememberedSteps { RememberedSteps(steps: [:]) }
     func layerBlobs(_ query: LayerQuery) async -> LayerBlobs { LayerBlobs(blobs: has(query)) }
     func importChecksum(_ query: ImportQuery) async -> ImportAnswer { hashes(query) }
+    func patchConflict(_ query: PatchQuery) async -> PatchAnswer { .unavailable(reason: query.build) }
     func claim(_ query: ClaimQuery, from peer: PeerIdentity) async -> ClaimAnswers { ClaimAnswers(answers: []) }
     func refresh(_ claims: ClaimRefresh, from peer: PeerIdentity) async {}
     func release(_ releases: ClaimReleases, from peer: PeerIdentity) async {}

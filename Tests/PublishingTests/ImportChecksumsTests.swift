@@ -47,6 +47,7 @@ private final class ImportWorld: ImportTags {
     /// A new process that asks eight times at once, and the calls that it made.
     func build(
         _ stageID: String = first, image: String = "repo:tag", isLocal: Bool = false, writes: Bool = true,
+        hasRsyncGlobs: Bool = false,
         afterListing: @escaping @Sendable (inout State) -> Void = { _ in }
     ) async throws -> (checksum: ImportChecksum?, calls: String) {
         state.withLock { state in
@@ -60,8 +61,10 @@ private final class ImportWorld: ImportTags {
             await Task.yield()
             return state.withLock { $0.files }
         }
+        var selection = ImportSelection(add: "/a")
+        selection.hasRsyncGlobs = hasRsyncGlobs
         let source = ImportSource(
-            image: image, stageID: stageID, id: "id", selection: ImportSelection(add: "/a"),
+            image: image, stageID: stageID, id: "id", selection: selection,
             platform: Platform(os: "linux", architecture: "amd64"))
         let answers = try await withThrowingTaskGroup(of: ImportChecksum.self) { group in
             for _ in 0..<8 { group.addTask { try await checksums.checksum(of: source) } }
@@ -102,6 +105,21 @@ private func checksumOf(_ files: String, werf: String? = nil) -> ImportChecksum 
         world.state.withLock { $0.tag = ImportMetadata(theirs, sourceStageID: first) }
         #expect(try await world.build() == (theirs, "read"))
         #expect(try await world.build() == (theirs, laterCalls))
+    }
+
+    @Test func `hashes again what an older weft selected by other rules`() async throws {
+        _ = try await world.build()
+        world.state.withLock { ($0.files, $0.stages) = (checksumOf("b"), [first]) }
+        let mixed = checksumOf("b", werf: own.werf)
+        #expect(try await world.build(hasRsyncGlobs: true) == (mixed, "read compute"))
+        #expect(try await world.build(hasRsyncGlobs: true) == (mixed, ""))
+    }
+
+    @Test func `takes the digest of a tag whose globs were read alike`() async throws {
+        let theirs = checksumOf("b")
+        world.state.withLock { $0.tag = ImportMetadata(theirs, sourceStageID: first, hasRsyncGlobs: true) }
+        #expect(try await world.build(hasRsyncGlobs: true) == (theirs, "read"))
+        #expect(world.tag?.labels(id: "id")["weft.import-digest"] == nil)
     }
 
     @Test func `replaces a tag without a checksum`() async throws {

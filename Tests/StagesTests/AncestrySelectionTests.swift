@@ -40,6 +40,12 @@ import Testing
         #expect(choice(rule(inputs), stage(1, "sibling")) == .none)
     }
 
+    @Test func `takes no ancestor for a stage that replaces one`() {
+        var rule = rule(Self.same)
+        rule.requiresOwnCommits = true
+        #expect(choice(rule, stage(1, "old"), stage(2, "head")) == .stage(id(2)))
+    }
+
     @Test(arguments: inputs) func `asks nothing about the commit that is built`(inputs: BlobDigest?) {
         #expect(choice(rule(inputs), stage(1, "head")) == .stage(id(1)))
     }

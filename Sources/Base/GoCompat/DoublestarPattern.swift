@@ -6,7 +6,7 @@ package struct DoublestarPattern: Sendable, Hashable {
     /// Unfolded alternatives of one pattern.
     package static let alternativesMax = 1_024
 
-    private let alternatives: [[UInt8]]
+    package let alternatives: [[UInt8]]
 
     package init(_ pattern: [UInt8], alternativesMax: Int = alternativesMax) throws(GlobError) {
         func failure(_ reason: String) -> GlobError { GlobError(pattern: GoPath.text(pattern), reason: reason) }

@@ -156,10 +156,12 @@ package struct LayerSupply: Sendable {
         }
     }
 
+    package func config(of stage: StageID) async throws -> ImageConfig { try await image(of: stage).config }
+
     /// Of a stage of the build's own repo. One whose documents are lost is noted as broken.
-    package func config(of stage: StageID) async throws -> ImageConfig {
+    package func image(of stage: StageID) async throws -> BaseImage {
         do {
-            return try await published.image(of: stage).config
+            return try await published.image(of: stage)
         } catch {
             note(error, in: StageContent(root: .published(stage)))
             throw error

@@ -63,22 +63,27 @@ extension NodeRunner {
     }
 
     /// Mounts the layers read-only while `body` runs.
-    private func withImage<Result>(
-        _ layers: [BlobDigest], _ body: (RootDirectory) throws -> Result
+    func withImage<Result>(
+        _ layers: [BlobDigest], _ body: (RootDirectory) async throws -> Result
     ) async throws -> Result {
         let hold = try store.layers.hold(layers)
         defer { withExtendedLifetime(hold) {} }
         let lower = try store.layers.overlayLowerPaths(layers) { try Task.checkCancellation() }.map(\.string)
         let point = try mountPoints.take(in: store)
         defer { mountPoints.giveBack(point) }
-        guard !lower.isEmpty else { return try body(RootDirectory(path: point.string)) }
-        return try await withOverlay(Overlay(lower: lower), at: point.string) { try body(RootDirectory(path: $0)) }
+        guard !lower.isEmpty else { return try await body(RootDirectory(path: point.string)) }
+        return try await withOverlay(Overlay(lower: lower), at: point.string) {
+            try await body(RootDirectory(path: $0))
+        }
     }
 }
 
 extension ImportTree {
     fileprivate init(_ selection: ImportSelection, in root: RootDirectory) throws {
-        try self.init(in: root, add: selection.add, includes: selection.includes, excludes: selection.excludes) {
+        try self.init(
+            in: root, add: selection.add, includes: selection.includes, excludes: selection.excludes,
+            hasRsyncGlobs: selection.hasRsyncGlobs
+        ) {
             try Task.checkCancellation()
         }
     }

@@ -43,6 +43,7 @@ extension NodeRunner {
         var request = GitFileWriter.Request(directory: files.directory)
         (request.removed, request.owner, request.group) = (files.removed, files.owner, files.group)
         (request.isSingleFile, request.isPatch) = (files.isSingleFile, files.isPatch)
+        request.edited = Set(files.edited)
         if !files.context.isEmpty {
             request.source = try await self.root(of: .context, patterns: files.context, order, place) { _ in }
         }

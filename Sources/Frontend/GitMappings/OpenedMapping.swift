@@ -60,6 +60,25 @@ struct OpenedMapping: MappedFiles {
         }
     }
 
+    func tree() async throws -> MappedTree {
+        try await placed(mapping.location.description) {
+            try await threads.run {
+                let files = try selection.files().map { (imagePath(of: $0.path), MappedFile($0.kind.mapped)) }
+                return MappedTree(at: imagePath(of: selection.scope), files: Dictionary(files) { first, _ in first })
+            }
+        }
+    }
+
+    func changes(since earlier: MappingCommit) async throws -> [MappedChange] {
+        try await withChanges(since: earlier) { changes, _ in
+            changes.map { change in
+                MappedChange(
+                    imagePath(of: change.path), old: change.old.map { MappedFile($0.kind.mapped, id: $0.id.bytes) },
+                    new: change.new.map { MappedFile($0.kind.mapped) })
+            }
+        }
+    }
+
     func archive() async throws -> GitFiles {
         var hasher = hasher("git archive", isInParent: isFile)
         hasher.add(source.commit.id)
@@ -90,20 +109,20 @@ struct OpenedMapping: MappedFiles {
         since earlier: MappingCommit, _ body: @Sendable ([FileChange], ObjectID) throws -> Value
     ) async throws -> Value {
         if earlier.id == commit.id { return try body([], source.files.commit.id) }
-        return try await placed(mapping.location.description) {
-            try await threads.run {
-                do {
-                    guard let id = try source.find(earlier) else {
-                        throw BuildingError("that commit is not in this repository.")
-                    }
-                    return try body(selection.changes(since: id), id)
-                } catch {
-                    throw BuildingError(
-                        "can't compare the files with those of commit \(earlier.id), which a cached stage has: "
-                            + "\(error) To build without that stage, use --no-cache or change fromCacheVersion.")
+        let id: ObjectID
+        let changes: [FileChange]
+        do {
+            (id, changes) = try await threads.run {
+                guard let id = try source.find(earlier) else {
+                    throw BuildingError("that commit is not in this repository.")
                 }
+                return (id, try selection.changes(since: id))
             }
+        } catch {
+            try Task.checkCancellation()
+            throw UnreadableCommit(earlier, error)
         }
+        return try await placed(mapping.location.description) { try await threads.run { try body(changes, id) } }
     }
 
     private func text(_ changes: [FileChange], since earlier: ObjectID, _ detail: FileDiffs.Detail) throws
@@ -141,6 +160,9 @@ struct OpenedMapping: MappedFiles {
         let removed = changes.filter { $0.new == nil }.map { target(of: $0.path, isInParent: isInParent) }
         var patch = files(written.isEmpty ? [] : key, isInParent: isInParent, removed: removed)
         patch.isPatch = true
+        patch.edited = changes.filter { $0.old?.kind == $0.new?.kind }.map {
+            target(of: $0.path, isInParent: isInParent)
+        }
         return GitPatch(
             files: patch, exact: exact.finish(), paths: changes.map { GoPath.text($0.path) })
     }
@@ -160,9 +182,19 @@ struct OpenedMapping: MappedFiles {
         return relative.isEmpty ? name : name + [GoPath.slash] + relative
     }
 
+    private func imagePath(of path: PathBytes) -> PathBytes {
+        let (top, rest) = (PathBytes(mapping.files.to.utf8.dropFirst()), target(of: path, isInParent: false))
+        return top.isEmpty || rest.isEmpty ? top + rest : top + [GoPath.slash] + rest
+    }
+
     private func files(_ context: [String], isInParent: Bool, removed: [PathBytes] = []) -> GitFiles {
         GitFiles(
             context: context, directory: isInParent ? parent : mapping.files.to, isSingleFile: isInParent,
             removed: removed.filter { !$0.isEmpty }, owner: mapping.files.owner, group: mapping.files.group)
     }
+}
+
+extension FileKind {
+    /// Of a kind that has content.
+    fileprivate var mapped: MappedFile.Kind { self == .executable ? .executable : self == .link ? .link : .plain }
 }

@@ -47,7 +47,8 @@ package final class SpecAppender: Frontend {
     private func expandInner(_ request: ExpansionRequest) async throws -> Expansion {
         var expansion = try await inner.expand(request)
         let last: StageIndex? = if case .done(let last) = expansion.next { last } else { nil }
-        let index = StageIndex(image: request.image, number: request.stages.count + expansion.stages.count)
+        let first = expansion.replaces?.number ?? request.stages.count
+        let index = StageIndex(image: request.image, number: first + expansion.stages.count)
         lastStages.withLock { $0[index] = last }
         if let last { expansion.next = .needs([last]) }
         return expansion

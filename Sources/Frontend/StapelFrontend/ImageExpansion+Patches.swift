@@ -45,7 +45,8 @@ extension ImageExpansion {
     func patches() async throws -> [MappedPatch?] {
         var patches: [MappedPatch?] = []
         for (mapping, earlier) in zip(mappings, recordedCommits) {
-            guard earlier.id != mapping.files.commit.id, let patch = try await mapping.files.patch(since: earlier)
+            guard earlier.id != mapping.files.commit.id, let number = lastGitStage,
+                let patch = try await UnusableStage.blaming(number, { try await mapping.files.patch(since: earlier) })
             else {
                 patches.append(nil)
                 continue

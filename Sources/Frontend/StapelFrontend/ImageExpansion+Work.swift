@@ -14,11 +14,9 @@ extension ImageExpansion {
     private static let agentSocket = "/.werf/tmp/ssh-auth-sock"
 
     /// The images that the deferred stage reads, then its replacement.
-    ///
-    /// - Parameter declared: the mounts of the project's images that this one is built on.
-    func build(declared: [StapelMount]) async throws -> [Stage] {
+    func build() async throws -> [Stage] {
         guard let stage = request.deferred, let kind = StageKind(rawValue: stage.title.name) else { return [] }
-        if kind == .from { return try await from(stage, declared) }
+        if kind == .from { return try await from(stage) }
         var config = ContainerConfig()
         if let below, !settings.isDryRun { config = try await world.config(of: below.id).config }
         if let position = kind.position { return try await dependencies(stage, at: position) }
@@ -32,11 +30,14 @@ extension ImageExpansion {
             for mapping in mappings { work.git.append(try await mapping.files.archive()) }
         } else if kind.bringsGitFiles {
             work.git = try await patches().compactMap { $0?.patch.files }
+            // Without commands below, files have git's modes, and an older node can apply the patch.
+            let lower = image.stageKinds.prefix { $0 != kind }.filter(\.bringsGitFiles).compactMap(\.userStage)
+            if lower.isEmpty { for number in work.git.indices { work.git[number].edited = [] } }
         }
         return [stage.built(by: work, on: stage.parent, changes: Self.labelChanges(mounts))]
     }
 
-    private func from(_ stage: Stage, _ declared: [StapelMount]) async throws -> [Stage] {
+    private func from(_ stage: Stage) async throws -> [Stage] {
         let reference: String
         switch image.base {
         case .scratch: return [stage.built(by: StapelWork(), on: nil)]
@@ -115,9 +116,11 @@ extension ImageExpansion {
             all.append(.ssh(agent: agent, target: Self.agentSocket, mode: 0o666, uid: 0, gid: 0))
             environment["SSH_AUTH_SOCK"] = Self.agentSocket
         }
-        return StapelCommands(
+        var commands = StapelCommands(
             language: image.builder == .shell ? .bash : .ansible, items: items, environment: environment.entries,
             mounts: all, network: image.network == "none" ? .none : .host, wantsHostNetwork: image.network == "host")
+        commands.keptMountPoints = mounts.map(\.to)
+        return commands
     }
 
     private func runMount(_ mount: StapelMount) -> RunMount {

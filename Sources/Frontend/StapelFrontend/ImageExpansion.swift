@@ -13,6 +13,8 @@ struct ImageExpansion: Sendable {
     let image: StapelImage
     let request: ExpansionRequest
     let mappings: [OpenMapping]
+    /// The mounts of the project's images that this one is built on.
+    let declared: [StapelMount]
     let settings: StapelSettings
     let world: any StapelWorld
 
@@ -23,13 +25,18 @@ struct ImageExpansion: Sendable {
 
     var platform: Platform { settings.platforms[request.image].target }
 
+    var mounts: [StapelMount] { image.mounts + declared }
+
     /// The publication of the stage below; nil for `from`, and in a dry run above a stage that would be built.
     var below: PublishedStage? { request.chosen[request.stages.count - 1] }
 
     /// Nil for a stage that is empty.
     func draft(_ kind: StageKind) async throws -> StageDraft? {
         if let stage = kind.userStage {
-            return .user(kind, stage, of: image, dependencies: try await dependencies(of: stage))
+            var draft = StageDraft.user(kind, stage, of: image, dependencies: try await dependencies(of: stage))
+            // weft 0.1.0 removed them.
+            if !mounts.isEmpty, !image.commands(of: stage).isEmpty { draft.note("mount points", "kept") }
+            return draft
         }
         if let position = kind.position {
             let needs = neededImages
@@ -77,10 +84,12 @@ struct ImageExpansion: Sendable {
 
     // MARK: Git
 
+    /// The number of the last stage that brought git files.
+    var lastGitStage: Int? { request.stages.lastIndex { $0.rule.commitLabels != nil } }
+
     /// For each mapping, the commit whose files the stage below has.
     var recordedCommits: [MappingCommit] {
-        let last = request.stages.lastIndex { $0.rule.commitLabels != nil }
-        let labels = last.flatMap { request.chosen[$0]?.labels }
+        let labels = lastGitStage.flatMap { request.chosen[$0]?.labels }
         // The selection rule chooses no stage that lacks one of these labels.
         return mappings.map { mapping in
             labels.flatMap { MappingCommit(labels: $0, mapping: mapping.hash) } ?? mapping.files.commit

@@ -44,6 +44,7 @@ package struct StapelSettings: Sendable {
 package protocol StapelWorld: Sendable {
     var git: any GitSources { get }
     var imports: any ImportChecksums { get }
+    var patchChecker: PatchChecker { get }
     /// Names the SSH agent; nil without one.
     var sshAgent: String? { get }
 
@@ -51,6 +52,7 @@ package protocol StapelWorld: Sendable {
     func image(named name: String, for platform: Platform) async throws -> BaseImage
     /// What `fromLatest` hashes.
     func id(named name: String, for platform: Platform) async throws -> BlobDigest
+    func image(of stage: StageID) async throws -> BaseImage
     func config(of stage: StageID) async throws -> ImageConfig
     func warn(_ text: String)
 }

@@ -30,17 +30,47 @@ package final class StapelSource: Frontend {
         guard let image = images[request.image] else { preconditionFailure("image \(request.image) is not Stapel") }
         let expansion = ImageExpansion(
             image: image, request: request, mappings: try await mappings(of: request.image, image),
-            settings: settings, world: world)
-        var kinds = image.stageKinds[...]
+            declared: inheritedMounts(of: image), settings: settings, world: world)
+        do {
+            return try await expand(expansion)
+        } catch let unusable as UnusableStage {
+            if request.isCacheHit, let stage = request.deferred {
+                let kinds = image.stageKinds.drop { $0.rawValue != stage.title.name }
+                return answer([stage.built(by: StapelWork(), on: stage.parent)], kinds, request)
+            }
+            var earlier = ExpansionRequest(
+                image: request.image, dependencies: request.dependencies,
+                stages: Array(request.stages.prefix(unusable.number)),
+                chosen: request.chosen.filter { $0.key < unusable.number })
+            earlier.dependencyStages = request.dependencyStages
+            var answer = try await expand(earlier)
+            guard answer.replaces == nil else { return answer }
+            answer.replaces = (unusable.number, unusable.reason)
+            for number in answer.stages.indices {
+                // At the current commit it needs no patch, so it can't be found unusable again.
+                (answer.stages[number].ignoresCache, answer.stages[number].selection.requiresOwnCommits) = (true, true)
+            }
+            return answer
+        }
+    }
+
+    private func expand(_ expansion: ImageExpansion) async throws -> Expansion {
+        let request = expansion.request
+        var kinds = expansion.image.stageKinds[...]
         if let name = (request.deferred ?? request.stages.last)?.title.name {
             kinds = kinds.drop { $0.rawValue != name }
             guard request.deferred == nil else {
-                var stages = try await expansion.build(declared: inheritedMounts(of: image))
+                // Above a miss all is built, so the patch is checked before an import is built in vain.
+                if !request.isCacheHit, kinds.contains(where: \.bringsGitFiles) {
+                    try await PatchReview(expansion)?.checkPatch()
+                }
+                var stages = try await expansion.build()
                 if settings.isDryRun, let kind = kinds.first, let last = stages.indices.last {
                     stages[last].changedFiles = try await expansion.changedFiles(of: kind)
                 }
                 return answer(stages, kinds, request)
             }
+            try await PatchReview(expansion)?.checkBuilder()
             kinds = kinds.dropFirst()
         }
         while let kind = kinds.first {
@@ -53,7 +83,11 @@ package final class StapelSource: Frontend {
     /// - Parameter kinds: from that of the last of `stages` on.
     private func answer(_ stages: [Stage], _ kinds: ArraySlice<StageKind>, _ request: ExpansionRequest) -> Expansion {
         let last = StageIndex(image: request.image, number: request.stages.count + stages.count - 1)
-        return Expansion(stages: stages, next: kinds.count > 1 ? .after(last) : .done(last: last))
+        // A cache hit with a patch is reviewed in the next call.
+        let isReviewed = stages.last.map { $0.isDeferred && !$0.selection.commits.isEmpty } ?? false
+        return Expansion(
+            stages: stages, next: kinds.count > 1 || isReviewed || request.isCacheHit ? .after(last) : .done(last: last)
+        )
     }
 
     /// werf's stages have no record. They are reused as werf reuses them.

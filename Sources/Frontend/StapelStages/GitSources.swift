@@ -10,7 +10,16 @@ package protocol GitSources: Sendable {
     func isAncestor(_ question: AncestryQuestion) async throws -> Bool
 }
 
-/// One mapping at the commit that is built.
+/// The files of an earlier commit can't be had, as when a submodule has lost its commit in a force push.
+package struct UnreadableCommit: Error, CustomStringConvertible {
+    package let description: String
+
+    package init(_ commit: MappingCommit, _ cause: any Error) {
+        description = "can't compare the files with those of commit \(commit.id): \(cause)"
+    }
+}
+
+/// One mapping at the commit that is built. What compares it with an earlier one may throw `UnreadableCommit`.
 package protocol MappedFiles: Sendable {
     var commit: MappingCommit { get }
     /// `add` is a file.
@@ -19,6 +28,8 @@ package protocol MappedFiles: Sendable {
     func checksum(ofDependencies patterns: [String]) async throws -> DependencyChecksum
     /// The paths, from the repository's root, that these `stageDependencies` match and that differ from `earlier`.
     func changedPaths(matching patterns: [String], since earlier: MappingCommit) async throws -> [String]
+    func tree() async throws -> MappedTree
+    func changes(since earlier: MappingCommit) async throws -> [MappedChange]
     /// All its files.
     func archive() async throws -> GitFiles
     /// Nil when no file of the mapping differs from those of `earlier`.

@@ -94,6 +94,8 @@ extension StageDraft {
             let (files, id) = (resolved.item.files, resolved.item.id)
             let shown = "import of \(files.add) from \(resolved.item.sourceName)"
             draft.note(files, of: "import")
+            // An exact checksum shows by itself whether weft 0.1.0 selected other files.
+            if resolved.item.selection.hasRsyncGlobs, resolved.checksum?.exact == nil { draft.note("globs", "rsync") }
             draft.labels["werf-import-source-stage-id-" + id] = resolved.source.stageID
             if let checksum = resolved.checksum {
                 words += [checksum.werf, files.to, files.group, files.owner]

@@ -31,7 +31,7 @@ package struct StageDraft: Sendable {
         record.add(values)
     }
 
-    mutating func note(_ label: String, _ value: String) { note(label, value.isEmpty ? [] : [value]) }
+    package mutating func note(_ label: String, _ value: String) { note(label, value.isEmpty ? [] : [value]) }
 
     mutating func note(_ files: FileMapping, of label: String) {
         note(label, [files.add, files.to])

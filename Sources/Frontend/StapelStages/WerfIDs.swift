@@ -37,7 +37,9 @@ extension StapelImport {
     }
 
     package var selection: ImportSelection {
-        ImportSelection(add: files.add, includes: files.includePaths, excludes: files.excludePaths)
+        var selection = ImportSelection(add: files.add, includes: files.includePaths, excludes: files.excludePaths)
+        selection.hasRsyncGlobs = !files.includePaths.isEmpty || !files.excludePaths.isEmpty
+        return selection
     }
 
     /// werf's importID.

@@ -54,6 +54,10 @@ package distributed actor NodeDesk {
         await services.importChecksum(query)
     }
 
+    package distributed func patchConflict(_ query: PatchQuery) async -> PatchAnswer {
+        await services.patchConflict(query)
+    }
+
     /// Answers when there is something to say, or when the question had its time.
     package distributed func claim(_ query: ClaimQuery) async throws -> ClaimAnswers {
         await services.claim(query, from: try caller())
@@ -148,6 +152,8 @@ extension NodeDesk {
         target(
             "node.importChecksum/1", "C14importChecksumyAA12ImportAnswerOAA0G5QueryVYaKFTE", [.node, .client],
             layersTime),
+        target(
+            "node.patchConflict/1", "C13patchConflictyAA11PatchAnswerOAA0G5QueryVYaKFTE", [.node, .client], layersTime),
         target(
             "node.perform/1", "C7performyAA12ShardOutcomeVAA12ShippedOrderVYaKFTE", [.node, .client],
             .seconds(24 * 60 * 60)),

@@ -82,7 +82,10 @@ package struct ImportHashing: Sendable {
 
     private static func key(_ layers: [BlobDigest], _ selection: ImportSelection) -> BlobDigest {
         let fields =
-            ["import files 1", BlobDigest.chain(layers)?.hex ?? "", selection.add, "\(selection.includes.count)"]
+            [
+                selection.hasRsyncGlobs ? "import files 2" : "import files 1", BlobDigest.chain(layers)?.hex ?? "",
+                selection.add, "\(selection.includes.count)",
+            ]
             + selection.includes + selection.excludes
         return BlobDigest(of: Array(fields.map { "\($0.utf8.count):\($0)" }.joined().utf8))
     }

@@ -10,26 +10,31 @@ package struct ImportMetadata: Equatable, Sendable {
     package var checksum: ImportChecksum
     /// Whose files were hashed: `ImportSource.stageID` of the build that wrote the tag.
     package var sourceStageID: String
+    /// As in the `ImportSelection` whose files were hashed.
+    package var hasRsyncGlobs: Bool
 
     private static let checksumLabel = "checksum"
     private static let stageLabel = "source-stage-id"
     private static let exactLabel = "weft.import-digest"
+    /// weft 0.1.0 must not see this digest: it would record it for a stage with other files.
+    private static let rsyncLabel = "weft.import-rsync-digest"
 
-    package init(_ checksum: ImportChecksum, sourceStageID: String) {
-        (self.checksum, self.sourceStageID) = (checksum, sourceStageID)
+    package init(_ checksum: ImportChecksum, sourceStageID: String, hasRsyncGlobs: Bool = false) {
+        (self.checksum, self.sourceStageID, self.hasRsyncGlobs) = (checksum, sourceStageID, hasRsyncGlobs)
     }
 
     /// Nil without a checksum: werf writes such a tag again, too.
     init?(labels: [String: String]) {
         guard let werf = labels[Self.checksumLabel], !werf.isEmpty else { return nil }
         self.init(
-            ImportChecksum(werf: werf, exact: labels[Self.exactLabel].flatMap { BlobDigest($0) }),
-            sourceStageID: labels[Self.stageLabel] ?? "")
+            ImportChecksum(
+                werf: werf, exact: (labels[Self.rsyncLabel] ?? labels[Self.exactLabel]).flatMap { BlobDigest($0) }),
+            sourceStageID: labels[Self.stageLabel] ?? "", hasRsyncGlobs: labels[Self.rsyncLabel] != nil)
     }
 
     func labels(id: String) -> [String: String] {
         var labels = ["import-source-id": id, Self.stageLabel: sourceStageID, Self.checksumLabel: checksum.werf]
-        labels[Self.exactLabel] = checksum.exact?.description
+        labels[hasRsyncGlobs ? Self.rsyncLabel : Self.exactLabel] = checksum.exact?.description
         return labels
     }
 }

@@ -33,7 +33,8 @@ package final class RepoImportChecksums: ImportChecksums {
     package func checksum(of source: ImportSource) async throws -> ImportChecksum {
         try await flights.run(source.id) {
             if let answer = answers.withLock({ $0[source] }) { return answer }
-            let key = BlobDigest(of: Array("import 1\0\(repo)\0\(source.id)\0\(source.stageID)".utf8))
+            let version = source.selection.hasRsyncGlobs ? 2 : 1
+            let key = BlobDigest(of: Array("import \(version)\0\(repo)\0\(source.id)\0\(source.stageID)".utf8))
             let known = records.text(for: key).flatMap(ImportRecord.init)
             let record = try await resolve(source, known)
             if record != known, isRecorded(source) { records.set(record.text, for: key) }
@@ -63,16 +64,20 @@ package final class RepoImportChecksums: ImportChecksums {
         if let tagged = try await tags.metadata(ofImport: source.id) {
             return try await adopt(tagged, for: source, ImportRecord(own))
         }
-        let isWritten = try await tags.put(ImportMetadata(own, sourceStageID: source.stageID), ofImport: source.id)
+        let metadata = ImportMetadata(own, sourceStageID: source.stageID, hasRsyncGlobs: source.selection.hasRsyncGlobs)
+        let isWritten = try await tags.put(metadata, ofImport: source.id)
         return ImportRecord(own, tag: isWritten ? .ofSource : .unknown)
     }
 
     /// werf's checksum is the tag's in any case. Its exact digest holds only for the stage that it names: a source that
-    /// was built again under the same content digest may have other files.
+    /// was built again under the same content digest may have other files. So may globs that were read otherwise.
     private func adopt(
         _ tagged: ImportMetadata, for source: ImportSource, _ known: ImportRecord?
     ) async throws -> ImportRecord {
-        guard tagged.sourceStageID != source.stageID else { return ImportRecord(tagged.checksum, tag: .ofSource) }
+        let isSameSelection = tagged.checksum.exact == nil || tagged.hasRsyncGlobs == source.selection.hasRsyncGlobs
+        guard tagged.sourceStageID != source.stageID || !isSameSelection else {
+            return ImportRecord(tagged.checksum, tag: .ofSource)
+        }
         let exact = if let exact = known?.checksum.exact { exact } else { try await compute(source).exact }
         return ImportRecord(
             ImportChecksum(werf: tagged.checksum.werf, exact: exact),

@@ -6,6 +6,7 @@ import Images
 package import Projects
 package import Solver
 import Stages
+import StapelStages
 
 /// One image as a dry run left it.
 package struct PreviewedImage: Sendable {
@@ -45,6 +46,12 @@ extension BuildSession {
         let (reading, outcome) = try await plan(patterns, expandsAll: expandsAll)
         let requests = reading.images
         if let failure = outcome.failure { throw UsageError(failure) }
+        // The dry run has not opened the images that wait for another.
+        for (request, solved) in zip(requests, outcome.images) where solved.stages.isEmpty {
+            do {
+                for mapping in request.image.stapel?.git ?? [] { _ = try await reading.table.git.open(mapping) }
+            } catch { throw UsageError("image \(request.target.displayName): \(error)") }
+        }
         return try zip(requests, outcome.images).map { request, solved in
             let missing = request.target.needs.filter { outcome.images[$0].published == nil }
             let state: PreviewedImage.State =

@@ -10,6 +10,7 @@ import MeshAccess
 import NodeState
 import Projects
 import Publishing
+import RemoteExecution
 import Reports
 import Sandbox
 import Scheduling
@@ -32,6 +33,7 @@ extension BuildSession {
         let repo: any RejectingRepo
         var nodes: Coordinator.Nodes
         let importChecksums: any ImportChecksums
+        let patchChecker: PatchChecker
         let isVerified: Bool
         /// Hears which nodes have a layer.
         var note: @Sendable ([BlobDigest: [Scheduler.NodeID]]) -> Void = { _ in }
@@ -54,7 +56,8 @@ extension BuildSession {
         return try await body(
             Backend(
                 supply: supply, repo: repo, nodes: Coordinator.Nodes([here]),
-                importChecksums: try importChecksums(mode, repo, supply, runner), isVerified: verifies))
+                importChecksums: try importChecksums(mode, repo, supply, runner),
+                patchChecker: patchChecker(mode, supply, runner), isVerified: verifies))
     }
 
     private func withMesh(
@@ -80,9 +83,14 @@ extension BuildSession {
                 opened, supply, ledger: ledger.map { mesh.patient($0, limit: patience) },
                 clockOffsets: mesh.clockOffsets, lockServers: mesh.lockServers),
             note: mesh.note, summaries: try ledger.map(mesh.summaries))
+        let hashing = mesh.askingNodes(supply, table) { try await $0.checksum(of: $1, in: $2, providing: $3) }
+        let checking = mesh.askingNodes(supply, table, mayProvide: mode == .build) {
+            try await $0.firstConflict(of: $1, in: $2, providing: $3)
+        }
         let backend = Backend(
             supply: supply, repo: repo, nodes: nodes,
-            importChecksums: try importChecksums(mode, repo, supply, runner, remote: mesh.importHashing(supply, table)),
+            importChecksums: try importChecksums(mode, repo, supply, runner, remote: hashing),
+            patchChecker: patchChecker(mode, supply, runner, remote: checking),
             isVerified: verifies || client.settings.verifies, note: mesh.note,
             cachePaths: client.settings.cachePaths)
         if parts.lockPlace.isMesh, mode == .build { try await mesh.requireLocks() }

@@ -23,6 +23,7 @@ extension BuildSession {
         for number in reading.images.indices { stapel[number] = reading.table[number].stapel }
         let world = HostStapelWorld(
             table: reading.table, bases: source.bases, supply: backend.supply, imports: backend.importChecksums,
+            patchChecker: backend.patchChecker,
             warnings: DistinctWarnings { [report = parts.report] in report(.warning($0)) })
         let both = ProjectFrontend(
             dockerfiles: source,
@@ -62,6 +63,7 @@ private struct HostStapelWorld: StapelWorld {
     let bases: BaseImages
     let supply: LayerSupply
     let imports: any ImportChecksums
+    let patchChecker: PatchChecker
     let warnings: DistinctWarnings
 
     var git: any GitSources { table.git }
@@ -73,6 +75,7 @@ private struct HostStapelWorld: StapelWorld {
     func id(named name: String, for platform: Platform) async throws -> BlobDigest {
         try await bases.id(named: name, for: platform)
     }
+    func image(of stage: StageID) async throws -> BaseImage { try await supply.image(of: stage) }
     func config(of stage: StageID) async throws -> ImageConfig { try await supply.config(of: stage) }
     func warn(_ text: String) { warnings.warn(text) }
 }

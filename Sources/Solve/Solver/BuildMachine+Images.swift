@@ -41,6 +41,7 @@ extension BuildMachine {
             image: image, dependencies: dependencies(of: image), stages: images[image].stages, chosen: chosen,
             deferred: deferred)
         request.dependencyStages = images[image].target.needs.map { images[$0].publishedStages }
+        request.isCacheHit = images[image].carriedState != nil
         return .expand(request)
     }
 
@@ -53,10 +54,18 @@ extension BuildMachine {
         }
         images[image].pending -= 1
         guard images[image].early == nil else { return confirmEarlySteps(image, expansion) }
+        var effects: [Effect] = []
+        if let (number, reason) = expansion.replaces {
+            let text = "\(images[image].stages[number].title) is not reused: \(reason)"
+            // One that was adopted from another builder has vertices. The next round finds it as a plain cache hit.
+            guard let removed = images[image].removeCacheHits(from: number) else { return planAgain(text) }
+            repos.replaced.insert(removed)
+            effects.append(.report(.warning(text)))
+        }
         images[image].append(expansion)
         images[image].nameStages()
         grounds[image] = nil
-        return advance(image)
+        return effects + advance(image)
     }
 
     /// Settles what can be settled; then asks for more stages, or ends the image, if it is that far.
@@ -153,6 +162,12 @@ extension BuildMachine {
 
     mutating func endIfOver() -> [Effect] {
         guard openCount == 0 else { return [] }
+        // The next build of this commit would choose the replacement, and find nothing above it.
+        if request.mode == .build, failure == nil, !repos.replaced.isEmpty,
+            let image = images.first(where: { !repos.replaced.isDisjoint(with: $0.states.compactMap(\.id)) })
+        {
+            return planAgain("image \(image.target.displayName) has a stage that was replaced for another image")
+        }
         let waiting = images.filter { $0.phase == .waiting }.map(\.target.displayName)
         guard !waiting.isEmpty, !request.mode.isPlan else { return schedule(.sealed(Self.build)) }
         guard request.mode == .check || failure != nil else {

@@ -27,6 +27,8 @@ struct RepoKnowledge: Sendable {
     /// Open questions, with the stages that wait for them. An entry is void once its stage has begun another lookup.
     var waiters: [Question: [(stage: StageIndex, lookup: Int)]] = [:]
     var lookupCount = 0
+    /// Cache hits that a frontend could not build on.
+    var replaced: Set<StageID> = []
 
     /// A tag that several repos have counts in the first; one that the own repo rejected counts in none.
     func candidates(of digest: StageDigest) -> [Candidate] {

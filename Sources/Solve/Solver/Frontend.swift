@@ -35,6 +35,8 @@ package struct ExpansionRequest: Sendable {
     /// A deferred stage that has to be built. It is not among `stages`: the answer ends in its replacement, which has the
     /// same rule.
     package let deferred: Stage?
+    /// `deferred` is in the repo after all: a dry run expands it only to show its work.
+    package var isCacheHit = false
 
     package init(
         image: Int, dependencies: [PublishedStage] = [], stages: [Stage] = [], chosen: [Int: PublishedStage] = [:],
@@ -63,6 +65,8 @@ package struct Expansion: Sendable {
     package var next: Next
     /// Images inside this one that are reported on their own.
     package var internalImages: [InternalImage]
+    /// The frontend can't build on a cache hit: `stages` take the place of that stage and of all after it.
+    package var replaces: (number: Int, reason: String)?
 
     package init(stages: [Stage], next: Next, internalImages: [InternalImage] = []) {
         self.stages = stages

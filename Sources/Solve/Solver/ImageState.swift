@@ -141,6 +141,19 @@ struct ImageState: Sendable {
         return stage
     }
 
+    /// Removes a stage and all after it, and gives its tag. Nil, and nothing is changed, unless all are cache hits or bases.
+    mutating func removeCacheHits(from number: Int) -> StageID? {
+        for state in states[number...] {
+            switch state.fate {
+            case .reused, .given: continue
+            case .unknown, .follows, .made, .remembered: return nil
+            }
+        }
+        guard let id = states[number].id else { return nil }
+        while stages.count > number { _ = removeLast() }
+        return id
+    }
+
     /// Nil while the stage has no digest.
     func key(of number: Int) -> StageKey? {
         states[number].digest.map {

@@ -4,7 +4,7 @@
 /// (Compatibility.md#protocol-versions).
 package enum ProtocolVersion {
     package static let oldest: UInt32 = 1
-    package static let current: UInt32 = 4
+    package static let current: UInt32 = 5
     /// The first that forwards SSH agents.
     package static let sshAgents: UInt32 = 4
 
@@ -21,7 +21,7 @@ package enum ProtocolVersion {
         case .run(let run):
             let hasGateway = run.hosts.contains { $0.hasSuffix(":" + RunWork.hostGateway) }
             return run.mounts.map(required).reduce(hasGateway ? 3 : 1, max)
-        case .stapel: return 4
+        case .stapel(let stapel): return stapel.protocolVersion
         case .copy(let copy): return copy.repositories.isEmpty ? 1 : 4
         case .config, .base, .makeDirectory, .collect: return 1
         }

@@ -42,6 +42,8 @@ package struct Selection: Hashable, Sendable {
     /// By git mapping (werf's hash of its parameters), the commit that is built. A candidate counts only if it records,
     /// for each of them, that commit or an ancestor.
     package var commits: [String: MappingCommit]
+    /// No ancestor of `commits` counts.
+    package var requiresOwnCommits = false
     /// The published stage that was chosen below.
     package var parent: StageID?
     /// Set when the cache is ignored: candidates up to this timestamp are superseded.
@@ -136,7 +138,9 @@ package struct Selection: Hashable, Sendable {
     package func ancestryQuestions(about labels: [String: String]) -> [AncestryQuestion]? {
         var questions: [AncestryQuestion] = []
         for (mapping, current) in commits.sorted(by: { $0.key < $1.key }) {
-            guard let recorded = MappingCommit(labels: labels, mapping: mapping) else { return nil }
+            guard let recorded = MappingCommit(labels: labels, mapping: mapping),
+                !requiresOwnCommits || recorded.id == current.id
+            else { return nil }
             let merge = recorded.merge != nil && recorded.id != current.id ? recorded : nil
             guard recorded.historyID != current.historyID || merge != nil else { continue }
             questions.append(AncestryQuestion(commit: recorded.historyID, head: current.historyID, virtualMerge: merge))

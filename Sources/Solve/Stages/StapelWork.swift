@@ -15,6 +15,11 @@ package struct StapelWork: Sendable {
         self.imports = imports
         self.commands = commands
     }
+
+    var protocolVersion: UInt32 {
+        let keepsMore = git.contains { !$0.edited.isEmpty } || commands?.keptMountPoints.isEmpty == false
+        return imports.map(\.selection.protocolVersion).reduce(keepsMore ? 5 : 4, max)
+    }
 }
 
 /// The archive or the patch of one git mapping: paths are removed first, then files are written.
@@ -28,6 +33,8 @@ package struct GitFiles: Hashable, Sendable {
     /// Directories that exist keep their owners.
     package var isPatch = false
     package var removed: [[UInt8]]
+    /// Files whose content alone changed: they keep the mode, owner and attributes that they have in the image.
+    package var edited: [[UInt8]] = []
     /// Names or numbers; empty where none was given.
     package var owner: String
     package var group: String
@@ -52,6 +59,10 @@ package struct ImportSelection: Hashable, Sendable {
     /// Globs relative to `add`.
     package var includes: [String]
     package var excludes: [String]
+    /// Clients before protocol version 5 read the globs as those of a git mapping, and keep checksums of that selection.
+    package var hasRsyncGlobs = false
+
+    package var protocolVersion: UInt32 { hasRsyncGlobs ? 5 : 4 }
 
     package init(add: String, includes: [String] = [], excludes: [String] = []) {
         self.add = add
@@ -94,6 +105,8 @@ package struct StapelCommands: Sendable {
     package var network: RunNetwork
     /// As `RunWork.wantsHostNetwork`.
     package var wantsHostNetwork: Bool
+    /// Targets of `mounts` that stay in the image, with their parents.
+    package var keptMountPoints: [String] = []
 
     package init(
         language: Language, items: [String], environment: [String] = [], mounts: [RunMount] = [],

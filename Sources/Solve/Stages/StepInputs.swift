@@ -22,6 +22,9 @@ struct StepInputs {
             inputs.append(
                 .measured("git", git.directory, git.isSingleFile ? "file" : "", git.owner, git.group, removed))
             if git.isPatch { inputs.append(.measured("patch")) }
+            if !git.edited.isEmpty {
+                inputs.append(.measured("edited", BlobDigest(of: git.edited.flatMap { $0 + [0] }).description))
+            }
             if !git.context.isEmpty { inputs += try content(of: .context, git.context) }
         }
         for files in work.imports {
@@ -29,9 +32,11 @@ struct StepInputs {
                 .measured("import", files.selection.add, files.to, files.owner, files.group),
                 .measured("includes", files.selection.includes), .measured("excludes", files.selection.excludes),
             ]
+            if files.selection.hasRsyncGlobs { inputs.append(.measured("rsync globs")) }
             inputs += try content(of: .stage(files.source), [])
         }
         guard let commands = work.commands else { return inputs }
+        if !commands.keptMountPoints.isEmpty { inputs.append(.measured("mount points", commands.keptMountPoints)) }
         return try inputs + commands.mounts.flatMap(self.inputs) + [
             .measured("language", commands.language.rawValue), .measured("commands", commands.items),
             .measured("environment", commands.environment), .measured("network", commands.network.rawValue),

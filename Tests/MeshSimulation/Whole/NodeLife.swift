@@ -173,6 +173,7 @@ final class NodeLife: NodeServices {
     }
 
     func importChecksum(_ query: ImportQuery) async -> ImportAnswer { .unavailable(reason: "") }
+    func patchConflict(_ query: PatchQuery) async -> PatchAnswer { .unavailable(reason: query.build) }
     func layerBlobs(_ query: LayerQuery) async -> LayerBlobs {
         let there = query.diffIDs.filter { query.isDoubted ? node.disk.verify($0) : node.disk.has($0) }
         return LayerBlobs(blobs: there.map { LayerBlob(diffID: $0, blob: $0, byteCount: 1) })

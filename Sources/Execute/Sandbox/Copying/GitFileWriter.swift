@@ -1,5 +1,6 @@
 // Writes the archive or the patch of a git mapping into a mounted root (StapelGit.md).
 import Glibc
+import GoCompat
 import Linux
 
 /// Links to directories are followed inside the root, as `/bin` on Debian. A link in the place of a file is replaced.
@@ -9,6 +10,8 @@ package struct GitFileWriter {
         package var directory: String
         /// Relative to `directory`; removed before `source` is written.
         package var removed: [[UInt8]] = []
+        /// Files of `source` that take over the mode, owner and attributes of those that they replace.
+        package var edited: Set<[UInt8]> = []
         package var source: RootDirectory?
         /// Names of the image or numbers; empty where none was given.
         package var owner = ""
@@ -139,10 +142,33 @@ package struct GitFileWriter {
                     try Kernel.openDirectory(name, at: source), into: directory, at: below, parents: parents + [name])
             } else {
                 try removeDirectory(name, in: target, at: below, parents: parents)
+                let kept = try keptMetadata(of: name, status.kind, in: target, parents: parents)
                 try writer.copy(name, in: source, status: status, to: name, in: target, at: path)
+                if let kept { try restore(kept, of: name, in: target) }
             }
         }
         try time.settle(with: newest)
+    }
+
+    /// The file is kept open for its attributes; a link has none.
+    private typealias Metadata = (status: FileStatus, file: Handle?)
+
+    private func keptMetadata(of name: FileName, _ kind: FileStatus.Kind, in parent: Handle, parents: [FileName]) throws
+        -> Metadata?
+    {
+        guard !request.edited.isEmpty, request.edited.contains(GoPath.joined((parents + [name]).map(\.content))),
+            let status = try Kernel.status(name, at: parent), status.kind == kind
+        else { return nil }
+        return (status, kind == .regular ? try Kernel.open(name, at: parent, flags: O_RDONLY | O_NOFOLLOW) : nil)
+    }
+
+    /// The owner comes first: chown clears set-user-ID bits and capabilities.
+    private func restore(_ kept: Metadata, of name: FileName, in parent: Handle) throws {
+        try Kernel.chown(name, at: parent, FileOwner(uid: kept.status.owner, gid: kept.status.group))
+        guard let old = kept.file else { return }
+        let new = try Kernel.open(name, at: parent, flags: O_RDONLY | O_NOFOLLOW)
+        try Kernel.changeMode(of: new, kept.status.permissions, name.text)
+        FileAttributes.copy(from: old, to: new)
     }
 
     /// A directory that exists keeps its mode, and one behind a link its owner too; anything else there is replaced.

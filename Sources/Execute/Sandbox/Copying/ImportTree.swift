@@ -39,17 +39,23 @@ package struct ImportTree {
     let add: String
     let checkpoint: () throws -> Void
     private let start: RootDirectory.Location
+    /// One of the two has the globs, and the other selects everything.
+    private let filter: ImportFilter
     private let matcher: AllOf
 
     /// A link at the end of `add` is followed if it leads to a directory, and is the selected file otherwise.
+    ///
+    /// - Parameter hasRsyncGlobs: otherwise they are read as those of a git mapping.
     package init(
-        in root: RootDirectory, add: String, includes: [String], excludes: [String],
+        in root: RootDirectory, add: String, includes: [String], excludes: [String], hasRsyncGlobs: Bool = false,
         checkpoint: @escaping () throws -> Void = {}
     ) throws {
         self.add = GoPath.clean("/" + add)
         self.checkpoint = checkpoint
         do {
-            matcher = try AllOf(includes: includes, excludes: excludes)
+            filter = try ImportFilter(
+                add: self.add, includes: hasRsyncGlobs ? includes : [], excludes: hasRsyncGlobs ? excludes : [])
+            matcher = try AllOf(includes: hasRsyncGlobs ? [] : includes, excludes: hasRsyncGlobs ? [] : excludes)
         } catch { throw SandboxError.request("cannot import \(add): \(error)") }
         start = try Self.locate(try FileName(self.add), in: root)
         if let top = start.parts.first, Self.systemDirectories.contains(top) {
@@ -85,13 +91,14 @@ package struct ImportTree {
             isImageRoot: start.names.isEmpty)
         var pending: [Directory] = []
         try visitor.enter(top)
-        try walk(in: top, depth: 0, &pending, &visitor)
+        try walk(in: top, filter.top, depth: 0, &pending, &visitor)
         try visitor.leave(top)
     }
 
     /// `pending`: the directories down to this one that the visitor has not entered yet.
     private func walk(
-        in directory: Directory, depth: Int, _ pending: inout [Directory], _ visitor: inout some ImportVisitor
+        in directory: Directory, _ position: ImportFilter.Position, depth: Int, _ pending: inout [Directory],
+        _ visitor: inout some ImportVisitor
     ) throws {
         guard depth < FileCopier.depthMax else {
             throw SandboxError.request(
@@ -99,6 +106,7 @@ package struct ImportTree {
         }
         for (name, status) in try entries(of: directory) {
             try checkpoint()
+            guard filter.selects(name.content, isDirectory: status.kind == .directory, at: position) else { continue }
             let path = directory.path.isEmpty ? name.content : directory.path + [GoPath.slash] + name.content
             let isMatched = matcher.isMatched(path)
             guard status.kind == .directory else {
@@ -112,7 +120,7 @@ package struct ImportTree {
                 path: path, name: name, handle: try Kernel.openDirectory(name, at: directory.handle), status: status)
             pending.append(below)
             if isMatched { try enter(&pending, &visitor) }
-            try walk(in: below, depth: depth + 1, &pending, &visitor)
+            try walk(in: below, filter.enter(name.content, from: position), depth: depth + 1, &pending, &visitor)
             if pending.popLast() == nil { try visitor.leave(below) }
         }
     }

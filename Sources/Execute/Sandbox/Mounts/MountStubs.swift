@@ -51,12 +51,10 @@ struct MountStubs {
         if directory {
             try Kernel.makeDirectory(name, at: parent, mode: mode)
             try Kernel.changeMode(name, at: parent, mode)
-            if stays {
-                return try Kernel.setTimes(name, at: parent, accessed: .fixed, modified: .fixed)
-            }
         } else {
             try Kernel.writeFile(name, at: parent, [], mode: 0o644)
         }
+        if stays { return try Kernel.setTimes(name, at: parent, accessed: .fixed, modified: .fixed) }
         guard let status = try Kernel.status(name, at: parent) else { return }
         let after = try Kernel.status(of: parent)
         stubs.append(Stub(parent: parent, name: name, status: status, before: before, after: after))

@@ -42,6 +42,8 @@ package struct RunRequest: Sendable {
     /// More lines for /etc/hosts.
     package var extraHosts: [ExtraHost] = []
     package var mounts: [StepMount] = []
+    /// Targets of `mounts` that stay in the root, with their parents.
+    package var keptMountPoints: [String] = []
     package var readOnlyRoot = false
     package var limits = StepLimits()
     /// Nil: the step's root is this host's. Else `rootfs` was mounted for them, and `workDirectory` is where they see it.

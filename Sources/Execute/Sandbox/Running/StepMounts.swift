@@ -36,7 +36,10 @@ enum StepMounts {
             }
             // runc gives a tmpfs the mode of what it covers; where nothing was, it has the kernel's default.
             let mode: UInt32 = pinned.type == "tmpfs" ? 0o1777 : 0o755
-            if place.isInRoot { _ = try stubs.prepare(place.path, directory: pinned.directory, mode: mode) }
+            let stays = request.keptMountPoints.contains(place.mount.target)
+            if place.isInRoot {
+                _ = try stubs.prepare(place.path, directory: pinned.directory, mode: mode, stays: stays)
+            }
             mounts.append(
                 RuntimeSpec.Mount(
                     target: place.path, type: pinned.type, source: pinned.source, options: pinned.options))

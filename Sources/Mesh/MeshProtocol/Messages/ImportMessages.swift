@@ -5,9 +5,6 @@ package import RPC
 package import Stages
 
 package struct ImportQuery: Hashable, Sendable {
-    /// The oldest version of the mesh protocol that has this RPC.
-    package static let protocolVersion: UInt32 = 4
-
     /// For fairness between builds, and for logs.
     package let build: String
     package let buildClass: String

@@ -12,6 +12,7 @@ package protocol NodeServices: Sendable {
     @concurrent func lacking(_ query: NeedsQuery) async -> Lacking
     @concurrent func layerBlobs(_ query: LayerQuery) async -> LayerBlobs
     @concurrent func importChecksum(_ query: ImportQuery) async -> ImportAnswer
+    @concurrent func patchConflict(_ query: PatchQuery) async -> PatchAnswer
     /// The caller is `IncomingCall.current?.peer`; nil for one in this process.
     @concurrent func perform(_ order: ShippedOrder, events: EventQueue) async -> ShardOutcome
     func claim(_ query: ClaimQuery, from peer: PeerIdentity) async -> ClaimAnswers

@@ -28,25 +28,28 @@ extension GitFiles: Message {
         fields.text(5, owner)
         fields.text(6, group)
         fields.flag(7, isPatch)
+        fields.data(8, edited.flatMap { $0 + [0] })
     }
 
     package init(from fields: inout FieldReader) throws(MessageError) {
         self.init(
             context: try fields.texts(1, "context"), directory: try fields.imagePath(2, "directory"),
-            isSingleFile: try fields.flag(3, "isSingleFile"), removed: try Self.removed(&fields),
+            isSingleFile: try fields.flag(3, "isSingleFile"), removed: try Self.paths(4, "removed", &fields),
             owner: try fields.text(5, "owner"), group: try fields.text(6, "group"))
         isPatch = try fields.flag(7, "isPatch")
+        edited = try Self.paths(8, "edited", &fields)
     }
 
-    private static func removed(_ fields: inout FieldReader) throws(MessageError) -> [[UInt8]] {
-        let bytes = try fields.data(4, "removed", max: MessageLimits.payloadBytesMax)
-        guard bytes.last ?? 0 == 0 else { throw MessageError("removed", .invalid("does not end with a NUL byte")) }
+    private static func paths(_ tag: Int, _ name: String, _ fields: inout FieldReader) throws(MessageError) -> [[UInt8]]
+    {
+        let bytes = try fields.data(tag, name, max: MessageLimits.payloadBytesMax)
+        guard bytes.last ?? 0 == 0 else { throw MessageError(name, .invalid("does not end with a NUL byte")) }
         guard bytes.count(where: { $0 == 0 }) <= MessageLimits.entriesMax else {
-            throw MessageError("removed", .tooMany(max: MessageLimits.entriesMax))
+            throw MessageError(name, .tooMany(max: MessageLimits.entriesMax))
         }
         let paths = bytes.split(separator: 0, omittingEmptySubsequences: false).dropLast().map { Array($0) }
         if let problem = paths.lazy.compactMap(ContextPath.refusal).first {
-            throw MessageError("removed", .invalid("has a path that \(problem)"))
+            throw MessageError(name, .invalid("has a path that \(problem)"))
         }
         return paths
     }
@@ -57,12 +60,14 @@ extension ImportSelection: Message {
         fields.text(1, add)
         fields.texts(2, includes)
         fields.texts(3, excludes)
+        fields.flag(4, hasRsyncGlobs)
     }
 
     package init(from fields: inout FieldReader) throws(MessageError) {
         self.init(
             add: try fields.imagePath(1, "add"), includes: try fields.texts(2, "includes"),
             excludes: try fields.texts(3, "excludes"))
+        hasRsyncGlobs = try fields.flag(4, "hasRsyncGlobs")
     }
 }
 
@@ -90,6 +95,7 @@ extension StapelCommands: Message {
         fields.messages(4, mounts)
         fields.text(5, network.rawValue)
         fields.flag(6, wantsHostNetwork)
+        fields.texts(7, keptMountPoints)
     }
 
     package init(from fields: inout FieldReader) throws(MessageError) {
@@ -98,6 +104,7 @@ extension StapelCommands: Message {
             environment: try fields.texts(3, "environment"),
             mounts: try fields.messages(4, "mounts"), network: try fields.word(5, "network"),
             wantsHostNetwork: try fields.flag(6, "wantsHostNetwork"))
+        keptMountPoints = try fields.texts(7, "keptMountPoints")
     }
 }
 

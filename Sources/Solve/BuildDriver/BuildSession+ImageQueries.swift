@@ -1,4 +1,4 @@
-// Connects the checksums of Stapel imports to the store, the repo, this host's executor and the mesh.
+// Connects import checksums and checks of git patches to the store, the repo, this host's executor and the mesh.
 import BlobExchange
 import BlobStore
 import Digests
@@ -35,22 +35,40 @@ extension BuildSession {
             repo: parts.repoName(project), tags: repo.importTags, writesTags: mode == .build, records: records
         ) { try await hashing.checksum(of: $0) }
     }
+
+    /// A dry run fetches no layer, and assumes no conflict where none is at hand.
+    func patchChecker(
+        _ mode: BuildRequest.Mode, _ supply: LayerSupply, _ runner: NodeRunner,
+        remote: @escaping @Sendable (BaseImage, PatchCheck) async throws -> Int?? = { _, _ in .none }
+    ) -> PatchChecker {
+        { [report = parts.report, store = parts.store] check, image in
+            if let answer = try await remote(image, check) { return answer }
+            guard mode == .build || image.config.diffIDs.allSatisfy({ store.layers.contains($0) }) else { return nil }
+            let layers = try await supply.layers(of: StageContent(root: .base(image)), report: report)
+            return try await runner.firstConflict(of: check, in: layers.diffIDs)
+        }
+    }
 }
 
 extension MeshBuild {
     /// Nodes are asked even for layers that this host has. A thin client cannot mount them, so it gives them to a node.
-    func importHashing(_ supply: LayerSupply, _ table: ImageTable) -> ImportHashing.Remote {
-        let hasher = RemoteImportHasher(
+    func askingNodes<Question, Answer>(
+        _ supply: LayerSupply, _ table: ImageTable, mayProvide: Bool = true,
+        _ ask:
+            @escaping @Sendable (RemoteImageQueries, Question, [BlobDigest], RemoteImageQueries.Provider?) async throws
+            -> Answer?
+    ) -> @Sendable (BaseImage, Question) async throws -> Answer? {
+        let nodes = RemoteImageQueries(
             links: client.links, build: name, buildClass: client.settings.buildClass,
             candidates: { await layers.holders(of: $0) }, report: parts.report)
         let (build, report, isThin) = (remoteBuild(supply, table), parts.report, parts.obstacle != nil)
-        return { image, selection in
+        return { image, question in
             let diffIDs = image.config.diffIDs
-            if let checksum = try await hasher.checksum(of: selection, in: diffIDs) { return checksum }
-            guard isThin, !diffIDs.isEmpty else { return nil }
+            if let answer = try await ask(nodes, question, diffIDs, nil) { return answer }
+            guard isThin, mayProvide, !diffIDs.isEmpty else { return nil }
             // First, so that a broken image does not count as the fault of each node.
             _ = try await supply.layers(of: StageContent(root: .base(image)), report: report)
-            return try await hasher.checksum(of: selection, in: diffIDs) {
+            return try await ask(nodes, question, diffIDs) {
                 try await RemoteWorker(build, at: $0.address).provide(image, report)
             }
         }

@@ -22,7 +22,7 @@ import Testing
             return open.withLock { $0.popFirst() } ?? .invalid(message: "asked too often")
         })
         let node = NodePlace(name: "node", address: mesh.node.address)
-        let hasher = RemoteImportHasher(
+        let hasher = RemoteImageQueries(
             links: mesh.client.links, build: "b", buildClass: "ci",
             candidates: { $0 == Self.layers.last ? [node, node] : [] }, report: { _ in })
         var result: Result<ImportChecksum?, any Error>?

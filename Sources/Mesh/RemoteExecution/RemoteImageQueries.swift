@@ -1,0 +1,90 @@
+// The client's side of questions about an image's files: asks the nodes that may have the image, the likeliest first.
+package import Digests
+import Executor
+import Fetching
+import MeshProtocol
+package import NodeState
+package import PeerConnections
+import RPC
+package import Reports
+package import Stages
+
+package struct RemoteImageQueries: Sendable {
+    private let links: PeerLinks
+    private let build: String
+    private let buildClass: String
+    private let candidates: @Sendable (_ layer: BlobDigest) async -> [NodePlace]
+    private let report: @Sendable (BuildEvent) -> Void
+
+    package init(
+        links: PeerLinks, build: String, buildClass: String,
+        candidates: @escaping @Sendable (_ layer: BlobDigest) async -> [NodePlace],
+        report: @escaping @Sendable (BuildEvent) -> Void
+    ) {
+        self.links = links
+        self.build = build
+        self.buildClass = buildClass
+        self.candidates = candidates
+        self.report = report
+    }
+
+    /// For a client that cannot answer by itself: gives a node the layers of the image before it is asked.
+    package typealias Provider = @Sendable (NodePlace) async throws -> Void
+
+    /// Nil when no node gave an answer; with `provide` that is an error.
+    package func checksum(of selection: ImportSelection, in layers: [BlobDigest], providing provide: Provider? = nil)
+        async throws -> ImportChecksum?
+    {
+        let query = ImportQuery(build: build, buildClass: buildClass, layers: layers, selection: selection)
+        return try await ask("checksum of the import of \(selection.add)", layers, selection.protocolVersion, provide) {
+            switch try await $0.importChecksum(query) {
+            case .checksum(let md5, let exact): return ImportChecksum(werf: md5, exact: exact)
+            case .invalid(let message): throw InvalidImport(message)
+            case .unavailable(let reason): throw BuildingError(reason)
+            }
+        }
+    }
+
+    /// The same; a node's answer is itself nil where there is no conflict.
+    package func firstConflict(of check: PatchCheck, in layers: [BlobDigest], providing provide: Provider? = nil)
+        async throws -> Int??
+    {
+        let query = PatchQuery(build: build, buildClass: buildClass, layers: layers, check: check)
+        return try await ask("conflicts of a git patch", layers, PatchQuery.protocolVersion, provide) { desk -> Int? in
+            switch try await desk.patchConflict(query) {
+            case .checked(let number) where number.map(check.conflicts.indices.contains) ?? true: return number
+            case .checked: throw BuildingError("it names a conflict that it was not asked about")
+            case .unavailable(let reason): throw BuildingError(reason)
+            }
+        }
+    }
+
+    private func ask<Answer>(
+        _ subject: String, _ layers: [BlobDigest], _ version: UInt32, _ provide: Provider?,
+        _ call: (NodeDesk) async throws -> Answer
+    ) async throws -> Answer? {
+        guard let top = layers.last else { return nil }
+        var reasons = ""
+        for node in await candidates(top) {
+            do {
+                let (name, desk) = try await links.node(at: node.address)
+                guard links.system.protocolVersion(of: name) ?? 0 >= version else {
+                    throw BuildingError("it lacks version \(version) of the mesh protocol")
+                }
+                if let provide {
+                    if let reason = try await desk.card().refusal(of: buildClass) { throw BuildingError(reason) }
+                    try await provide(node)
+                }
+                let answer = try await call(desk)
+                report(.detail("\(node.name) computed the \(subject)"))
+                return answer
+            } catch  where !(error is InvalidImport) {
+                try Task.checkCancellation()
+                report(.detail("\(node.name) gives no \(subject): \(error)"))
+                reasons += "\n  \(node.name): \(error)"
+            }
+        }
+        guard provide != nil else { return nil }
+        throw BuildingError("no node computes the \(subject), and this host cannot run steps" + reasons)
+    }
+}
