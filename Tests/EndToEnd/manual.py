@@ -45,12 +45,16 @@ def swift_text(directory):
     return re.sub(r'"\s*\+\s*"', '', re.sub(r'^ *//.*', '', text, flags=re.M))
 
 
+def broken_links(files):
+    found = [(page, target) for page in files for target in links(page)]
+    assert len(found) > 100, 'the links were not found'
+    return [f'{page.name}: {target}' for page, target in found
+            if not resolves(page.parent, page.name + target if target.startswith('#') else target)]
+
+
 @quick
 def test_links_resolve(world):
-    found = [(page, target) for page in pages() for target in links(page)]
-    assert len(found) > 100, 'the links were not found'
-    broken = [f'{page.name}: {target}' for page, target in found
-              if not resolves(page.parent, page.name + target if target.startswith('#') else target)]
+    broken = broken_links(pages())
     assert not broken, broken
 
 

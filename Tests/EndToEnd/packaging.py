@@ -4,7 +4,9 @@ import os
 import re
 import subprocess
 import tarfile
+from pathlib import Path
 
+from manual import MANUAL, broken_links
 from tiers import host_network, quick
 from world import Skipped, finish, need
 
@@ -27,10 +29,8 @@ exec "$@"
 '''
 # Prints the fee last.
 EXAMPLE = '''
-cp -R /usr/share/weft/example /root/example; cd /root/example
-git init -q; git add -A; git -c user.name=Test -c user.email=test@localhost commit -qm Example
-cp /bin/busybox base/busybox
-weft build >&2
+/usr/share/weft/copy-example /root/example; cd /root/example
+weft build 2>&1
 weft run backend -- fee berth length=12 nights=3 season=summer
 rm -r /root/example /var/lib/weft
 '''
@@ -81,14 +81,16 @@ def bootstrap(target, *options):
 
 
 def debian_with(world, deb):
-    """A new root with Debian's essential packages, `deb` and its Depends, and the example's busybox."""
-    return bootstrap(world.path('root'), '--variant=essential', f'--include={deb}', '--include=busybox-static')
+    """A new root with Debian's essential packages, `deb` and its Depends."""
+    return bootstrap(world.path('root'), '--variant=essential', f'--include={deb}')
 
 
 def assert_works(world, root):
     assert inside(root, 'command -v weft; weft --version') == '/usr/bin/weft\n' + output(world.program, '--version')
+    printed = inside(root, EXAMPLE)
+    assert "share this host's network" not in printed, printed
     # 12 m for 3 nights in summer, by rules/berth.tariff.
-    assert inside(root, EXAMPLE).splitlines()[-1] == str(12 * 240 * 3 // 2 * 3)
+    assert printed.splitlines()[-1] == str(12 * 240 * 3 // 2 * 3)
 
 
 @host_network
@@ -130,6 +132,9 @@ def test_the_package_and_the_archive_have_the_unit_man_pages_and_completions(wor
         assert '.symtab' not in output(need('readelf'), '-S', world.path(place, 'bin/weft')), 'the binary is not stripped'
         assert f'\nExecStart={prefix}/bin/weft node ' in text('lib/systemd/system/weft-node.service')
         assert 'Apache License' in text('share/doc/weft/copyright')
+        docs = Path(world.path(place, 'share/doc/weft'))
+        assert {page.name for page in docs.glob('manual/*.md')} == {page.name for page in MANUAL.glob('*.md')}
+        assert not (broken := broken_links(docs.rglob('*.md'))), broken
         for path in ('bash-completion/completions/weft', f'zsh/{zsh}/_weft', 'fish/vendor_completions.d/weft.fish'):
             assert 'secondary-repo' in text(f'share/{path}'), path
         for page, expected in (('weft', 'weft-build(1)'), ('weft-build', '--secondary-repo'), ('weft-mesh-status', '--json')):
@@ -168,3 +173,13 @@ def test_bad_arguments_are_refused(world):
         run = attempt(f'{REPOSITORY}/cluster-config/package', '--output', world.path('made'), *arguments)
         assert run.code == 1 and says in run.errors, f'{arguments}: {run}'
     assert not glob.glob(world.path('made/*'))
+
+
+def test_the_example_is_not_copied_over_other_files(world):
+    kept = Path(world.path('project/werf.yaml'))
+    kept.parent.mkdir()
+    kept.write_text('kept')
+    for target in (kept, kept.parent):
+        run = attempt(f'{REPOSITORY}/cluster-config/copy-example', str(target))
+        assert run.code == 1 and 'is not an empty directory' in run.errors, run
+    assert list(kept.parent.iterdir()) == [kept] and kept.read_text() == 'kept'
