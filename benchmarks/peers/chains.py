@@ -13,6 +13,7 @@
           registry (`local`) or with one (`registry`), or on the three nodes with a registry (`mesh`).
 
 Every build has a new store, registry and mesh. In `slots`, requests pass through slowlink.py, which adds --latency.
+Slots are idle before the first step and during the last publications. With many slots, this host's cores are the limit.
 Needs root, git, iproute2, an OCI runtime, etcd, docker-registry and a static busybox. Run it on a quiet machine.
 """
 # mypy: allow-untyped-calls, disable-error-code="import-not-found"

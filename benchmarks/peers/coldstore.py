@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Counts and times builds of published images from an empty store, as in a CI job, beside an earlier weft.
 
-    sudo benchmarks/peers/coldstore.py --baseline PATH [--images N] [--latency MS]... [--case NAME]... [--rounds N]
+    sudo benchmarks/peers/coldstore.py [--baseline PATH] [--images N] [--latency MS]... [--case NAME]... [--rounds N]
 
   same, commit             alone: the commit that was published, or a new one that changes no image
   mesh-same, mesh-commit   the same as the client of a mesh with one node, which is the ledger's voter

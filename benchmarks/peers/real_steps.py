@@ -14,6 +14,7 @@ The clock runs around the whole command. What is not the RUN commands' is told i
   no RUN    the time during which no RUN command was running; each prints the clock when it begins and when it ends
   own CPU   the CPU time of the weft process without its children
 
+In a cold build, most of weft's own CPU time goes into unpacking and verifying the bases.
 After each build the number of RUN commands that ran is checked, and that every image has the present text of its source.
 The first run makes the bases with mmdebstrap and downloads packages and wheels into --cache; builds get them from a server on
 loopback, through `network: host`. BuildKit is the dockerd of benchmarks/peers/stages, with `docker buildx bake`.

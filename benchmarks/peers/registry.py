@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Counts and times the requests of builds that publish many small images to a docker-registry, beside an earlier weft.
 
-    sudo benchmarks/peers/registry.py --baseline PATH [--images N] [--latency MS]... [--case NAME]... [--rounds N] [--kinds]
+    sudo benchmarks/peers/registry.py [--baseline PATH] [--images N] [--latency MS]... [--case NAME]... [--rounds N] [--kinds]
 
   first     an empty repo and an empty store: every image is built and published
   commit    then a new commit that changes no image: each gets a `meta-` tag
@@ -9,6 +9,7 @@
 Each image is FROM scratch with one COPY of a file of its own. In every round each weft gets a new registry and a new store.
 Requests pass through slowlink.py, which counts them and adds the round-trip time of --latency. After each build the repo must
 have every image's stage and service tags, each with a manifest digest of its own.
+Without latency, the registry's own CPU time limits a first build on a host with few cores.
 Needs root, git and docker-registry. Run it on a quiet machine.
 """
 # mypy: allow-untyped-calls, disable-error-code="import-not-found"

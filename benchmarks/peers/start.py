@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
-"""Times the start of weft beside an earlier build of it and an empty C program.
+"""Times the start of weft beside an empty C program, and optionally an earlier build of weft.
 
-    benchmarks/peers/start.py --baseline PATH [--weft PATH] [--rounds N] [--json FILE] [--markdown FILE]
+    benchmarks/peers/start.py [--baseline PATH] [--weft PATH] [--rounds N] [--json FILE] [--markdown FILE]
 
   --version      the dynamic loader and the Swift runtime, which every command pays for
   config list    also parses flags, starts git and reads a project of one image
@@ -29,7 +29,7 @@ def parse() -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     rounds.add_options(parser, count=100)
     parser.add_argument('--weft', default=str(HERE / '../../.build/release/weft'), metavar='PATH')
-    parser.add_argument('--baseline', required=True, metavar='PATH', help='a release build of an earlier commit')
+    parser.add_argument('--baseline', metavar='PATH', help='a release build of an earlier commit')
     return bounds.parse(parser)
 
 
@@ -40,7 +40,8 @@ def printing(pattern: str, words: list[str]) -> rounds.Command:
 def main() -> None:
     options = parse()
     rounds.need_programs({'git': 'git', 'cc': 'gcc'})
-    programs = {'weft': rounds.weft_program(options.weft), 'baseline': rounds.weft_program(options.baseline)}
+    paths = {'weft': options.weft, 'baseline': options.baseline}
+    programs = {name: rounds.weft_program(path) for name, path in paths.items() if path}
     bounds.enter(options)
     load, count = os.getloadavg(), rounds.round_count(options)
     with tempfile.TemporaryDirectory(prefix='start-') as work:
