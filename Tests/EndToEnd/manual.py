@@ -59,11 +59,21 @@ def test_links_resolve(world):
 
 
 @quick
-def test_readme_and_index_list_every_page(world):
-    for listing in (ROOT / 'README.md', MANUAL / 'weft.md'):
-        listed = {Path(target.partition('#')[0]).name for target in links(listing)}
-        missing = {page.name for page in MANUAL.glob('*.md')} - listed - {listing.name}
-        assert not missing, f'{listing.name} lacks {sorted(missing)}'
+def test_readme_leads_to_an_index_of_every_page(world):
+    index = MANUAL / 'weft.md'
+    assert str(index.relative_to(ROOT)) in links(ROOT / 'README.md')
+    listed = {Path(target.partition('#')[0]).name for target in links(index)}
+    missing = {page.name for page in MANUAL.glob('*.md')} - listed - {index.name}
+    assert not missing, f'{index.name} lacks {sorted(missing)}'
+
+
+@quick
+def test_werf_page_links_every_section_of_differences(world):
+    sections = {f'{page.name}#differences-from-werf' for page in MANUAL.glob('*.md')
+                if '# Differences from werf\n' in prose(page)}
+    assert sections, 'the sections were not found'
+    missing = sections - set(links(MANUAL / 'Werf.md'))
+    assert not missing, f'Werf.md lacks {sorted(missing)}'
 
 
 @quick
@@ -155,7 +165,17 @@ def test_getting_started_works_as_written(world):
     assert (directory / 'app-oci/index.json').exists() and (directory / 'app.tar').exists()
 
 
-def test_readme_usage_works_as_written(world):
+@quick
+def test_readme_project_prints_what_is_shown(world):
+    def without_times(text):
+        return re.sub(r'[\d.]+ seconds', 'seconds', text)
+    readme = ROOT / 'README.md'
+    lines = run_sections(world, readme, ['A project'], world.folder)
+    [shown] = [body for language, body in FENCE.findall(readme.read_text()) if language == 'text']
+    assert without_times(shown) in without_times('\n'.join(lines)) and lines[-1] == 'Hello', lines
+
+
+def test_commands_for_the_example_work_as_written(world):
     busybox()
     example = Path(world.path('weft-example'))
     shutil.copytree(ROOT / 'cluster-config/example', example)
@@ -166,5 +186,5 @@ def test_readme_usage_works_as_written(world):
     foreign = example / 'base/foreign' / FOREIGN.removeprefix('linux/')
     foreign.mkdir()
     (foreign / 'busybox').write_bytes(busybox_for(FOREIGN))
-    run_sections(world, ROOT / 'README.md', ['Usage'], example)
+    run_sections(world, MANUAL / 'GettingStarted.md', ['Build many images'], example)
     assert (example.parent / 'backend/index.json').exists()
