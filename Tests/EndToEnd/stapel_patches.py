@@ -79,6 +79,12 @@ def test_new_files_and_modes_rebuild_the_stage_whose_script_treats_them(world):
     world.weft(app.project, 'build', app.repo, '--check-built-images', store=world.path('second'))
 
 
+def test_a_directory_that_commands_make_stays_when_git_drops_it(world):
+    app = Patched(world, {'a': '', 'logs/.gitkeep': ''}, shell={'install': 'true', 'setup': 'mkdir -p /app/logs'})
+    app.build()
+    assert app.after({'logs': None}) == ['setup'] and 'app/logs' in app.files
+
+
 def test_files_and_directories_of_the_base_come_back(world):
     app = Patched(world, dict.fromkeys(['kept', 'own/a', 'base.conf', 'empty/a', 'full/a', 'linked/a'], 'git'),
                   others={'unpatched': {'disableGitAfterPatch': True}})
@@ -176,7 +182,7 @@ def random_command(draw, paths):
     directory = os.path.dirname(path)
     return draw.choice([
         f'{change} {path}', f'{change} {path}', f'{change} {directory}', f'{change} -R {directory}', f'{change} {directory}/*',
-        f'{change} {directory}/*.sh', f'find /app -name "*.conf" -exec {change} {{}} +',
+        f'mkdir -p {directory}', f'{change} {directory}/*.sh', f'find /app -name "*.conf" -exec {change} {{}} +',
         f'find {directory} -type {draw.choice("fd")} -exec {change} {{}} +']) + ' || true'
 
 

@@ -115,7 +115,7 @@ struct PatchReview {
             let below = if let known { known } else { new.undoing(try await lower.changes(of: mapping)) }
             let own = stage.number == stages.last?.number ? old : new.undoing(try await stage.changes(of: mapping))
             let conflicts = CommandEffects.conflicts(
-                of: patch, on: old, commands: stage.commands, below: below, seen: own)
+                of: patch, from: old, to: new, commands: stage.commands, below: below, seen: own)
             if let path = try await firstReal(conflicts, from: stage.parent, to: stage.published, mapping) {
                 throw UnusableStage(number: stage.number, reason: "its commands may change \(path)")
             }

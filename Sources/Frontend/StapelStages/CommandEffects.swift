@@ -28,15 +28,23 @@ package struct CommandEffects {
         let isDeeper: Bool
     }
 
-    /// - Parameter old: the mapping as the patch finds it.
+    /// - Parameter old: the mapping as the patch finds it; `new` is what it leaves.
     package static func conflicts(
-        of patch: [MappedChange], on old: MappedTree, commands: [String], below: MappedTree, seen: MappedTree
+        of patch: [MappedChange], from old: MappedTree, to new: MappedTree, commands: [String], below: MappedTree, seen: MappedTree
     ) -> PatchConflicts {
         var effects = CommandEffects(commands, below: below, seen: seen)
+        // `mkdir -p` leaves no trace where git had the directory.
+        let made = names(in: commands, with: ["mkdir", "directory"])
         for change in patch where !change.isEdit {
             if let file = change.new {
                 effects.examine(change.path, file.kind, newDirectories: old.missingParents(of: change.path))
-            } else if !effects.isPatched(change.path) {
+                continue
+            }
+            for path in [change.path] + new.missingParents(of: change.path)
+            where made.contains(where: { $0.matches(Array(MappedTree.name(of: path))) }) {
+                effects.conflicts.add([], for: path)
+            }
+            if !effects.isPatched(change.path) {
                 effects.conflicts.add([PathProbe(change.path, .contentChanged)], for: change.path)
             }
         }
@@ -45,8 +53,13 @@ package struct CommandEffects {
 
     private init(_ commands: [String], below: MappedTree, seen: MappedTree) {
         (self.below, self.seen) = (below, seen)
-        names = commands.map { $0.split { $0.isWhitespace || "/\"'\\;&|(){},:=".contains($0) } }
-            .filter { !Self.metadataWords.isDisjoint(with: $0) }.joined()
+        names = Self.names(in: commands, with: Self.metadataWords)
+    }
+
+    /// The words and parts of paths in those commands that have one of `words`.
+    private static func names(in commands: [String], with words: Set<Substring>) -> [GoGlob] {
+        commands.map { $0.split { $0.isWhitespace || "/\"'\\;&|(){},:=".contains($0) } }
+            .filter { !words.isDisjoint(with: $0) }.joined()
             .filter { $0.contains { $0 != "*" } }.compactMap { try? GoGlob(String($0)) }
     }
 
