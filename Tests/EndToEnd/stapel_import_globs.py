@@ -46,7 +46,8 @@ def by_weft(world, layer, imports):
     """The paths that each `(add, includes, excludes)` takes of the layer."""
     registry = world.registry()
     source = HandMade([layer]).push(registry, 'source', '1')
-    items = [{'from': source, 'add': add, 'to': f'/{number}', 'after': 'install', 'includePaths': includes, 'excludePaths': excludes}
+    items = [{'from': source, 'add': add, 'to': f'/{number}', 'after': 'install',
+              'includePaths': includes, 'excludePaths': excludes}
              for number, (add, includes, excludes) in enumerate(imports)]
     ours = world.project({'werf.yaml': werf(stapel('app', 'scratch', **{'import': items}))})
     taken = [set() for _ in imports]
@@ -85,7 +86,7 @@ def compare(world, count):
     imports = [random_import(random.Random(seed)) for seed in seeds]
     for seed, item, taken in zip(seeds, imports, by_weft(world, layer, imports), strict=True):
         copied = by_rsync(world, world.path(f'copy-{seed}'), *item)
-        assert taken == copied, f'seed {seed}, {item}: only weft {sorted(taken - copied)[:5]}, only rsync {sorted(copied - taken)[:5]}'
+        assert taken == copied, f'seed {seed}, {item}: extra {[*taken - copied][:5]}, missing {[*copied - taken][:5]}'
 
 
 def test_random_globs_select_what_rsync_selects(world):

@@ -61,7 +61,8 @@ def test_mount_points_and_their_parents_stay(world):
     ours = world.project({'werf.yaml': werf(app), 'werf-giterminism.yaml': MOUNTS_ALLOWED, 'settings': 'private'})
     found = files(registry, 'shop', tag(world.build(ours, repo)))
     owners = {path: facts[2] for path, facts in found.items() if path.startswith(('home', 'var', 'opt', '.werf', 'run'))}
-    assert owners == {'home': 0, 'home/app': 7, 'home/app/.cache': 0, 'var': 7, 'var/kept': 0, 'opt': 7, 'opt/settings': 0}, owners
+    assert owners == {'home': 0, 'home/app': 7, 'home/app/.cache': 0, 'var': 7, 'var/kept': 0,
+                      'opt': 7, 'opt/settings': 0}, owners
     assert found['opt/settings'][1:] == (0o644, 0, 0, sha(''))
 
 

@@ -72,8 +72,8 @@ def test_new_files_and_modes_rebuild_the_stage_whose_script_treats_them(world):
                   shell={stage: f'sh /app/tools/{stage}' for stage in ('install', 'setup')}, imageSpec={'author': 'a'})
     app.build()
     for changes, built in [({'lib/b': ''}, PATCH), ({'data/deep/b': ''}, ['setup']), ({'tmp/x': '2'}, ['setup']),
-                           ({'out': None}, ['setup']), ({'bin/b': ''}, ['install', 'setup']), ({'bin/a': ''}, ['install', 'setup']),
-                           ({'bin/b': '2'}, PATCH)]:
+                           ({'out': None}, ['setup']), ({'bin/b': ''}, ['install', 'setup']),
+                           ({'bin/a': ''}, ['install', 'setup']), ({'bin/b': '2'}, PATCH)]:
         assert app.after(changes) == [*built, 'imageSpec'], app.run
         assert ('is not reused' in app.run.all) == (built != PATCH), app.run
     world.weft(app.project, 'build', app.repo, '--check-built-images', store=world.path('second'))
@@ -146,7 +146,7 @@ def test_a_stage_whose_submodule_commit_is_gone_is_a_miss(world):
 
 
 def as_built_by_0_1_0(registry, name):
-    for stage in [tag for tag in registry.tags(name) if tag[56:57] == '-' and tag[57:].isdigit()]:
+    for stage in [text for text in registry.tags(name) if text[56:57] == '-' and text[57:].isdigit()]:
         manifest, config = registry.manifest(name, stage)[0], registry.config(name, stage)
         config['config']['Labels']['werf-version'] = 'weft-0.1.0'
         data = json.dumps(config).encode()
