@@ -195,7 +195,7 @@ import Testing
         #expect(try scratch.text("canary") == "safe")
     }
 
-    @Test func `a given owner is everybody's`() throws {
+    @Test func `a given owner is that of every entry, and implied directories are root's`() throws {
         let scratch = try Scratch()
         let archive = TarBytes.of {
             $0.add("new/file", owner: 1, group: 2)
@@ -203,7 +203,11 @@ import Testing
             $0.add("pipe", type: "6", owner: 1)
         }
         try unpack(scratch, archive, at: "opt", owner: FileOwner(uid: 33, gid: 44))
-        for name in ["opt", "opt/new", "opt/new/file", "opt/link", "opt/pipe"] {
+        for name in ["opt", "opt/new"] {
+            let status = try #require(try scratch.status("root/" + name))
+            #expect(status.owner == 0 && status.group == 0, "\(name)")
+        }
+        for name in ["opt/new/file", "opt/link", "opt/pipe"] {
             let status = try #require(try scratch.status("root/" + name))
             #expect(status.owner == 33 && status.group == 44, "\(name)")
         }

@@ -54,9 +54,9 @@ extension Unpacker {
     ) throws(LayerError) -> Directory {
         try directory.makeDirectory(name)
         let made = try directory.child(name)
-        let owner = forcedOwner ?? FileOwner(uid: 0, gid: 0)
-        try made.file().setMetadata(
-            owner: owner.uid, group: owner.gid, permissions: Self.impliedPermissions, attributes: [])
+        // As `createImpliedDirectories` of moby/go-archive: root's under `--chown` too, with the parent's setgid bit.
+        let setgid = isLayer ? 0 : try directory.status().permissions & 0o2000
+        try made.file().setMetadata(owner: 0, group: 0, permissions: Self.impliedPermissions | setgid, attributes: [])
         if isOpaque { try made.file().markOpaque() }
         // A fixed time, so that two nodes that unpack one layer have the same tree.
         try setTimeLater(path, isLayer ? FileTime(seconds: 0) : entry.modified)
