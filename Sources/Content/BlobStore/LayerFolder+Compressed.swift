@@ -67,6 +67,23 @@ extension LayerFolder {
         return blob
     }
 
+    /// Makes the blob of another layer from a blob of the store: the same entries, all modified at `seconds`.
+    package func copy(
+        _ source: BlobDigest, holding diffID: BlobDigest, dated seconds: Int64, as setting: CompressionSetting,
+        cores: Int, checkpoint: Checkpoint
+    ) throws -> (diffID: BlobDigest, blob: CompressedBlob) {
+        let writer = try blobs.begin()
+        let stream = try reading(source) {
+            try LayerDating.copy(
+                $0, expecting: diffID, dated: seconds, as: setting, to: writer.file, cores: cores,
+                checkpoint: checkpoint)
+        }
+        try pins.leaseBlobs([stream.blob])
+        try writer.finish(as: stream.blob)
+        let blob = CompressedBlob(digest: stream.blob, byteCount: stream.blobByteCount, compressor: setting.compressor)
+        return (stream.content, blob)
+    }
+
     /// The level of a fetched blob is unknown: if it is gzip, it does for the standard setting only.
     private func choose(among stored: [CompressedBlob], for setting: CompressionSetting) throws -> CompressedBlob? {
         if let made = stored.last(where: { $0.setting == setting }) { return made }
