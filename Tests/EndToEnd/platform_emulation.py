@@ -53,8 +53,9 @@ def need_qemu():
         raise Missing('qemu-user-static is not installed')
 
 
-def program(platform):
-    machine, code = EXIT_WITH_EUID[platform]
+def program(platform, code=None):
+    machine, default = EXIT_WITH_EUID[platform]
+    code = code or default
     start, size = 0x400000, 120 + len(code)
     header = b'\x7fELF\2\1\1' + bytes(9) + struct.pack('<HHIQQQI6H', 2, machine, 1, start + 120, 64, 0, 0, 64, 56, 1, 0, 0, 0)
     return header + struct.pack('<II6Q', 1, 5, 0, start, start, size, size, 0x10000) + code

@@ -43,7 +43,9 @@ extension Runtime {
             let bundle = try request.acting {
                 try prepare(request, control: control, root: root, files: &files, stubs: &stubs)
             }
-            return try supervise(request, control: control, bundle: bundle, files: files, stop: stop, output: output)
+            return try watchingForCrash(of: request, isEmulated: emulation != nil, bundle: bundle) {
+                try supervise(request, control: control, options: $0, files: files, stop: stop, output: output)
+            }
         }
         if case .nat(let network) = request.network { network.finish() }
         // A step that ran is not undone by an untidy end, but somebody must hear of it.
@@ -111,8 +113,26 @@ extension Runtime {
         }
     }
 
+    /// - Parameter run: gets the options of the runtime's `run`.
+    private func watchingForCrash(
+        of request: RunRequest, isEmulated: Bool, bundle: String, _ run: ([String]) throws -> RunOutcome
+    ) throws -> RunOutcome {
+        let options = ["--bundle", bundle]
+        guard isEmulated else { return try run(options) }
+        // Not in the bundle: on a node that is an ID-mapped mount, where the runtime cannot create files.
+        let watch = CrashWatch(pidFile: stateDirectory(of: request.id, in: request.stateRoot) + "/weft.pid")
+        let kill = command(stateRoot: request.stateRoot) + ["kill", request.id, "KILL"]
+        var outcome = try watch.during {
+            try run(options + watch.runtimeArguments)
+        } kill: {
+            _ = try? ChildProcess.run(kill)
+        }
+        if let signal = watch.signal { outcome.exitCode = 128 + signal }
+        return outcome
+    }
+
     private func supervise(
-        _ request: RunRequest, control: StepControl, bundle: String, files: StepFiles, stop: StopSignal,
+        _ request: RunRequest, control: StepControl, options: [String], files: StepFiles, stop: StopSignal,
         output: (StepOutput, [UInt8]) -> Void
     ) throws -> RunOutcome {
         let command = command(stateRoot: request.stateRoot, log: files.log)
@@ -120,7 +140,7 @@ extension Runtime {
         func start() throws -> ChildProcess {
             // In a user namespace, runtimes chown standard input to the step's user: never pass the host's /dev/null.
             try ChildProcess(
-                system: command + ["run", "--bundle", bundle, request.id],
+                system: command + ["run"] + options + [request.id],
                 input: try request.input.map(Handle.duplicate) ?? (isMapped ? Kernel.pipe().read : nil))
         }
         let child = try control.groups.inside {
