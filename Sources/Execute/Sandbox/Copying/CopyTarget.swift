@@ -8,6 +8,8 @@ final class CopyTarget {
     struct Origin {
         let directory: Handle
         let status: FileStatus
+        /// False for one that only leads to what is copied.
+        let isSelected: Bool
     }
 
     /// Resolved path below the root.

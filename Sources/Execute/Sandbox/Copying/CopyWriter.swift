@@ -59,11 +59,14 @@ struct CopyWriter {
         }
     }
 
-    /// Takes over a source's directory: made or, where one exists, given the source's owner and mode.
+    /// Takes over a source's directory: made or, where one exists, given the source's owner and mode. An existing one that
+    /// is not selected gets the source's mode only, without `--chmod` (`createParentDirs` in BuildKit's fsutil).
     mutating func takeDirectory(
         _ name: FileName, in parent: Handle, at path: FileName, from source: CopyTarget.Origin
     ) throws -> Handle {
-        if let status = try Kernel.status(name, at: parent) {
+        if !source.isSelected { try lower?.copyUp(path, into: root, replacesFile: false) }
+        let existing = try Kernel.status(name, at: parent)
+        if let status = existing {
             guard status.kind == .directory else {
                 throw SandboxError.request("cannot copy a directory onto \(path.text), which is not a directory")
             }
@@ -73,7 +76,11 @@ struct CopyWriter {
             summary.directories += 1
         }
         let directory = try Kernel.openDirectory(name, at: parent)
-        try finish(directory, path: path, from: source.status, attributesOf: source.directory)
+        if existing == nil || source.isSelected {
+            try finish(directory, path: path, from: source.status, attributesOf: source.directory)
+        } else {
+            try Kernel.changeMode(of: directory, source.status.permissions, path.text)
+        }
         return directory
     }
 

@@ -246,8 +246,8 @@ extension FileCopier {
             let choice = choose(Array(parts.joined(separator: [GoPath.slash])))
             if status.kind == .directory, choice != .skip {
                 let directory = try Kernel.openDirectory(name, at: source)
-                let below = CopyTarget(
-                    name, in: target, from: CopyTarget.Origin(directory: directory, status: status))
+                let origin = CopyTarget.Origin(directory: directory, status: status, isSelected: choice == .take)
+                let below = CopyTarget(name, in: target, from: origin)
                 if choice == .take { _ = try below.open(&writer) }
                 try copyTree(from: directory, to: below, names: parts, choose)
                 try below.finish(writer)
