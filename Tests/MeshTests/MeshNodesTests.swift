@@ -62,8 +62,8 @@ import Testing
     }
 
     @Test(arguments: [
-        (1, "node 1...1, own 2...4"), (2, "node 1...2, own 3...4"), (3, "node 1...3, own 4...4"),
-        (4, "node 1...4, own none"),
+        (1, "node 1...1, own 2...5"), (2, "node 1...2, own 3...5"), (3, "node 1...3, own 4...5"),
+        (4, "node 1...4, own 5...5"), (5, "node 1...5, own none"),
     ])
     func `leave to the client only the work that is too new for them`(version: UInt32, expected: String) throws {
         let card = NodeCard(

@@ -15,7 +15,8 @@ extension NodeRunner {
         report: @escaping @Sendable (BuildEvent) -> Void
     ) async throws {
         let local = try await localRequest(work, order, place, report: report)
-        if let local, work.repositories.isEmpty, work.remoteFiles.isEmpty {
+        let isAllLocal = work.repositories.isEmpty && work.remoteFiles.isEmpty
+        if let local, isAllLocal {
             let upper = try RootDirectory(path: place.upper.string)
             let isDone = try FileCopier.copyWithoutOverlay(local, into: upper, over: lower) {
                 try Task.checkCancellation()
@@ -24,8 +25,11 @@ extension NodeRunner {
         }
         try await place.withRoot(on: lower) { merged in
             let target = try RootDirectory(path: merged)
-            if let local { try FileCopier.copy(local, into: target) { try Task.checkCancellation() } }
-            try await addRemotes(work, order, target, place, report: report)
+            if let local, isAllLocal {
+                try FileCopier.copy(local, into: target) { try Task.checkCancellation() }
+            } else {
+                try await addInOrder(work, local: local, order, target, place, report: report)
+            }
         }
     }
 
@@ -46,19 +50,32 @@ extension NodeRunner {
         return request
     }
 
-    private func addRemotes(
-        _ work: CopyWork, _ order: StageOrder, _ target: RootDirectory, _ place: StagePlace,
+    /// Applies the sources one by one, so that a later one replaces the files of an earlier one.
+    private func addInOrder(
+        _ work: CopyWork, local: CopyRequest?, _ order: StageOrder, _ target: RootDirectory, _ place: StagePlace,
         report: @escaping @Sendable (BuildEvent) -> Void
     ) async throws {
-        for context in work.repositoryContexts {
-            let root = try await root(of: .context, patterns: context, order, place, report: report)
-            let request = try self.request(work, [CopySource(root: root, origin: .context, patterns: ["."])])
-            try FileCopier.copy(request, into: target) { try Task.checkCancellation() }
+        var (patterns, contexts, remotes) = (work.patterns[...], work.repositoryContexts[...], work.remoteFiles[...])
+        for kind in work.sourceOrder.isEmpty ? work.groupedOrder : work.sourceOrder {
+            switch kind {
+            case .pattern:
+                guard var request = local else { continue }
+                request.sources[0].patterns = [patterns.removeFirst()]
+                request.inlineFiles = []
+                try FileCopier.copy(request, into: target) { try Task.checkCancellation() }
+            case .repository:
+                let root = try await root(of: .context, patterns: contexts.removeFirst(), order, place, report: report)
+                let request = try self.request(work, [CopySource(root: root, origin: .context, patterns: ["."])])
+                try FileCopier.copy(request, into: target) { try Task.checkCancellation() }
+            case .remoteFile:
+                let remote = remotes.removeFirst()
+                let file = try await inputs.file(remote, of: order.stage, into: place.unusedPath("remote"))
+                try add(file, of: remote, work, target)
+            }
         }
-        for remote in work.remoteFiles {
-            let file = try await inputs.file(remote, of: order.stage, into: place.unusedPath("remote"))
-            try add(file, of: remote, work, target)
-        }
+        guard var heredocs = local, !heredocs.inlineFiles.isEmpty else { return }
+        heredocs.sources = []
+        try FileCopier.copy(heredocs, into: target) { try Task.checkCancellation() }
     }
 
     private func request(_ work: CopyWork, _ sources: [CopySource]) throws -> CopyRequest {

@@ -24,6 +24,7 @@ extension NodeRunner {
         request.environment = work.environment + work.proxies
         request.workingDirectory = work.workingDirectory
         request.user = work.user
+        if let hostname = work.hostname { request.hostname = hostname }
         request.limits = policy.limits
         request.users = place.users
         request.platform = order.programPlatform

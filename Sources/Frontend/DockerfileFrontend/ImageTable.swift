@@ -62,6 +62,7 @@ package final class ImageTable: Sendable {
         let platforms: ImagePlatforms
         let rule: NameRule
         let inputs: BlobDigest
+        let isRevised: Bool
         /// Those of werf's checksums, and those of the input hash.
         let sources: [[String]]
         let patterns: [[String]]

@@ -62,9 +62,10 @@ extension ProjectSource: Frontend {
 
     /// Asks no registry.
     private func deferredStage(of recipe: ImageRecipe, image: Int) throws -> Stage {
-        let (rule, inputs) = try name(recipe, of: image)
+        let (rule, inputs, isRevised) = try name(recipe, of: image)
         var stage = Self.dockerfileStage(recipe.image, rule, on: nil)
         stage.selection.inputs = inputs
+        stage.selection.isRevised = isRevised
         stage.ignoresCache = try DockerfileLowering.ignoresCache(recipe)
         return stage
     }
@@ -75,6 +76,7 @@ extension ProjectSource: Frontend {
         let lowered = try await lower(recipe, bases, image: image)
         var stage = Self.dockerfileStage(recipe.image, deferred.rule, on: lowered.last)
         stage.selection.inputs = try UnstagedRecord.inputs(recipe, bases: bases, names: images.context(of: image))
+        stage.selection.isRevised = lowered.stages.contains(where: \.selection.isRevised)
         for below in sequence(first: lowered.last, next: { lowered.stages[$0.number].parent }) {
             if case .base(let base) = lowered.stages[below.number].work { stage.selection.base = base.manifestDigest }
         }

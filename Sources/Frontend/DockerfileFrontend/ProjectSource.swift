@@ -33,14 +33,14 @@ package struct ProjectSource: Sendable {
     }
 
     /// werf's rule for an unstaged image, and its input hash as far as it is known without any base.
-    func name(_ recipe: ImageRecipe, of image: Int) throws -> (rule: NameRule, inputs: BlobDigest) {
+    func name(_ recipe: ImageRecipe, of image: Int) throws -> (rule: NameRule, inputs: BlobDigest, isRevised: Bool) {
         let context = try images.context(of: image)
         // With something uncommitted it is named once more, to say where the error is.
         if recipe.dependencyArguments.isEmpty, let ahead = images.nameAhead(of: image),
             ahead.platforms == recipe.platforms,
             ahead.sources.allSatisfy(context.isCommitted), ahead.patterns.allSatisfy(context.areCommitted)
         {
-            return (ahead.rule, ahead.inputs)
+            return (ahead.rule, ahead.inputs, ahead.isRevised)
         }
         return try UnstagedRecord.first(recipe, names: context)
     }
@@ -50,10 +50,12 @@ package struct ProjectSource: Sendable {
     package func nameAhead(image: Int) {
         guard let context = try? images.context(of: image) else { return }
         let names = NamesAhead(context)
-        guard let (rule, inputs) = try? UnstagedRecord.first(recipe(image, [:]), names: names) else { return }
+        guard let (rule, inputs, isRevised) = try? UnstagedRecord.first(recipe(image, [:]), names: names) else {
+            return
+        }
         images.keep(
             ImageTable.NameAhead(
-                platforms: platforms[image], rule: rule, inputs: inputs, sources: names.sources,
+                platforms: platforms[image], rule: rule, inputs: inputs, isRevised: isRevised, sources: names.sources,
                 patterns: names.patterns),
             of: image)
     }
@@ -79,6 +81,12 @@ package struct ProjectSource: Sendable {
     /// The platform and the place of each RUN of an image.
     package func runs(image: Int) throws -> [(platform: Platform, place: String)] {
         try DockerfileLowering.runs(earlyRecipe(image))
+    }
+
+    /// The image's `SOURCE_DATE_EPOCH`.
+    package func sourceDate(image: Int) throws -> Int64? {
+        let recipe = try earlyRecipe(image)
+        return try BuiltInArguments(recipe, GlobalArguments(recipe)).sourceDate()
     }
 
     /// What its dependencies will give is not known yet: any value is as good.

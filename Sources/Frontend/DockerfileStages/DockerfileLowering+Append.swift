@@ -11,6 +11,7 @@ extension DockerfileLowering {
         var sources: [StageIndex] = []
         var changes: [ConfigChange] = []
         var history: String
+        var isRevised = false
     }
 
     mutating func append(
@@ -21,11 +22,12 @@ extension DockerfileLowering {
         let isStaged = recipe.image.staged
         let origins = self.origins(made, walk)
         let rule = isStaged ? stagedRule(keyword, names, walk) : try stepRule(made.work, origins, located.location)
-        put(
-            Stage(
-                title: title(walk, keyword.uppercased(), located.original, located.location),
-                publicity: isStaged ? .published : .step, parent: walk.last, sources: made.sources, work: made.work,
-                changes: walk.takePending() + made.changes, history: made.history, rule: rule, origins: origins), &walk)
+        var stage = Stage(
+            title: title(walk, keyword.uppercased(), located.original, located.location),
+            publicity: isStaged ? .published : .step, parent: walk.last, sources: made.sources, work: made.work,
+            changes: walk.takePending() + made.changes, history: made.history, rule: rule, origins: origins)
+        stage.selection.isRevised = made.isRevised
+        put(stage, &walk)
         if made.work.needsNothingBelow, !isStaged, let last = walk.last { independent.insert(last) }
     }
 

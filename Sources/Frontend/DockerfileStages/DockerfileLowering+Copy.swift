@@ -17,12 +17,13 @@ extension DockerfileLowering {
         try check(mode: copy.mode, place)
         let patterns = copy.sources.paths.map(Self.pattern)
         if let from = copy.from { origin = source(.copy(from, located.location), &sources) }
-        let work = CopyWork(
+        var work = CopyWork(
             source: origin, patterns: patterns, inlineFiles: inline(copy.sources),
             destination: walk.scope.absolute(copy.sources.destination),
-            destinationIsDirectory: isDirectory(copy.sources), owner: copy.owner, mode: copy.mode,
-            excludes: copy.excludes, keepsParents: copy.keepsParents,
+            destinationIsDirectory: isDirectory(copy.sources), owner: copy.owner.map(Revision.withExplicitGroup),
+            mode: copy.mode, excludes: copy.excludes, keepsParents: copy.keepsParents,
             isLinked: Self.isLinked(copy.isLinked, mode: copy.mode), unpacksArchives: false)
+        work.isRevised = Revision.changesWork(of: copy)
         return made(work, sources, "COPY", copy.sources)
     }
 
@@ -36,13 +37,12 @@ extension DockerfileLowering {
         var remotes: [RemoteFile] = []
         var repositories: [BlobDigest] = []
         try check(mode: add.mode, place)
-        for path in add.sources.paths {
-            if RemoteText.isFile(path) {
-                remotes.append(remote(path, try checksum(add.checksum, place), place))
-            } else if RemoteText.isRepository(path) {
-                repositories.append(try repository(path, add, place))
-            } else {
-                patterns.append(Self.pattern(path))
+        let kinds = add.sources.paths.map(RemoteText.kind)
+        for (path, kind) in zip(add.sources.paths, kinds) {
+            switch kind {
+            case .remoteFile: remotes.append(remote(path, try checksum(add.checksum, place), place))
+            case .repository: repositories.append(try repository(path, add, place))
+            case .pattern: patterns.append(Self.pattern(path))
             }
         }
         if add.checksum != nil, !patterns.isEmpty || add.sources.paths.count != 1 {
@@ -50,12 +50,15 @@ extension DockerfileLowering {
                 place: place,
                 reason: "ADD --checksum requires exactly one source, an http(s):// URL or a git repository")
         }
-        let work = CopyWork(
+        var work = CopyWork(
             source: .context, patterns: patterns, inlineFiles: inline(add.sources), remoteFiles: remotes,
             destination: walk.scope.absolute(add.sources.destination), destinationIsDirectory: isDirectory(add.sources),
-            owner: add.owner, mode: add.mode, excludes: add.excludes, keepsParents: false,
+            owner: add.owner.map(Revision.withExplicitGroup), mode: add.mode, excludes: add.excludes,
+            keepsParents: false,
             isLinked: Self.isLinked(add.isLinked, mode: add.mode), unpacksArchives: add.unpacks ?? true,
             unpacksRemoteFiles: add.unpacks ?? false, repositories: repositories)
+        work.isRevised = Revision.changesWork(of: add)
+        if kinds != work.groupedOrder { work.sourceOrder = kinds }
         return made(work, [], "ADD", add.sources)
     }
 

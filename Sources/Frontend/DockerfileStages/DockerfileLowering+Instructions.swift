@@ -78,7 +78,7 @@ extension DockerfileLowering {
         let directory = walk.scope.workingDirectory
         let changes: [ConfigChange] = [.workingDirectory(written)]
         guard directory != "/" else { return Made(changes: changes, history: "WORKDIR \(written)") }
-        let user = walk.scope.config.user
+        let user = Revision.withExplicitGroup(walk.scope.config.user)
         return Made(
             work: .makeDirectory(path: directory, owner: user), changes: changes, history: "WORKDIR \(written)")
     }

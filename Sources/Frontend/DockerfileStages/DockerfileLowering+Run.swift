@@ -29,12 +29,13 @@ extension DockerfileLowering {
                 mounts.append(mount)
             }
         }
-        let work = RunWork(
+        var work = RunWork(
             arguments: arguments, environment: walk.scope.variables.entries, proxies: proxies(walk),
             workingDirectory: walk.scope.workingDirectory, user: walk.scope.config.user, mounts: mounts,
             network: network(run), wantsHostNetwork: wantsHostNetwork(run, located, walk),
             hosts: recipe.image.hostLines, script: executable.map { Array($0.chompedContent.utf8) },
             scriptName: executable?.name)
+        work.hostname = builtIns.hostname
         return Made(work: .run(work), sources: sources, history: "RUN " + arguments.joined(separator: " "))
     }
 

@@ -164,7 +164,8 @@ extension DockerfileLowering {
         } catch {
             throw StagingError(place: error.location.description, reason: error.message)
         }
-        let made = try make(expanded, located, &walk)
+        var made = try make(expanded, located, &walk)
+        made.isRevised = Revision.affects(expanded, user: walk.scope.config.user, hostname: builtIns.hostname)
         walk.instructionCount += 1
         try append(made, located, names, &walk)
     }

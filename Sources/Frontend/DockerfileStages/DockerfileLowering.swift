@@ -10,6 +10,7 @@ package struct DockerfileLowering {
     let recipe: ImageRecipe
     let references: StageReferences
     let globals: GlobalArguments
+    let builtIns: BuiltInArguments
     let names: any ContextNames
     /// Images of registries by the name that the Dockerfile has for them.
     let bases: [BaseName: BaseImage]
@@ -55,6 +56,7 @@ package struct DockerfileLowering {
         self.names = names
         self.imageNumber = imageNumber
         globals = try GlobalArguments(recipe)
+        builtIns = try BuiltInArguments(recipe, globals)
         stagedGlobals = recipe.image.staged ? StagedScope.globals(recipe) : [:]
         references = try StageReferences(recipe, arguments: globals)
     }

@@ -1,6 +1,11 @@
 // Sources of ADD that are no files of the context: addresses of files and of git repositories.
+import Stages
 
 enum RemoteText {
+    static func kind(_ text: String) -> CopyWork.SourceKind {
+        isRepository(text) ? .repository : isWeb(text) ? .remoteFile : .pattern
+    }
+
     /// A file to fetch. Only lower-case schemes count: `HTTP://a` is a path, as in BuildKit.
     static func isFile(_ text: String) -> Bool { isWeb(text) && !isRepository(text) }
 

@@ -24,7 +24,8 @@ struct StagedRecords {
                 continue
             }
             bases.append(stages[number].parent.flatMap { bases[$0.number] })
-            stages[number].selection = Selection(inputs: inputs, base: bases[number])
+            stages[number].selection.inputs = inputs
+            stages[number].selection.base = bases[number]
         }
     }
 
@@ -66,6 +67,7 @@ struct StagedRecords {
         let mounts = run.mounts.filter { if case .ssh = $0 { false } else { true } }
         hasher.add(mounts.count)
         for mount in mounts { try add(mount, to: &hasher) }
+        if let hostname = run.hostname { hasher.add(["hostname", hostname]) }
     }
 
     private func add(_ mount: RunMount, to hasher: inout InputHasher) throws {
@@ -116,6 +118,10 @@ struct StagedRecords {
         hasher.add(copy.unpacksArchives)
         hasher.add(copy.unpacksRemoteFiles)
         for repository in copy.repositories { hasher.add(repository) }
+        if copy.isRevised {
+            hasher.add("revised")
+            hasher.add(bytes: copy.sourceOrder.map(\.rawValue))
+        }
     }
 
     private func add(_ source: ContentSource, _ patterns: [String], to hasher: inout InputHasher) throws {

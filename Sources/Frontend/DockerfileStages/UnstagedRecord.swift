@@ -16,8 +16,9 @@ package struct UnstagedRecord {
     private let expander: Expander
     /// By Dockerfile stage.
     private var hashes: [BlobDigest?]
-    /// The same; kept only where some source has a variable.
+    /// The same; kept only where a hash depends on variables.
     private var scopes: [Int: InstructionScope] = [:]
+    private var isRevised = false
 
     private var recipe: ImageRecipe { lowering.recipe }
 
@@ -27,31 +28,34 @@ package struct UnstagedRecord {
     /// werf's rule of the `dockerfile` stage, and its input hash as far as it is known without any base.
     package static func first(
         _ recipe: ImageRecipe, names: any ContextNames
-    ) throws -> (rule: NameRule, inputs: BlobDigest) {
+    ) throws -> (rule: NameRule, inputs: BlobDigest, isRevised: Bool) {
         let lowering = try DockerfileLowering(recipe, bases: [:], names: names, imageNumber: 0)
         let rule = try UnstagedName.rule(recipe, lowering.references, names: names)
-        return (rule, (try? hash(lowering)) ?? unknown)
+        let (inputs, isRevised) = (try? hash(lowering)) ?? (unknown, false)
+        return (rule, inputs, isRevised)
     }
 
     /// The hash that is published. `bases` holds everything that `DockerfileLowering.missingBases` named.
     package static func inputs(
         _ recipe: ImageRecipe, bases: [BaseName: BaseImage], names: any ContextNames
     ) throws -> BlobDigest {
-        try hash(DockerfileLowering(recipe, bases: bases, names: names, imageNumber: 0))
+        try hash(DockerfileLowering(recipe, bases: bases, names: names, imageNumber: 0)).inputs
     }
 
-    private static func hash(_ lowering: DockerfileLowering) throws -> BlobDigest {
+    private static func hash(_ lowering: DockerfileLowering) throws -> (inputs: BlobDigest, isRevised: Bool) {
         let recipe = lowering.recipe
         var record = UnstagedRecord(
             lowering: lowering, given: recipe.givenArguments,
             expander: Expander(escape: recipe.dockerfile.directives.escape),
             hashes: Array(repeating: nil, count: recipe.dockerfile.stages.count))
         let stages = try lowering.needed().map { (index: $0, instructions: try lowering.instructions(of: $0)) }
-        let needsVariables = stages.contains { $0.instructions.contains(where: readsByVariable) }
+        let needsVariables = stages.contains { stage in
+            stage.instructions.contains { readsByVariable($0) || Revision.needsScope($0.instruction) }
+        }
         for (index, instructions) in stages {
             try record.hash(stage: index, instructions, needsVariables ? record.scope(of: index) : nil)
         }
-        return record.hashes[lowering.references.target] ?? unknown
+        return (record.hashes[lowering.references.target] ?? unknown, record.isRevised)
     }
 
     private static func readsByVariable(_ located: LocatedInstruction) -> Bool {
@@ -97,10 +101,25 @@ package struct UnstagedRecord {
         hasher.add(stage.instructions.count)
         for located in instructions {
             try add(located, scope?.environment ?? [:], to: &hasher)
+            if isAffected(located, in: scope) {
+                isRevised = true
+                hasher.add(["revised", located.instruction.keyword == .run ? lowering.builtIns.hostname ?? "" : ""])
+            }
             if scope != nil { try apply(located, to: &scope) }
         }
         hashes[index] = hasher.finish()
         scopes[index] = scope
+    }
+
+    private func isAffected(_ located: LocatedInstruction, in scope: InstructionScope?) -> Bool {
+        var instruction = located.instruction
+        switch instruction {
+        case .copy(let copy) where copy.owner == nil && !copy.keepsParents: break
+        case .copy, .add:
+            instruction = (try? located.expanded(with: expander, scope?.environment ?? [:]))?.instruction ?? instruction
+        default: break
+        }
+        return Revision.affects(instruction, user: scope?.config.user ?? "", hostname: lowering.builtIns.hostname)
     }
 
     private func apply(_ located: LocatedInstruction, to scope: inout InstructionScope?) throws {
@@ -111,6 +130,8 @@ package struct UnstagedRecord {
             case .env(let pairs) = try located.expanded(with: expander, changed.environment).instruction
         {
             for pair in pairs { changed.set(pair.key, pair.value) }
+        } else if case .user(let user) = located.instruction {
+            changed.set(user: (try? expander.word(user, changed.environment)) ?? user)
         }
         scope = changed
     }

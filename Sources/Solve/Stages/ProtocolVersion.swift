@@ -4,7 +4,7 @@
 /// (Compatibility.md#protocol-versions).
 package enum ProtocolVersion {
     package static let oldest: UInt32 = 1
-    package static let current: UInt32 = 4
+    package static let current: UInt32 = 5
     /// The first that forwards SSH agents.
     package static let sshAgents: UInt32 = 4
 
@@ -18,6 +18,8 @@ package enum ProtocolVersion {
 
     private static func required(for work: StageWork) -> UInt32 {
         switch work {
+        case .run(let run) where run.hostname != nil: return 5
+        case .copy(let copy) where copy.isRevised || !copy.sourceOrder.isEmpty: return 5
         case .run(let run):
             let hasGateway = run.hosts.contains { $0.hasSuffix(":" + RunWork.hostGateway) }
             return run.mounts.map(required).reduce(hasGateway ? 3 : 1, max)

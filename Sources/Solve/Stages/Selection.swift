@@ -22,7 +22,7 @@ package struct Candidate: Sendable {
     }
 }
 
-/// A frontend sets `inputs`, `base` and `commits`; the solver adds the rest.
+/// A frontend sets `inputs`, `base`, `commits` and `isRevised`; the solver adds the rest.
 package struct Selection: Hashable, Sendable {
     package enum Choice: Hashable, Sendable {
         case stage(StageID)
@@ -48,6 +48,8 @@ package struct Selection: Hashable, Sendable {
     package var supersedes: Int64?
     /// `inputs` may change when the stage is expanded, and a record that differs now may match then.
     package var isProvisional = false
+    /// A weft that wrote no records may have built it wrongly (Digests.md#revised-instructions).
+    package var isRevised = false
 
     package init(
         inputs: BlobDigest? = nil, base: BlobDigest? = nil, commits: [String: MappingCommit] = [:],
@@ -101,6 +103,7 @@ package struct Selection: Hashable, Sendable {
                     continue
                 }
                 guard let record = InputRecord(labels: labels, of: candidate.id.digest) else {
+                    if isRevised, labels[StageLabel.versionName]?.hasPrefix("weft-") == true { continue }
                     unrecorded.append((candidate.id, labels[StageLabel.commitName] ?? ""))
                     continue
                 }

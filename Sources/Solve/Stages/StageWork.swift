@@ -91,6 +91,8 @@ package struct RunWork: Sendable {
     /// A script that is the program itself (`RUN <<EOF` with a `#!` line), placed beside the process.
     package let script: [UInt8]?
     package let scriptName: String?
+    /// Nil for the default.
+    package var hostname: String?
 
     package init(
         arguments: [String], environment: [String], proxies: [String] = [], workingDirectory: String, user: String,
@@ -151,87 +153,6 @@ package enum RunMount: Sendable {
     case hostPath(path: String, target: String, build: String)
     /// The socket of the client's SSH agent. `agent` is a secret of that client, so no other one has the step's key.
     case ssh(agent: String, target: String, mode: UInt32, uid: UInt32, gid: UInt32)
-}
-
-package struct InlineFile: Hashable, Sendable {
-    package let name: String
-    package let bytes: [UInt8]
-
-    package init(name: String, bytes: [UInt8]) {
-        self.name = name
-        self.bytes = bytes
-    }
-}
-
-package struct RemoteFile: Hashable, Sendable {
-    package let url: String
-    /// What the Dockerfile asks for.
-    package let checksum: BlobDigest?
-    /// What the address held when its step was named; nil where the name is the address's alone.
-    package let content: BlobDigest?
-
-    package init(url: String, checksum: BlobDigest?, content: BlobDigest?) {
-        self.url = url
-        self.checksum = checksum
-        self.content = content
-    }
-}
-
-package struct CopyWork: Sendable {
-    package let source: ContentSource
-    /// Patterns relative to the source's root, in the order they were written.
-    package let patterns: [String]
-    package let inlineFiles: [InlineFile]
-    package let remoteFiles: [RemoteFile]
-    /// Git repositories by `RepositorySource.id`.
-    package let repositories: [BlobDigest]
-    /// Absolute and cleaned.
-    package let destination: String
-    /// It was written with a slash at its end, or as the directory itself.
-    package let destinationIsDirectory: Bool
-    package let owner: String?
-    package let mode: String?
-    package let excludes: [String]
-    package let keepsParents: Bool
-    /// `--link`: the layer does not depend on what is below it.
-    package let isLinked: Bool
-    /// ADD unpacks local archives.
-    package let unpacksArchives: Bool
-    /// Archives from the web are unpacked only on demand.
-    package let unpacksRemoteFiles: Bool
-
-    /// The context of each repository, which is copied whole.
-    package var repositoryContexts: [[String]] { repositories.map(GitContextKey.of) }
-
-    /// A linked copy is made on nothing, unless a name of its owner has to be looked up below.
-    package var needsNothingBelow: Bool {
-        isLinked
-            && (owner ?? "").split(separator: ":").allSatisfy { part in
-                part == "root" || part.utf8.allSatisfy { (48...57).contains($0) }
-            }
-    }
-
-    package init(
-        source: ContentSource, patterns: [String], inlineFiles: [InlineFile] = [], remoteFiles: [RemoteFile] = [],
-        destination: String, destinationIsDirectory: Bool, owner: String?, mode: String?, excludes: [String],
-        keepsParents: Bool, isLinked: Bool, unpacksArchives: Bool, unpacksRemoteFiles: Bool = false,
-        repositories: [BlobDigest] = []
-    ) {
-        self.source = source
-        self.patterns = patterns
-        self.inlineFiles = inlineFiles
-        self.remoteFiles = remoteFiles
-        self.repositories = repositories
-        self.destination = destination
-        self.destinationIsDirectory = destinationIsDirectory
-        self.owner = owner
-        self.mode = mode
-        self.excludes = excludes
-        self.keepsParents = keepsParents
-        self.isLinked = isLinked
-        self.unpacksArchives = unpacksArchives
-        self.unpacksRemoteFiles = unpacksRemoteFiles
-    }
 }
 
 extension RunWork {

@@ -39,7 +39,8 @@ struct StepInputs {
     }
 
     private func inputs(of work: RunWork) throws -> [NameInput] {
-        try work.mounts.flatMap(inputs) + [
+        let hostname: [NameInput] = work.hostname.map { [.measured("hostname", $0)] } ?? []
+        return try work.mounts.flatMap(inputs) + hostname + [
             .measured("arguments", work.arguments), .measured("environment", work.environment),
             .measured("directory", work.workingDirectory), .measured("user", work.user),
             .measured("network", work.network.rawValue), .measured("hosts", work.hosts),
@@ -90,6 +91,8 @@ struct StepInputs {
             .measured("owner", work.owner ?? ""), .measured("mode", work.mode ?? ""),
             .measured("excludes", work.excludes),
         ]
+        if work.isRevised { inputs.append(.measured("revised")) }
+        if !work.sourceOrder.isEmpty { inputs.append(.measured("order", work.sourceOrder.map { String($0.rawValue) })) }
         for file in work.inlineFiles {
             inputs.append(.measured("inline", file.name, BlobDigest(of: file.bytes).description))
         }

@@ -16,7 +16,7 @@ extension RunRequest {
         guard idLetters, !id.isEmpty, id.utf8.count <= Self.idBytesMax, !id.hasPrefix("-") else {
             throw .request("\"\(id)\" is not a valid run ID")
         }
-        guard hostname.utf8.allSatisfy({ Self.isWord($0) || $0 == UInt8(ascii: ".") }), !hostname.isEmpty,
+        guard hostname.utf8.allSatisfy({ Self.isWord($0) || "._".utf8.contains($0) }), !hostname.isEmpty,
             hostname.utf8.count <= Self.hostnameBytesMax
         else { throw .request("\"\(hostname)\" is not a host name of at most \(Self.hostnameBytesMax) characters") }
         guard let program = arguments.first, !program.isEmpty else { throw .request("the step has no command") }

@@ -19,6 +19,8 @@ extension CopyWork: Message {
         fields.flag(12, unpacksArchives)
         fields.flag(13, unpacksRemoteFiles)
         fields.digests(14, repositories)
+        fields.flag(15, isRevised)
+        fields.data(16, sourceOrder.map(\.rawValue))
     }
 
     package init(from fields: inout FieldReader) throws(MessageError) {
@@ -32,6 +34,12 @@ extension CopyWork: Message {
             isLinked: try fields.flag(11, "isLinked"), unpacksArchives: try fields.flag(12, "unpacksArchives"),
             unpacksRemoteFiles: try fields.flag(13, "unpacksRemoteFiles"),
             repositories: try fields.blobDigests(14, "repositories"))
+        isRevised = try fields.flag(15, "isRevised")
+        let order = try fields.data(16, "sourceOrder", max: MessageLimits.fileBytesMax)
+        guard order.isEmpty || order.sorted() == groupedOrder.map(\.rawValue) else {
+            throw MessageError("sourceOrder", .invalid("does not list each source once"))
+        }
+        sourceOrder = order.compactMap(SourceKind.init)
     }
 }
 

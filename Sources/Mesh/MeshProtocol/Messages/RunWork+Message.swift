@@ -15,6 +15,7 @@ extension RunWork: Message {
         fields.text(9, present: scriptName)
         fields.texts(10, proxies)
         fields.flag(11, wantsHostNetwork)
+        fields.text(12, present: hostname)
     }
 
     package init(from fields: inout FieldReader) throws(MessageError) {
@@ -32,6 +33,7 @@ extension RunWork: Message {
             workingDirectory: workingDirectory, user: user, mounts: mounts, network: network,
             wantsHostNetwork: try fields.flag(11, "wantsHostNetwork"), hosts: hosts,
             script: script, scriptName: scriptName)
+        hostname = try fields.optionalText(12, "hostname")
         // They are in no name: nothing else may come by that way.
         guard proxies.allSatisfy(Self.isProxy) else {
             throw MessageError("proxies", .invalid("include a variable that is not a proxy setting"))

@@ -1,0 +1,50 @@
+// The build arguments that take effect without an ARG in a stage (Dockerfiles.md#built-in-arguments).
+import Dockerfiles
+import Projects
+
+package struct BuiltInArguments: Sendable {
+    /// The host name of RUN; nil for the default.
+    let hostname: String?
+    private let epoch: Result<Int64?, StagingError>
+
+    private static let hostnameKey = "BUILDKIT_SANDBOX_HOSTNAME"
+    private static let epochKey = "SOURCE_DATE_EPOCH"
+    /// The eleven octal digits of a tar header.
+    private static let epochMax: Int64 = 0o777_7777_7777
+
+    package init(_ recipe: ImageRecipe, _ globals: GlobalArguments) throws(StagingError) {
+        let given = recipe.givenArguments
+        let place = recipe.image.location.description
+        hostname = try Self.hostname(given[Self.hostnameKey] ?? "", place: place)
+        let text = given[Self.epochKey] ?? globals.values[Self.epochKey] ?? ""
+        if text.isEmpty || Int64(text).map((0...Self.epochMax).contains) == true {
+            epoch = .success(Int64(text))
+            return
+        }
+        let declaration = recipe.dockerfile.metaArgs.last { $0.arguments.contains { $0.key == Self.epochKey } }
+        let error = StagingError(
+            place: given[Self.epochKey] == nil ? declaration?.location.description ?? place : place,
+            reason: "\(Self.epochKey) is \"\(text)\", not a number of seconds since 1970 from 0 to \(Self.epochMax): "
+                + "give a value such as that of `git log -1 --format=%ct`")
+        // BuildKit can also take the time from a source that the value names. Such a Dockerfile still builds.
+        guard text == "context" || recipe.dockerfile.stages.contains(where: { $0.name == text.lowercased() }) else {
+            throw error
+        }
+        epoch = .failure(error)
+    }
+
+    /// The time of the exported image, in seconds since 1970.
+    package func sourceDate() throws(StagingError) -> Int64? { try epoch.get() }
+
+    private static func hostname(_ text: String, place: String) throws(StagingError) -> String? {
+        guard text.utf8.count <= 63,
+            text.allSatisfy({ $0.isASCII && ($0.isLetter || $0.isNumber || "-._".contains($0)) })
+        else {
+            throw StagingError(
+                place: place,
+                reason: "\(hostnameKey) is \"\(text)\", not a host name: use at most 63 letters, digits, hyphens, dots "
+                    + "and underscores")
+        }
+        return text.isEmpty || text == "buildkitsandbox" ? nil : text
+    }
+}

@@ -1,0 +1,75 @@
+// The instructions to which releases up to 30c0890b may have given other files (Digests.md#revised-instructions).
+import Dockerfiles
+import GoCompat
+import Stages
+
+/// Step keys and input records depend on these rules: a change rebuilds stages.
+enum Revision {
+    /// Whether a stage with this expanded instruction, run as `user`, must not be taken from such a release.
+    static func affects(_ instruction: Instruction, user: String, hostname: String?) -> Bool {
+        switch instruction {
+        case .copy(let copy): hasEmptyGroup(copy.owner) || changesWork(of: copy)
+        case .add(let add): hasEmptyGroup(add.owner) || changesWork(of: add)
+        case .workdir: hasEmptyGroup(user)
+        case .run: hostname != nil
+        default: false
+        }
+    }
+
+    /// Whether variables can change the answer for this instruction, or for a later one.
+    static func needsScope(_ instruction: Instruction) -> Bool {
+        func hasVariable(_ text: String?) -> Bool { text?.utf8.contains(UInt8(ascii: "$")) == true }
+        return switch instruction {
+        case .copy(let copy):
+            hasVariable(copy.owner) || copy.keepsParents && copy.sources.paths.contains(where: hasVariable)
+        case .add(let add): hasVariable(add.owner) || add.sources.paths.contains(where: hasVariable)
+        case .user(let user): hasVariable(user) || user.utf8.contains(UInt8(ascii: ":"))
+        default: false
+        }
+    }
+
+    /// An empty group is group 0 (`llb.WithUser` in BuildKit). Spelled out, it needs no mark in a step's key.
+    static func withExplicitGroup(_ owner: String) -> String { hasEmptyGroup(owner) ? owner + "0" : owner }
+
+    /// Whether the copy can pass through a directory that it does not select.
+    static func changesWork(of copy: CopyInstruction) -> Bool {
+        // On an empty root, with one owner for all files, an existing directory equals a new one.
+        if copy.isLinked, copy.mode == nil, copy.owner == nil, copy.from == nil { return false }
+        return hasExceptions(copy.excludes) || copy.keepsParents && copy.sources.paths.contains(where: hasParents)
+    }
+
+    static func changesWork(of add: AddInstruction) -> Bool {
+        let kinds = add.sources.paths.map(RemoteText.kind)
+        let isReordered =
+            zip(kinds, kinds.dropFirst()).contains { $0.rawValue > $1.rawValue }
+            || !add.sources.files.isEmpty && kinds.contains { $0 != .pattern }
+        return isReordered || hasExceptions(add.excludes) || mayUnpackWithOwner(add)
+    }
+
+    /// Archives are told by their contents, so any source but the whole context may be one. An empty owner counts: it may
+    /// be a variable of a base that is not resolved yet.
+    private static func mayUnpackWithOwner(_ add: AddInstruction) -> Bool {
+        guard let owner = add.owner,
+            !owner.split(separator: ":", omittingEmptySubsequences: false).allSatisfy({ $0 == "0" || $0 == "root" })
+        else { return false }
+        return add.sources.paths.contains { path in
+            switch RemoteText.kind(path) {
+            case .pattern: add.unpacks != false && !GoPath.split(path).isEmpty
+            case .remoteFile: add.unpacks == true
+            case .repository: false
+            }
+        }
+    }
+
+    private static func hasEmptyGroup(_ owner: String?) -> Bool { owner?.utf8.last == UInt8(ascii: ":") }
+
+    private static func hasExceptions(_ excludes: [String]) -> Bool {
+        (try? IgnorePatterns(flags: excludes))?.hasExceptions == true
+    }
+
+    /// An empty source counts for the same reason as an empty owner.
+    private static func hasParents(_ source: String) -> Bool {
+        guard let rest = try? ParentsPattern(DockerfileLowering.pattern(source)).rest else { return false }
+        return source.isEmpty || GoPath.split(rest).count > 1 || rest.utf8.firstRange(of: "**".utf8) != nil
+    }
+}

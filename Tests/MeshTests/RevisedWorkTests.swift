@@ -1,0 +1,42 @@
+// What version 5 of the mesh protocol adds to RUN, COPY and ADD.
+import MeshProtocol
+import RPC
+import Stages
+import Testing
+
+@Suite struct `Work of protocol version 5` {
+    private let copy = CopyWork(
+        source: .context, patterns: ["a"], remoteFiles: [RemoteFile(url: "u", checksum: nil, content: nil)],
+        destination: "/", destinationIsDirectory: true, owner: nil, mode: nil, excludes: [], keepsParents: false,
+        isLinked: false, unpacksArchives: true)
+
+    private func version(_ work: StageWork) -> UInt32 {
+        ProtocolVersion.required(for: work, origins: nil, ignoresCache: false)
+    }
+
+    @Test func `appends the host name to a RUN`() throws {
+        let old = RunWork(
+            arguments: ["x"], environment: [], workingDirectory: "/", user: "", mounts: [], network: .host, hosts: [],
+            script: nil, scriptName: nil)
+        var new = old
+        new.hostname = "h"
+        #expect(new.encoded == old.encoded + [0x62, 1, 0x68])
+        #expect(try RunWork(encoded: new.encoded).hostname == "h")
+        #expect([version(.run(old)), version(.run(new))] == [1, 5])
+    }
+
+    @Test func `appends the mark and the order to a copy`() throws {
+        var new = copy
+        new.isRevised = true
+        #expect([version(.copy(copy)), version(.copy(new))] == [1, 5])
+        new.sourceOrder = [.remoteFile, .pattern]
+        #expect(new.encoded == copy.encoded + [0x78, 1, 0x82, 1, 2, 3, 1])
+        #expect(try CopyWork(encoded: new.encoded).encoded == new.encoded)
+    }
+
+    @Test(arguments: [[1], [1, 1], [3, 1, 2], [1, 9]] as [[UInt8]])
+    func `is refused with an order of other sources`(order: [UInt8]) {
+        let field: [UInt8] = [0x82, 1, UInt8(order.count)] + order
+        #expect(throws: MessageError.self) { try CopyWork(encoded: copy.encoded + field) }
+    }
+}
