@@ -11,8 +11,8 @@ package struct ExportedImage: Sendable {
     /// Where the layers come from.
     let origin: BaseImage
 
-    init(_ origin: BaseImage, layers: [Descriptor], addedLabels: [String: String]) {
-        var config = origin.config
+    init(_ origin: BaseImage, config: ImageConfig, layers: [Descriptor], addedLabels: [String: String]) {
+        var config = config
         config.config.labels = config.config.labels.filter { !StageLabel.isService($0.key) }
         config.config.labels.merge(addedLabels) { $1 }
         if !config.history.isEmpty { config.alignHistory() }

@@ -1,6 +1,6 @@
 // Copies images out of the repo: to any registry, or with their blobs into files.
 package import BlobStore
-package import Digests
+import Digests
 package import Fetching
 package import Images
 import Layers
@@ -29,23 +29,43 @@ package struct ImageExport: Sendable {
     }
 
     /// The image of a record, or the images of its platforms, as they will be exported.
-    package func content(of record: ImageRecord, adding labels: [String: String]) async throws -> ExportedContent {
-        guard !record.platforms.isEmpty else { return .image(try await image(of: record.facts.id, adding: labels)) }
+    package func content(
+        of record: ImageRecord, adding labels: [String: String], date: SourceDate?
+    ) async throws -> ExportedContent {
+        guard !record.platforms.isEmpty else {
+            return .image(try await image(of: record.facts.id, adding: labels, date: date))
+        }
         var images: [(platform: Platform, image: ExportedImage)] = []
         for entry in try IndexedStages(record).entries {
-            images.append((entry.platform, try await image(of: entry.stage, adding: labels)))
+            images.append((entry.platform, try await image(of: entry.stage, adding: labels, date: date)))
         }
         return .index(images)
     }
 
     /// The image of a stage as it will be exported.
-    package func image(of stage: StageID, adding labels: [String: String]) async throws -> ExportedImage {
+    private func image(
+        of stage: StageID, adding labels: [String: String], date: SourceDate?
+    ) async throws -> ExportedImage {
         let origin = try await images.image(of: stage)
+        var config = origin.config
+        let base = try await date?.base(of: stage, in: images) ?? config
+        date?.apply(to: &config, on: base)
         var layers: [Descriptor] = []
         for (layer, diffID) in zip(try packedLayers(of: origin), origin.config.diffIDs) {
-            layers.append(try await converted(layer, diffID, of: origin))
+            guard let date, layers.count >= base.diffIDs.count else {
+                layers.append(try await converted(layer, diffID, of: origin))
+                continue
+            }
+            let dated = try await withBlob(layer, of: origin) {
+                try store.layers.copy(
+                    layer.digest, holding: diffID, dated: date.seconds, as: supply.compression ?? .standard,
+                    cores: threads
+                ) { try Task.checkCancellation() }
+            }
+            config.diffIDs[layers.count] = dated.diffID
+            layers.append(try dated.blob.descriptor(in: store))
         }
-        return ExportedImage(origin, layers: layers, addedLabels: labels)
+        return ExportedImage(origin, config: config, layers: layers, addedLabels: labels)
     }
 
     func packedLayers(of origin: BaseImage) throws -> [Descriptor] {
@@ -67,17 +87,24 @@ package struct ImageExport: Sendable {
     private func converted(_ layer: Descriptor, _ diffID: BlobDigest, of origin: BaseImage) async throws -> Descriptor {
         guard let setting = supply.compression, layer.mediaType.compression != setting.format.mediaType.compression
         else { return layer }
-        func convert() async throws -> Descriptor {
-            _ = try await opened(layer, of: origin)
-            return try store.layers.recompress(layer.digest, holding: diffID, as: setting, cores: threads) {
+        return try await withBlob(layer, of: origin) {
+            try store.layers.recompress(layer.digest, holding: diffID, as: setting, cores: threads) {
                 try Task.checkCancellation()
             }.descriptor(in: store)
         }
+    }
+
+    /// Calls `read` when the layer's blob is in the store.
+    private func withBlob<Value>(_ layer: Descriptor, of origin: BaseImage, _ read: () throws -> Value) async throws
+        -> Value
+    {
         do {
-            return try await convert()
+            _ = try await opened(layer, of: origin)
+            return try read()
         } catch StoreError.corrupt {
             // The damaged blob was removed from the store, and is fetched again.
-            return try await convert()
+            _ = try await opened(layer, of: origin)
+            return try read()
         }
     }
 

@@ -67,6 +67,20 @@ package struct BuildSession {
         return outcome
     }
 
+    /// `SOURCE_DATE_EPOCH` of those of the named images that have one.
+    package func sourceDates(of names: [String]) throws -> [String: Int64] {
+        try opened.changes.reading {
+            let images = try opened.requests(opened.project.select(names, finalOnly: false).needed, only: onlyPlatform)
+            let table = try parts.table(opened, images.map(\.image))
+            let source = try parts.source(opened, table, platforms: images.platforms(builtOn: NodeParts.platform))
+            var dates: [String: Int64] = [:]
+            for (number, image) in images.map(\.image).enumerated() where image.dockerfile != nil {
+                if names.contains(image.name) { dates[image.name] = try source.sourceDate(image: number) }
+            }
+            return dates
+        }
+    }
+
     /// Requests to the registry of a repo that is written to are retried until --publish-timeout.
     func waitOutOutages(of repository: RepositoryName) throws {
         RegistryImages(client: parts.client, repository: repository, store: parts.store)

@@ -8,10 +8,12 @@ package struct ExportJob: Sendable {
         let record: ImageRecord
         /// At the target.
         package let name: String
+        let date: SourceDate?
 
-        package init(_ record: ImageRecord, name: String) {
+        package init(_ record: ImageRecord, name: String, date: SourceDate?) {
             self.record = record
             self.name = name
+            self.date = date
         }
 
         /// As people see it.
@@ -33,7 +35,9 @@ package struct ExportJob: Sendable {
     /// Cancelled it removes half a file, and a push leaves no tag.
     package func run(in session: BuildSession) async throws {
         var images: [(item: Item, image: ExportedContent)] = []
-        for item in items { images.append((item, try await export.content(of: item.record, adding: labels))) }
+        for item in items {
+            images.append((item, try await export.content(of: item.record, adding: labels, date: item.date)))
+        }
         switch target {
         case .registry:
             for (item, image) in images {

@@ -62,10 +62,14 @@ struct ExportCommand: AsyncParsableCommand {
         { console.show($0) }
         do {
             let session = BuildSession(opened: opened, parts: parts, flags: build.options)
+            let dates = try session.sourceDates(of: names)
             let result: BuildResult<[String]> = try await session.build(names, copyingTo: finals.finalRepo) {
                 records, supply in
                 let export = try parts.export(of: opened.project, from: supply)
-                let jobs = try targets.map { try job(names, records, labels, to: $0, export, opened.project) }
+                let jobs = try targets.map { target in
+                    let items = try items(names, records, dates, to: target, opened.project)
+                    return ExportJob(export: export, target: target, labels: labels, items: items)
+                }
                 for job in jobs { try await job.run(in: session) }
                 return jobs.flatMap(\.summary)
             }
@@ -94,18 +98,18 @@ struct ExportCommand: AsyncParsableCommand {
         return labels
     }
 
-    private func job(
-        _ names: [String], _ records: [ImageRecord], _ labels: [String: String], to target: ExportTarget,
-        _ export: ImageExport, _ project: Project
-    ) throws -> ExportJob {
-        let items = try names.map { name in
+    private func items(
+        _ names: [String], _ records: [ImageRecord], _ dates: [String: Int64], to target: ExportTarget,
+        _ project: Project
+    ) throws -> [ExportJob.Item] {
+        try names.map { name in
             guard let record = records.first(where: { $0.name == name }) else {
                 throw UsageError("the image \(name) was not built")
             }
             let exported = try target.name(of: name, project: project.name, contentTag: record.facts.tag)
-            return ExportJob.Item(record, name: exported)
+            let date = dates[name].map { SourceDate(seconds: $0, among: records) }
+            return ExportJob.Item(record, name: exported, date: date)
         }
-        return ExportJob(export: export, target: target, labels: labels, items: items)
     }
 }
 
