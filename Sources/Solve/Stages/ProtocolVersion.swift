@@ -18,6 +18,8 @@ package enum ProtocolVersion {
 
     private static func required(for work: StageWork) -> UInt32 {
         switch work {
+        case .run(let run) where run.hostname != nil: return 5
+        case .copy(let copy) where copy.isRevised || !copy.sourceOrder.isEmpty: return 5
         case .run(let run):
             let hasGateway = run.hosts.contains { $0.hasSuffix(":" + RunWork.hostGateway) }
             return run.mounts.map(required).reduce(hasGateway ? 3 : 1, max)
