@@ -17,8 +17,6 @@ enum Main {
             Output.line(Weft.version)
             exit(0)
         }
-        // Names in archives depend on it (libarchive); never the user's own locale.
-        unsafe setlocale(LC_CTYPE, "C.UTF-8")
         OpenSSLLibrary.staysUntilTheEnd()
         if arguments.count == 2, arguments[0] == StepWatchdog.argument {
             exit((try? StepWatchdog.run(stateRoot: arguments[1])) == nil ? 1 : 0)

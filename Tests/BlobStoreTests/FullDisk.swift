@@ -12,7 +12,6 @@ enum FullDisk {
     /// thread's, so `body` does not suspend.
     static func withSmallDisk(_ body: (FilePath) throws -> Void) throws {
         try #require(linux_unshare_mounts() == 0)
-        try #require(unsafe setlocale(LC_CTYPE, "C.UTF-8") != nil)
         let path = TemporaryPath.unique()
         try #require(unsafe mkdir(path, 0o700) == 0)
         defer { unsafe rmdir(path) }

@@ -22,14 +22,12 @@ final class Scratch: Sendable {
     let store: Store
     /// What the store complained about.
     let log: Log
-    private static let hasLocale = unsafe setlocale(LC_CTYPE, "C.UTF-8") != nil
 
     final class Log: Sendable {
         let lines = Mutex<[String]>([])
     }
 
     init() throws {
-        #expect(Self.hasLocale)
         let (path, log) = (FilePath(TemporaryPath.unique()), Log())
         try FileManager.default.createDirectory(atPath: path.string, withIntermediateDirectories: false)
         (self.path, self.log) = (path, log)

@@ -41,7 +41,6 @@ import Testing
         let scratch = try Scratch()
         let root = scratch.store.root.string
         await #expect(processExitsWith: .signal(SIGKILL)) { [root = root as String] in
-            unsafe setlocale(LC_CTYPE, "C.UTF-8")
             let store = try Store(root: FilePath(root))
             let writer = try store.blobs.begin()
             try writer.append([UInt8](repeating: 1, count: 1 << 20))

@@ -7,7 +7,6 @@ import SystemPackage
 struct LayerWorld {
     /// Inputs that name this folder name the world's own instead, which has as many bytes: `0` stand for its number.
     static let nameInInputs = "/dev/shm/weft-fuzz-0000000000"
-    private static let hasLocale = unsafe setlocale(LC_CTYPE, "C.UTF-8") != nil
 
     private let folder: FilePath
     private let parent: Directory
@@ -15,7 +14,6 @@ struct LayerWorld {
     private let outside: Directory
 
     init() throws {
-        try require(Self.hasLocale, "there is no locale C.UTF-8")
         let memory = unsafe access("/dev/shm", W_OK) == 0 ? "/dev/shm" : "/var/tmp"
         let number = String(UInt64.random(in: 1_000_000_000...9_999_999_999))
         name = Array("weft-fuzz-\(number)".utf8)

@@ -20,11 +20,8 @@ let netRawCapability: [UInt8] = [1, 0, 0, 2, 0, 0x20] + repeatElement(0, count: 
 
 final class Scratch {
     let path: FilePath
-    /// What `main` does at its first line.
-    private static let hasLocale = unsafe setlocale(LC_CTYPE, "C.UTF-8") != nil
 
     init() throws {
-        #expect(Self.hasLocale)
         path = FilePath(TemporaryPath.unique())
         try FileManager.default.createDirectory(atPath: path.string, withIntermediateDirectories: false)
     }

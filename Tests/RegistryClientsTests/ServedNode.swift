@@ -21,13 +21,10 @@ struct ServedNode: Sendable {
 
     var host: String { "127.0.0.1:\(port)" }
 
-    private static let hasLocale = unsafe setlocale(LC_CTYPE, "C.UTF-8") != nil
-
     static func run(
         _ rights: RightsSettings = everything, missing: (any MissingContents)? = nil,
         _ body: (ServedNode) async throws -> Void
     ) async throws {
-        #expect(hasLocale)
         let folder = FilePath(TemporaryPath.unique())
         try FileManager.default.createDirectory(atPath: folder.string, withIntermediateDirectories: false)
         defer { try? FileManager.default.removeItem(atPath: folder.string) }

@@ -18,7 +18,6 @@ final class Scratch: Sendable {
     let path: FilePath
     let store: Store
     let log: Log
-    private static let hasLocale = unsafe setlocale(LC_CTYPE, "C.UTF-8") != nil
 
     final class Log: Sendable {
         let lines = Mutex<[String]>([])
@@ -26,7 +25,6 @@ final class Scratch: Sendable {
     }
 
     init() throws {
-        #expect(Self.hasLocale)
         let (path, log) = (FilePath(TemporaryPath.unique()), Log())
         try FileManager.default.createDirectory(atPath: path.string, withIntermediateDirectories: false)
         (self.path, self.log) = (path, log)

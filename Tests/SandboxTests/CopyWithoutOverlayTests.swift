@@ -14,7 +14,6 @@ import Testing
 
 /// Lower layers and a source, in which every entry has an owner, a mode and a time of its own.
 private struct Stack {
-    private static let hasLocale = unsafe setlocale(LC_CTYPE, "C.UTF-8") != nil
 
     let world: World
     private let lower: [String]
@@ -23,7 +22,6 @@ private struct Stack {
     /// Entries are `file`, `directory/`, `link>target`, `whiteout!`, `opaque/!`, `fifo|`, and `file@` or `directory/@` with an
     /// attribute. Layers are top first.
     init(layers: [[String]], source: [String]) throws {
-        try #require(Self.hasLocale)
         let world = try World()
         self.world = world
         lower = try layers.indices.map { try world.folder("layer\($0)") }

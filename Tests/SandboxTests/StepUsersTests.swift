@@ -14,7 +14,6 @@ import Testing
 // Safety: paths and small buffers are passed to system calls for the length of the call only.
 
 @Suite(.tags(.io), .enabled(if: Ground.isReady, Ground.need)) struct `A step with users of its own` {
-    private static let hasLocale = unsafe setlocale(LC_CTYPE, "C.UTF-8") != nil
     private static let ways = Ground.ways.filter { Ground.parts(of: $0).hasUsers }
 
     /// Runs `body` with a process of a running step, as this host sees it.
@@ -133,7 +132,6 @@ import Testing
             $0.mounts = [.bind(programs.descriptor, at: "/usr", readOnly: true)]
         }
         #expect(result.outcome.exitCode == 0, "\(result.error)")
-        try #require(Self.hasLocale)
         return try LayerWriter(times: .fixed(0)).summarize(FilePath(step.world.path + "/upper"))
     }
 

@@ -11,10 +11,6 @@ final class ScratchTree {
     private let name: [UInt8]
 
     init(_ fill: (Directory) throws -> Void) throws {
-        // As `weft` does at its first line: the bytes of an archive depend on the character set.
-        guard unsafe setlocale(LC_CTYPE, "C.UTF-8") != nil else {
-            throw WrongResult(description: "the locale C.UTF-8 is missing")
-        }
         var template = Array("/tmp/weft-benchmark-XXXXXX".utf8CString)
         let isMade = unsafe template.withUnsafeMutableBufferPointer { text in
             guard let start = text.baseAddress else { return false }

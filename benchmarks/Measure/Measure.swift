@@ -54,7 +54,6 @@ struct Measure {
     private static func writeLayer(_ folder: FilePath, _ path: FilePath, _ setting: CompressionSetting, cores: Int)
         throws
     {
-        guard unsafe setlocale(LC_CTYPE, "C.UTF-8") != nil else { fail("Measure: the locale C.UTF-8 is missing\n", 1) }
         let file = try FileDescriptor.open(
             path, .writeOnly, options: [.create, .truncate, .closeOnExec], permissions: .ownerReadWrite)
         let layer = try file.closeAfter {

@@ -41,9 +41,11 @@ typedef struct archive_entry *entry;
     F(4, int, entry_xattr_next, entry, const char **, const void **, size_t *)                                         \
     F(1, int, entry_xattr_reset, entry)                                                                                \
     F(1, const char *, error_string, archive)                                                                          \
+    F(2, la_int64_t, filter_bytes, archive, int)                                                                       \
     F(3, la_ssize_t, read_data, archive, void *, size_t)                                                               \
     F(4, int, read_data_block, archive, const void **, size_t *, la_int64_t *)                                         \
     F(1, int, read_free, archive)                                                                                      \
+    F(1, la_int64_t, read_header_position, archive)                                                                    \
     F(0, archive, read_new)                                                                                            \
     F(2, int, read_next_header, archive, struct archive_entry **)                                                      \
     F(5, int, read_open, archive, void *, archive_open_callback *, archive_read_callback *, archive_close_callback *)  \

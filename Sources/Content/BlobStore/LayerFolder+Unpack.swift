@@ -78,7 +78,7 @@ extension LayerFolder {
             // A bad layer, or a good one that rotted on this disk? The second is worth another fetch.
             switch error {
             case .damaged, .wrongDiffID, .refused, .exceeded: try blobs.verify(blob)
-            case .system, .rootless, .unfit, .wrongLocale: break
+            case .system, .rootless, .unfit: break
             }
             throw error
         }

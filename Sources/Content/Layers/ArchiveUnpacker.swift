@@ -20,7 +20,7 @@ package struct ArchiveUnpacker {
         } catch let error as LayerError {
             switch error {
             case .damaged, .exceeded, .refused: return false
-            case .system, .rootless, .unfit, .wrongDiffID, .wrongLocale: throw error
+            case .system, .rootless, .unfit, .wrongDiffID: throw error
             }
         }
     }

@@ -18,8 +18,6 @@ package enum LayerError: Error, Equatable, CustomStringConvertible {
     case damaged(reason: String)
     /// The uncompressed bytes are whole but not those that were asked for.
     case wrongDiffID(expected: BlobDigest, actual: BlobDigest)
-    /// The process's character set would change the bytes of a layer.
-    case wrongLocale(found: String)
 
     package var description: String {
         switch self {
@@ -34,8 +32,6 @@ package enum LayerError: Error, Equatable, CustomStringConvertible {
         case .damaged(let reason): "the archive cannot be read: \(reason)"
         case .wrongDiffID(let expected, let actual):
             "the layer's diff ID is \(actual), but its image specifies \(expected); pull it from another source"
-        case .wrongLocale(let found):
-            "layers can be written and read only in the C.UTF-8 character set, the process is in \(found)"
         }
     }
 

@@ -22,6 +22,13 @@ struct TarEntry {
     /// Bytes of a regular file, holes included.
     var size: Int64 = 0
     var attributes: [ExtendedAttribute] = []
+
+    var hasASCIINames: Bool {
+        switch kind {
+        case .symbolicLink(let target), .hardLink(let target): (path + target).allSatisfy { $0 < 0x80 }
+        default: path.allSatisfy { $0 < 0x80 }
+        }
+    }
 }
 
 /// Names that mean something in an OCI layer (image-spec, layer.md: whiteouts).

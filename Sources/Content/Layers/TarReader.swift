@@ -14,7 +14,6 @@ import Linux
 
     /// `source` gives uncompressed bytes.
     init(_ source: ByteSource, limits: LayerLimits) throws {
-        try CharacterSet.requireUTF8()
         try Libarchive.load()
         guard let archive = unsafe archive_read_new() else { preconditionFailure("out of memory for an archive") }
         unsafe self.archive = archive
@@ -31,14 +30,16 @@ import Linux
     /// The next entry, or nil at the archive's end. The rest of the entry before is skipped.
     func next() throws -> TarEntry? {
         try unsafe forEachPiece { _, _ in }
-        bridge.beginHeader()
+        bridge.beginHeader(at: position)
         defer { bridge.endHeader() }
         var entry: OpaquePointer?
         let code = unsafe archive_read_next_header(archive, &entry)
         if code == ARCHIVE_EOF, bridge.failure == nil { return nil }
         try check(code)
         guard let entry = unsafe entry else { throw LayerError.damaged(reason: "an entry without a header") }
-        let described = try unsafe describe(entry)
+        let start = Int(unsafe archive_read_header_position(archive))
+        let pax = position - start > PaxHeader.blockBytes ? PaxHeader(bridge.header(in: start..<position)) : nil
+        let described = try unsafe describe(entry, pax)
         unreadSize = described.size
         return described
     }
@@ -62,16 +63,19 @@ import Linux
     /// Reads what follows the archive's end.
     func finish() throws { try bridge.drain() }
 
+    /// Bytes that libarchive has consumed.
+    private var position: Int { Int(unsafe archive_filter_bytes(archive, 0)) }
+
     private func check(_ code: CInt) throws {
         if let failure = bridge.failure { throw failure }
         guard code < ARCHIVE_WARN || code == ARCHIVE_EOF else { return }
         throw LayerError.damaged(reason: unsafe ArchiveMessage.text(of: archive))
     }
 
-    private func describe(_ entry: OpaquePointer) throws -> TarEntry {
-        let path = unsafe bytes(archive_entry_pathname(entry)) ?? []
+    private func describe(_ entry: OpaquePointer, _ pax: PaxHeader?) throws -> TarEntry {
+        let path = unsafe pax?.path ?? bytes(archive_entry_pathname(entry)) ?? []
         return TarEntry(
-            path: path, kind: try unsafe kind(of: entry, at: path),
+            path: path, kind: try unsafe kind(of: entry, at: path, pax),
             permissions: UInt32(unsafe archive_entry_perm(entry)) & 0o7777,
             owner: unsafe archive_entry_uid(entry), group: unsafe archive_entry_gid(entry),
             modified: unsafe time(of: entry),
@@ -88,15 +92,20 @@ import Linux
 
     private static let secondsMax = UInt64(Int64.max) / 1_000_000_000
 
-    private func kind(of entry: OpaquePointer, at path: [UInt8]) throws -> TarEntry.Kind {
-        if let target = unsafe bytes(archive_entry_hardlink(entry)) { return .hardLink(target: target) }
+    private func kind(of entry: OpaquePointer, at path: [UInt8], _ pax: PaxHeader?) throws -> TarEntry.Kind {
+        if let target = unsafe bytes(archive_entry_hardlink(entry)) {
+            return .hardLink(target: pax?.linkTarget ?? target)
+        }
+        // libarchive applies this rule of old archives to the name that it has converted.
+        if pax?.hasRegularType == true { return path.last == Directory.slash ? .directory : .regular }
         let device = DeviceNumber(
             major: UInt32(truncatingIfNeeded: unsafe archive_entry_rdevmajor(entry)),
             minor: UInt32(truncatingIfNeeded: unsafe archive_entry_rdevminor(entry)))
         switch Int(unsafe archive_entry_filetype(entry)) {
         case ARCHIVE_FILE: return .regular
         case ARCHIVE_DIRECTORY: return .directory
-        case ARCHIVE_LINK: return .symbolicLink(target: unsafe bytes(archive_entry_symlink(entry)) ?? [])
+        case ARCHIVE_LINK:
+            return .symbolicLink(target: unsafe pax?.linkTarget ?? bytes(archive_entry_symlink(entry)) ?? [])
         case ARCHIVE_CHARACTER: return .character(device)
         case ARCHIVE_BLOCK: return .block(device)
         case ARCHIVE_FIFO: return .fifo
@@ -149,9 +158,14 @@ private func readForArchive(
     private let buffer: UnsafeMutableRawBufferPointer
     /// Bytes that the header being read may still take; nil outside headers.
     private var headerBytes: Int64?
+    /// Where `buffer` begins in the archive.
+    private var bufferStart = 0
+    /// Where the header being read begins; nil outside headers. Opening the archive reads into the first one.
+    private var headerStart: Int? = 0
+    /// What earlier buffers held of that header: the bytes just before `bufferStart`.
+    private var earlier: [UInt8] = []
 
     private static let bufferBytes = 256 << 10
-    private static let blockBytes = 512
 
     init(_ source: ByteSource, headerBytesMax: Int64) {
         self.source = source
@@ -161,12 +175,25 @@ private func readForArchive(
 
     deinit { unsafe buffer.deallocate() }
 
-    func beginHeader() { headerBytes = headerBytesMax }
+    func beginHeader(at position: Int) { (headerBytes, headerStart) = (headerBytesMax, position) }
 
-    func endHeader() { headerBytes = nil }
+    func endHeader() { (headerBytes, headerStart, earlier) = (nil, nil, []) }
+
+    /// The bytes at those positions of the archive, which are in the header being read.
+    func header(in range: Range<Int>) -> [UInt8] {
+        Array(earlier.suffix(max(0, bufferStart - range.lowerBound)).prefix(range.count)) + buffered(range)
+    }
+
+    private func buffered(_ range: Range<Int>) -> [UInt8] {
+        let part = range.clamped(to: bufferStart..<byteCount)
+        return unsafe Array(
+            UnsafeRawBufferPointer(rebasing: buffer[(part.lowerBound - bufferStart)..<(part.upperBound - bufferStart)]))
+    }
 
     func fill(_ bytes: UnsafeMutablePointer<UnsafeRawPointer?>) -> Int {
         unsafe bytes.pointee = UnsafeRawPointer(buffer.baseAddress)
+        if let headerStart { earlier += buffered(headerStart..<Int.max) }
+        bufferStart = byteCount
         do {
             let pulled = try pull()
             let count = pulled == 0 && isInPadding ? missingPadding() : pulled
@@ -181,7 +208,7 @@ private func readForArchive(
     /// Go's reader accepts an archive that ends inside the padding, and umoci has written such layers; libarchive does
     /// not. These zeros are no part of the digest.
     private func missingPadding() -> Int {
-        let count = (Self.blockBytes - byteCount % Self.blockBytes) % Self.blockBytes
+        let count = PaxHeader.padding(after: byteCount)
         unsafe buffer.copyBytes(from: repeatElement(0, count: count))
         return count
     }

@@ -7,14 +7,13 @@ import Linux
 // lives as long as that object.
 
 /// The stream is the same for the same entries on every host: no names of owners, no time of access, nothing of the
-/// process. libarchive's bytes depend on the character set, hence the check.
+/// process. The process must stay in the C locale: in others, libarchive recodes some names.
 @safe final class TarWriter {
     private let archive: OpaquePointer
     private let entry: OpaquePointer
     private let bridge: OutputBridge
 
     init(_ output: @escaping (UnsafeRawBufferPointer) throws -> Void) throws {
-        try CharacterSet.requireUTF8()
         try Libarchive.load()
         guard let archive = unsafe archive_write_new(), let entry = unsafe archive_entry_new() else {
             preconditionFailure("out of memory for an archive")
@@ -23,8 +22,8 @@ import Linux
         unsafe self.entry = entry
         bridge = unsafe OutputBridge(output)
         try check(unsafe archive_write_set_format_pax_restricted(archive))
-        // The only spelling of extended attributes that container engines read.
-        try check(unsafe archive_write_set_options(archive, "pax:xattrheader=SCHILY"))
+        // `PaxHeader` keeps one spelling of each attribute.
+        try check(unsafe archive_write_set_options(archive, "pax:xattrheader=ALL"))
         try check(unsafe archive_write_add_filter_none(archive))
         // 0: what is written reaches the callback at once, without a copy in between.
         try check(unsafe archive_write_set_bytes_per_block(archive, 0))
@@ -42,7 +41,16 @@ import Linux
     /// Starts an entry; `size` bytes must follow for a regular file.
     func begin(_ described: TarEntry) throws {
         unsafe fill(entry, described)
+        if described.hasASCIINames, described.attributes.isEmpty {
+            return try check(unsafe archive_write_header(archive, entry))
+        }
+        bridge.held = []
         try check(unsafe archive_write_header(archive, entry))
+        var bytes = bridge.held.take() ?? []
+        // They begin with the padding of the entry before.
+        let start = bytes.count % PaxHeader.blockBytes
+        if let header = PaxHeader(Array(bytes[start...])) { bytes.replaceSubrange(start..., with: header.corrected) }
+        try unsafe bytes.withUnsafeBytes { try unsafe bridge.output($0) }
     }
 
     func append(_ bytes: UnsafeRawBufferPointer) throws {
@@ -56,7 +64,7 @@ import Linux
     /// Writes the end of the archive.
     func close() throws { try check(unsafe archive_write_close(archive)) }
 
-    /// A warning is no failure: names that are not UTF-8 give one and are written as they are.
+    /// A warning is no failure: names that are not ASCII give one and are written as they are.
     private func check(_ code: CInt) throws {
         if let failure = bridge.failure { throw failure }
         guard code < ARCHIVE_WARN else { return }
@@ -121,13 +129,19 @@ private func writeForArchive(
     var failure: (any Error)?
     /// Freeing an archive that was not closed writes its end: that end goes nowhere.
     var isDiscarding = false
-    private let output: (UnsafeRawBufferPointer) throws -> Void
+    /// While it is not nil, bytes go here and not to `output`.
+    var held: [UInt8]?
+    let output: (UnsafeRawBufferPointer) throws -> Void
 
     init(_ output: @escaping (UnsafeRawBufferPointer) throws -> Void) { unsafe self.output = output }
 
     func take(_ bytes: UnsafeRawBufferPointer) -> Int {
         if isDiscarding { return bytes.count }
         if failure != nil { return -1 }
+        if held != nil {
+            unsafe held?.append(contentsOf: bytes)
+            return bytes.count
+        }
         do { try unsafe output(bytes) } catch {
             failure = error
             return -1
@@ -142,15 +156,5 @@ enum ArchiveMessage {
         let message: UnsafePointer<CChar>? = unsafe archive_error_string(archive)
         guard let message = unsafe message else { return "unknown libarchive error" }
         return unsafe String(cString: message)
-    }
-}
-
-enum CharacterSet {
-    /// libarchive translates names through the process's character set: in another one the same tree would give other
-    /// bytes. `main` sets LC_CTYPE to C.UTF-8 at its first line.
-    static func requireUTF8() throws(LayerError) {
-        let name: UnsafePointer<CChar>? = unsafe setlocale(LC_CTYPE, nil).map { unsafe UnsafePointer($0) }
-        let found = unsafe name.map { unsafe String(cString: $0) } ?? "none"
-        guard found == "C.UTF-8" || found == "C.utf8" else { throw .wrongLocale(found: found) }
     }
 }

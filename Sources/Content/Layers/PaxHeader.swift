@@ -1,0 +1,114 @@
+// The pax records of a tar entry as bytes (POSIX.1-2017, pax: "pax Extended Header").
+
+/// libarchive takes names in pax records for text, and has no option against it. Reading, it composes accents in a UTF-8
+/// locale and drops Unicode tags in others. Writing, it percent-encodes the names of attributes, which no container engine
+/// decodes, and marks a header as binary or not by the locale.
+struct PaxHeader {
+    private struct Record {
+        var key: [UInt8]
+        let value: ArraySlice<UInt8>
+
+        /// "LENGTH key=value\n", where the length includes its own digits.
+        var bytes: [UInt8] {
+            let rest = key.count + value.count + 3
+            var bytes = Array("\(rest + String(rest + String(rest).count).count) ".utf8)
+            bytes += key + "=".utf8
+            bytes += value + "\n".utf8
+            return bytes
+        }
+    }
+
+    static let blockBytes = 512
+    private static let (sizeField, checksumField, typeField) = (124..<136, 148..<156, 156)
+
+    private var records: [Record] = []
+    /// The block before the records.
+    private var firstBlock: [UInt8] = []
+    /// The block of the entry itself.
+    private let entryBlock: [UInt8]
+
+    /// `blocks` are all headers of one entry. Nil when it has no pax records.
+    init?(_ blocks: [UInt8]) {
+        var rest = blocks[...]
+        // Pax headers of the entry, then global ones, GNU's long names and volume labels, and Solaris's ACLs.
+        while rest.count >= Self.blockBytes, "xXgLKVA".utf8.contains(rest[rest.startIndex + Self.typeField]) {
+            let block = Array(rest.prefix(Self.blockBytes))
+            guard let size = Self.number(block[Self.sizeField], radix: 8) else { return nil }
+            rest = rest.dropFirst(Self.blockBytes)
+            if "xX".utf8.contains(block[Self.typeField]) {
+                firstBlock = block
+                records += Self.records(in: rest.prefix(size))
+            }
+            rest = rest.dropFirst(size + Self.padding(after: size))
+        }
+        guard !records.isEmpty, rest.count >= Self.blockBytes else { return nil }
+        entryBlock = Array(rest.prefix(Self.blockBytes))
+    }
+
+    var path: [UInt8]? { name("GNU.sparse.name") ?? name("path") }
+    var linkTarget: [UInt8]? { name("linkpath") }
+    var hasRegularType: Bool { "0\0".utf8.contains(entryBlock[Self.typeField]) }
+
+    /// A header that libarchive wrote with both spellings of each attribute, as a layer has it.
+    ///
+    /// Stored layers are packed again under their diff IDs, so these bytes must not change.
+    var corrected: [UInt8] {
+        let isUTF8 = [path, linkTarget].allSatisfy { String(validating: $0 ?? [], as: UTF8.self) != nil }
+        var body: [UInt8] = []
+        for var record in records {
+            let decoded = Self.percentDecoded(record.key)
+            // Container engines read only SCHILY.xattr, in which a name cannot have an equals sign.
+            let needsEncoding = decoded.contains(UInt8(ascii: "="))
+            if record.key.starts(with: (needsEncoding ? "SCHILY.xattr." : "LIBARCHIVE.xattr.").utf8) { continue }
+            if isUTF8, record.key.elementsEqual("hdrcharset".utf8) { continue }
+            if !needsEncoding { record.key = decoded }
+            body += record.bytes
+        }
+        var block = firstBlock
+        Self.put(body.count, at: Self.sizeField.dropLast(), in: &block)
+        let sum = block.indices.reduce(0) { $0 + Int(Self.checksumField.contains($1) ? UInt8(ascii: " ") : block[$1]) }
+        Self.put(sum, at: Self.checksumField.dropLast(2), in: &block)
+        body += repeatElement(0, count: Self.padding(after: body.count))
+        return block + body + entryBlock
+    }
+
+    static func padding(after count: Int) -> Int { (blockBytes - count % blockBytes) % blockBytes }
+
+    private func name(_ key: String) -> [UInt8]? {
+        let value = records.last { $0.key.elementsEqual(key.utf8) }?.value.prefix { $0 != 0 }
+        return value.flatMap { $0.isEmpty ? nil : Array($0) }
+    }
+
+    /// Those before the first malformed one.
+    private static func records(in body: ArraySlice<UInt8>) -> [Record] {
+        var (rest, found) = (body, [Record]())
+        while let length = number(rest, radix: 10), length <= rest.count {
+            let line = rest.prefix(length).drop { $0 != UInt8(ascii: " ") }.dropFirst()
+            guard line.last == UInt8(ascii: "\n"), let equals = line.firstIndex(of: UInt8(ascii: "=")) else { break }
+            found.append(Record(key: Array(line[..<equals]), value: line[(equals + 1)...].dropLast()))
+            rest = rest.dropFirst(length)
+        }
+        return found
+    }
+
+    private static func number(_ bytes: ArraySlice<UInt8>, radix: Int) -> Int? {
+        let digits = bytes.drop { $0 == UInt8(ascii: " ") }.prefix { $0 >= UInt8(ascii: "0") }
+        return Int(String(decoding: digits, as: UTF8.self), radix: radix)
+    }
+
+    private static func put(_ number: Int, at field: Range<Int>, in block: inout [UInt8]) {
+        for (place, index) in field.reversed().enumerated() {
+            block[index] = UInt8(ascii: "0") + UInt8((number >> (3 * place)) & 7)
+        }
+    }
+
+    private static func percentDecoded(_ text: [UInt8]) -> [UInt8] {
+        var (rest, decoded) = (text[...], [UInt8]())
+        while let byte = rest.popFirst() {
+            let escaped = byte == UInt8(ascii: "%") ? number(rest.prefix(2), radix: 16) : nil
+            decoded.append(escaped.map { UInt8($0) } ?? byte)
+            if escaped != nil { rest = rest.dropFirst(2) }
+        }
+        return decoded
+    }
+}
