@@ -16,6 +16,11 @@ extension Unpacker {
         let owner = try owner(of: entry)
         let directory = try parent(of: names, for: entry)
         let path = EntryPath.joined(names)
+        if isSkippedDevice(entry) {
+            if skippedDevices.insert(path).inserted { try countPending(path.count, at: path) }
+            return try makeRoom(name, in: directory)
+        }
+        if !skippedDevices.isEmpty { skippedDevices.remove(path) }
         switch entry.kind {
         case .directory: try placeDirectory(entry, owner, name, in: directory, path: path)
         case .regular: try placeFile(entry, owner, name, in: directory, reader)
@@ -31,6 +36,16 @@ extension Unpacker {
         case .character(let device):
             guard device != .whiteout else { throw refused(entry, "device 0/0 is reserved for whiteouts") }
             try placeNode(entry, .character, device, owner, name, in: directory)
+        }
+    }
+
+    /// As containerd in a user namespace. Not for ADD, whose layer would then depend on who built it.
+    private func isSkippedDevice(_ entry: TarEntry) -> Bool {
+        switch entry.kind {
+        case .character(let device): isLayer && Rootless.isActive && device != .whiteout
+        case .block: isLayer && Rootless.isActive
+        case .hardLink(let target): skippedDevices.contains(EntryPath.joined(EntryPath.names(target) ?? []))
+        default: false
         }
     }
 

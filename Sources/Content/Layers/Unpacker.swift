@@ -33,6 +33,8 @@ final class Unpacker {
     var lastParent: (path: [UInt8], directory: Directory)?
     /// Directories that entries lie in and no entry describes.
     var implied: Set<[UInt8]> = []
+    /// Paths of a layer's devices that a rootless process left out, and of hard links to them.
+    var skippedDevices: Set<[UInt8]> = []
     private var pendingTimes: [[UInt8]: PendingTime] = [:]
     private var pendingBytes: Int64 = 0
     private var entryCount: Int64 = 0
@@ -90,7 +92,12 @@ final class Unpacker {
     /// Writing into a directory changes its time, so directories get theirs at the end.
     func setTimeLater(_ path: [UInt8], _ time: FileTime, before: FileTime? = nil) throws(LayerError) {
         let pending = PendingTime(time: time, before: before)
-        if pendingTimes.updateValue(pending, forKey: path) == nil { pendingBytes += Int64(path.count) }
+        if pendingTimes.updateValue(pending, forKey: path) == nil { try countPending(path.count, at: path) }
+    }
+
+    /// Bounds what is kept in memory until the archive's end.
+    func countPending(_ byteCount: Int, at path: [UInt8]) throws(LayerError) {
+        pendingBytes += Int64(byteCount)
         guard pendingBytes <= limits.pendingBytes else {
             throw .exceeded(
                 limit: "the total length of its directory paths in bytes", allowed: limits.pendingBytes,
