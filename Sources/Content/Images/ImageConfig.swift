@@ -3,6 +3,8 @@ package import Digests
 
 package struct ImageConfig: Hashable, Sendable {
     package var platform: Platform
+    package var osVersion: String?
+    package var osFeatures: [String]?
     /// RFC 3339, as written.
     package var created: String?
     package var author = ""
@@ -29,6 +31,7 @@ package struct ImageConfig: Hashable, Sendable {
             throw kind.refused("it has \(diffIDs.count) diff ids; the limit is \(Manifest.layersMax)")
         }
         platform = Platform(os: written.os, architecture: written.architecture, variant: written.variant)
+        (osVersion, osFeatures) = (written.osVersion, written.osFeatures)
         created = written.created
         author = written.author ?? ""
         config = written.config ?? ContainerConfig()
@@ -45,6 +48,8 @@ package struct ImageConfig: Hashable, Sendable {
             "rootfs": .object(["type": .text("layers"), "diff_ids": .texts(diffIDs.map(\.description))]),
         ]
         members.set("variant", platform.variant)
+        members.set("os.version", osVersion)
+        members.set("os.features", osFeatures)
         members.set("created", created)
         members.set("author", author)
         if !history.isEmpty { members["history"] = .array(history.map(\.json)) }
@@ -89,6 +94,14 @@ private struct WrittenConfig: Decodable {
     let config: ContainerConfig?
     let rootfs: WrittenRootfs
     let history: [WrittenHistory]?
+    let osVersion: String?
+    let osFeatures: [String]?
+
+    enum CodingKeys: String, CodingKey {
+        case os, architecture, variant, created, author, config, rootfs, history
+        case osVersion = "os.version"
+        case osFeatures = "os.features"
+    }
 }
 
 private struct WrittenRootfs: Decodable {
