@@ -1,4 +1,5 @@
 // The node's disk: blobs, layers, results of steps, the tags of local repos, and work areas, under one folder.
+import Layers
 import Linux
 package import SystemPackage
 
@@ -38,6 +39,17 @@ package final class Store: Sendable {
         do {
             try blobs.removeOldPartials(now: UnixTime.seconds)
         } catch { log("old downloads can't be removed: \(error)") }
+    }
+
+    /// The directory of cache mounts, created if it is missing. Steps inherit nothing of the host from it.
+    package func prepareCaches() throws -> FilePath {
+        let path = root.appending("caches")
+        try Disk.makeDirectory(path)
+        // No step may start on a cache while its ACLs are being removed.
+        let lock = try FileLock.wait(root.appending(".caches.lock")) {}
+        defer { lock.removeFile() }
+        try InheritedPermissions.reset(Directory(path))
+        return path
     }
 
     /// Work areas of processes that died: end what they still run, then call `remove` on each.

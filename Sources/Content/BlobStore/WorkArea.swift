@@ -21,6 +21,8 @@ package final class WorkArea: Sendable {
         defer { withExtendedLifetime(gate) {} }
         let path = run.appending("\(ProcessNumber.current)-\(Random.name())")
         try Disk.makeDirectory(path)
+        // Every layer, context and tmp_dir is created below it.
+        try InheritedPermissions.reset(Directory(path))
         guard let lock = try FileLock.take(path.appending(lockName)) else {
             throw StoreError.busy(what: path.string)
         }

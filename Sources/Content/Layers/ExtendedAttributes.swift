@@ -1,5 +1,6 @@
 // Extended attributes: which of them a layer carries, and how they are read and set.
 import CLinux
+import Linux
 import SystemPackage
 
 // Safety: pointers live for one call.
@@ -14,11 +15,17 @@ package struct ExtendedAttribute: Hashable, Sendable {
     }
 
     static let capability = Array("security.capability".utf8)
+    static let accessACL = Array("system.posix_acl_access".utf8)
+    static let defaultACL = Array("system.posix_acl_default".utf8)
     private static let userPrefix = Array("user.".utf8)
 
-    /// A layer carries file capabilities and the user's own attributes, as containerd's do; never `trusted.`, with
+    /// A layer carries file capabilities, ACLs and the user's own attributes; never `trusted.`, with
     /// which an archive could steer the overlay itself.
-    static func isCarried(_ name: [UInt8]) -> Bool { name == capability || name.starts(with: userPrefix) }
+    static func isCarried(_ name: [UInt8]) -> Bool {
+        name == capability || name.starts(with: userPrefix) || isACL(name)
+    }
+
+    static func isACL(_ name: [UInt8]) -> Bool { name == accessACL || name == defaultACL }
 }
 
 extension OpenFile {
@@ -65,6 +72,13 @@ extension OpenFile {
         let code = unsafe withName(attribute.name) { name in
             unsafe attribute.value.withUnsafeBytes {
                 unsafe linux_fsetxattr(descriptor, name, $0.baseAddress, $0.count)
+            }
+        }
+        if code < 0, ExtendedAttribute.isACL(attribute.name) {
+            // As containerd: a base stays usable on a file system without ACLs.
+            if code == -Int(Errno.notSupported.rawValue) { return }
+            if code == -Int(Errno.invalidArgument.rawValue), let rootless = Rootless.current {
+                throw .rootless(action: "set the ACL of", path: place, limit: rootless.idLimit)
             }
         }
         guard code >= 0 else {

@@ -55,6 +55,7 @@ extension Unpacker {
         guard !entry.path.isEmpty, isLayer || entry.path.first == Directory.slash else { return }
         guard entry.kind == .directory else { throw refused(entry, "it would replace the root") }
         try setMetadata(entry, owner(of: entry), on: root.file())
+        try setDefaultACLLater([], of: entry)
         try setTimeLater([], entry.modified)
     }
 
@@ -71,6 +72,7 @@ extension Unpacker {
         try setMetadata(entry, owner, on: file)
         // The whiteout that stood here removed what lies below; the directory must go on hiding it.
         if isLayer, before?.isWhiteout == true { try file.markOpaque() }
+        try setDefaultACLLater(path, of: entry)
         try setTimeLater(path, entry.modified)
     }
 
@@ -153,7 +155,8 @@ extension Unpacker {
 
     private func setMetadata(_ entry: TarEntry, _ owner: FileOwner, on file: OpenFile) throws {
         try file.setMetadata(
-            owner: owner.uid, group: owner.gid, permissions: entry.permissions, attributes: entry.attributes)
+            owner: owner.uid, group: owner.gid, permissions: entry.permissions,
+            attributes: entry.attributes.filter { $0.name != ExtendedAttribute.defaultACL })
     }
 
     private func owner(of entry: TarEntry) throws -> FileOwner {

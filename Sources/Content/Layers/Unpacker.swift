@@ -36,6 +36,7 @@ final class Unpacker {
     /// Paths of a layer's devices that a rootless process left out, and of hard links to them.
     var skippedDevices: Set<[UInt8]> = []
     private var pendingTimes: [[UInt8]: PendingTime] = [:]
+    private var pendingACLs: [[UInt8]: ExtendedAttribute] = [:]
     private var pendingBytes: Int64 = 0
     private var entryCount: Int64 = 0
     private var hardLinkCount: Int64 = 0
@@ -56,6 +57,9 @@ final class Unpacker {
             try place(entry, reader)
         }
         lastParent = nil
+        for (path, acl) in pendingACLs.sorted(by: { $0.key.precedes($1.key) }) {
+            try root.inside(path, followingLast: false)?.file().set(acl)
+        }
         try setPendingTimes()
         return entryCount
     }
@@ -93,6 +97,13 @@ final class Unpacker {
     func setTimeLater(_ path: [UInt8], _ time: FileTime, before: FileTime? = nil) throws(LayerError) {
         let pending = PendingTime(time: time, before: before)
         if pendingTimes.updateValue(pending, forKey: path) == nil { try countPending(path.count, at: path) }
+    }
+
+    /// Or the entries inside the directory would inherit ACLs that the archive does not give them.
+    func setDefaultACLLater(_ path: [UInt8], of entry: TarEntry) throws(LayerError) {
+        let acl = entry.attributes.first { $0.name == ExtendedAttribute.defaultACL }
+        pendingACLs[path] = acl
+        try countPending(acl?.value.count ?? 0, at: path)
     }
 
     /// Bounds what is kept in memory until the archive's end.

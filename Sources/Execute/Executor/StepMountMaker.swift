@@ -129,11 +129,7 @@ struct StepMountMaker {
         return requests
     }
 
-    private func caches() throws -> CacheMounts {
-        let folder = runner.store.root.appending("caches")
-        try HostFolder.make(folder)
-        return try CacheMounts(path: folder.string)
-    }
+    private func caches() throws -> CacheMounts { try CacheMounts(path: runner.store.prepareCaches().string) }
 
     private func addCache(
         _ request: CacheMounts.Request, _ target: String, readOnly: Bool, to set: inout StepMountSet

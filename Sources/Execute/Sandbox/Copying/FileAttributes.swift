@@ -9,6 +9,9 @@ enum FileAttributes {
     private static let bytesMax = 64 << 10
     /// The kernel's notes of an overlay's own layers mean nothing in another.
     private static let overlayPrefix = "trusted.overlay."
+    private static let carried: [FileName] = [
+        "security.capability", "system.posix_acl_access", "system.posix_acl_default",
+    ]
 
     /// Copies what the target's file system takes; like BuildKit it leaves the rest out silently.
     static func copy(from source: Handle, to target: Handle) {
@@ -22,7 +25,7 @@ enum FileAttributes {
 
     /// Name, value, name, value, in the order of the names: those that a layer carries to other hosts.
     static func ofLayer(_ source: Handle) -> [[UInt8]] {
-        names(source).filter { $0 == "security.capability" || $0.content.starts(with: "user.".utf8) }.sorted(by: <)
+        names(source).filter { carried.contains($0) || $0.content.starts(with: "user.".utf8) }.sorted(by: <)
             .flatMap { name in value(of: name, source).map { [name.content, $0] } ?? [] }
     }
 
