@@ -38,10 +38,14 @@ extension LayerFolder {
         if known.origin == .base || !hasFiles(diffID), let source = stored.last {
             return try recompress(source.digest, holding: diffID, as: setting, cores: cores, checkpoint: checkpoint)
         }
+        let repair = LayerRepair(of: diffID, in: self)
+        try repair.run(checkpoint)
         let writer = try blobs.begin()
         let layer = try LayerWriter(times: known.times, checkpoint: checkpoint)
             .writeCompressed(path(diffID), as: setting, to: writer.file, cores: cores)
         guard layer.summary.diffID == diffID else {
+            // Damaged, or an earlier release changed a name as it packed it: the next build runs its step again.
+            if known.origin == .built { try? repair.setFilesAside() }
             throw StoreError.notReproducible(expected: diffID, actual: layer.summary.diffID)
         }
         try writer.finish(as: layer.blob)

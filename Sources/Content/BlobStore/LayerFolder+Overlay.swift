@@ -47,8 +47,9 @@ extension LayerFolder {
         return try pins.hold(layers: diffIDs, flat)
     }
 
+    /// Not the chain ID itself: under that, earlier releases merged layers that `LayerRepair` had not checked.
     private static func flatName(_ diffIDs: [BlobDigest]) -> ItemName {
-        ItemName(.flattened, flatPrefix + (BlobDigest.chain(diffIDs)?.hex ?? "empty"))
+        ItemName(.flattened, flatPrefix + BlobDigest(of: Array((BlobDigest.chain(diffIDs)?.hex ?? "").utf8)).hex)
     }
 
     /// One directory with the files of all `diffIDs`, bottom first, whiteouts applied; kept by chain id. It stands for
@@ -68,7 +69,7 @@ extension LayerFolder {
         do {
             try Disk.makeDirectory(temporary.appending(Self.filesName))
             let merger = LayerMerger(into: try Directory(temporary.appending(Self.filesName)), checkpoint)
-            for diffID in diffIDs { try merger.add(Directory(path(diffID)), implied: implied(diffID)) }
+            for diffID in diffIDs { try merger.add(Directory(known(diffID).path), implied: implied(diffID)) }
             try Disk.write(Array(Boot.current.utf8), to: temporary.appending(Self.bootName))
             try Disk.write(
                 Array(diffIDs.map(\.hex).joined(separator: "\n").utf8), to: temporary.appending(Self.partsName))

@@ -53,7 +53,7 @@ extension LayerFolder {
         guard form == .packed else {
             let hold = try hold([first, second])
             defer { withExtendedLifetime(hold) {} }
-            return try LayerComparison.differences(of: path(first), path(second), checkpoint: checkpoint)
+            return try LayerComparison.differences(of: known(first).path, known(second).path, checkpoint: checkpoint)
         }
         func listing(_ diffID: BlobDigest) throws -> LayerListing {
             let blob = try compressed(diffID, cores: 1, checkpoint: checkpoint)

@@ -21,7 +21,7 @@ package struct LayerFolder: Sendable {
     static let recordName = "layer"
     /// What a layer's folder calls the directory with its files.
     package static let filesName = "fs"
-    private static let impliedName = "implied"
+    static let impliedName = "implied"
     /// Bytes of all names of directories that a layer does not describe.
     private static let impliedBytesMax = 64 << 20
 
@@ -101,6 +101,7 @@ package struct LayerFolder: Sendable {
     func place(_ temporary: FilePath, _ known: LayerRecord, as diffID: BlobDigest) throws -> FilePath {
         let sealed = try record.sealed(Array(known.text.utf8))
         try Disk.write(sealed, to: temporary.appending(Self.recordName))
+        try LayerRepair.markExact(temporary)
         let target = folder(of: diffID)
         try pins.leaseLayers([diffID])
         while try !Disk.placeDirectory(temporary, at: target) {
@@ -141,9 +142,15 @@ package struct LayerFolder: Sendable {
         try TreeRemoval.remove(temporary)
     }
 
+    /// Whether an earlier release unpacked the layer, and its files cannot be checked until its blob is fetched again.
+    package func needsBlobForRepair(_ diffID: BlobDigest) -> Bool {
+        form == .unpacked && seen[diffID] == nil && LayerRepair(of: diffID, in: self).lacksBlob
+    }
+
     /// A layer with what a mount must know of it; its record is cached.
     func known(_ diffID: BlobDigest) throws -> KnownLayers.Layer {
         if let layer = seen[diffID] { return layer }
+        try LayerRepair(of: diffID, in: self).run { try Task.checkCancellation() }
         let path = try path(diffID)
         let layer = KnownLayers.Layer(
             path: path, isOpaque: try Directory(path).file().isOpaque, hasImplied: try !implied(diffID).isEmpty)
@@ -168,5 +175,5 @@ package struct LayerFolder: Sendable {
         try FileLock.wait(path.appending(diffID.hex + ".lock"), checkpoint: checkpoint)
     }
 
-    private func folder(of diffID: BlobDigest) -> FilePath { path.appending(diffID.hex) }
+    func folder(of diffID: BlobDigest) -> FilePath { path.appending(diffID.hex) }
 }

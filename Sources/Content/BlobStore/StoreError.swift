@@ -34,7 +34,7 @@ package enum StoreError: Error, Equatable, CustomStringConvertible {
         case .busy(let what): "another process is writing \(what)"
         case .notReproducible(let expected, let actual):
             "layer \(expected) cannot be recreated from its files, whose digest is now \(actual); fetch its blob "
-                + "instead"
+                + "instead, or build again"
         case .badName(let kind, let name):
             "\"\(name)\" is not a valid \(kind) name: use letters, digits, \"_\", \".\" and \"-\""
         }

@@ -88,6 +88,13 @@ package struct LayerSupply: Sendable {
         if let image = try await image(of: content) {
             isPulled = try await bring(nil, of: image, at: content.root, report)
             diffIDs = image.config.diffIDs
+            if image.reference.repository.registry != RepositoryName.localStore {
+                for (blob, diffID) in zip(image.manifest.layers, diffIDs) where store.layers.needsBlobForRepair(diffID)
+                {
+                    // A build that has all its layers does not depend on the registry.
+                    _ = try? await fetch(blob, of: image, report: report)
+                }
+            }
         }
         try await bring(content.layers, report: report)
         diffIDs += content.layers.map(\.diffID)
