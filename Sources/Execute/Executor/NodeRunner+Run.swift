@@ -30,6 +30,7 @@ extension NodeRunner {
         request.extraHosts = try work.hosts.map(Self.host)
         let mounts = try await StepMountMaker(runner: self, order: order, place: place, report: report).make(work)
         request.mounts = extra + mounts.mounts
+        if case .stapel = order.work { request.hasWritableNetworkFiles = true }
         request.secretEnvironment = mounts.secretEnvironment
         let agents = try StepAgents(work.mounts, inputs: inputs, place: place)
         agents.add(to: &request)

@@ -41,6 +41,8 @@ package struct RunRequest: Sendable {
     package var hostname = RunRequest.defaultHostname
     /// More lines for /etc/hosts.
     package var extraHosts: [ExtraHost] = []
+    /// Whether the step may write to its own /etc/hosts and /etc/resolv.conf, as under `docker run`.
+    package var hasWritableNetworkFiles = false
     package var mounts: [StepMount] = []
     package var readOnlyRoot = false
     package var limits = StepLimits()

@@ -26,8 +26,8 @@ enum StepMounts {
             guard !places.contains(where: { $0.path == resolved || $0.mount.target == target }) else { continue }
             try StepMount.checkPlace(resolved, of: target)
             let place = try stubs.prepare(resolved, directory: false)
-            mounts.append(
-                RuntimeSpec.Mount(target: place, type: "bind", source: source, options: readOnlyFile + ["noexec"]))
+            let options = ["bind", request.hasWritableNetworkFiles ? "rw" : "ro", "nosuid", "nodev", "noexec"]
+            mounts.append(RuntimeSpec.Mount(target: place, type: "bind", source: source, options: options))
         }
         for place in places {
             let pinned = try pin(place.mount, files: &files)
