@@ -10,7 +10,7 @@ package enum StaticBash {
     /// These two are where werf has them.
     private static let program = HostInterpreter.directory + "/stapel/embedded/bin/bash"
     private static let script = HostInterpreter.directory + "/shell/script.sh"
-    private static let locales = HostInterpreter.directory + "/stapel/locale"
+    private static let programBytesMax = 64 << 20
 
     package static func find() -> String? {
         Command.find("bash-static", in: "/usr/local/bin:/usr/bin:/bin")
@@ -23,17 +23,15 @@ package enum StaticBash {
             throw BuildingError("shell stages need the package bash-static: install it (apt-get install bash-static)")
         }
         var bash = HostInterpreter(arguments: [program, "-e", script])
-        try bash.mount(path, at: program)
-        var preamble = platform.map { machineVariables(of: $0, environment: commands.environment) } ?? []
-        // glibc reads C.UTF-8 from files, and bash warns where the base has none. Programs of the image must not see
-        // LOCPATH, so it is unset again.
+        var code = try Kernel.readAll(Handle.open(path: path), limit: programBytesMax)
+        StaticGlibc.isolate(&code)
+        try bash.mount(content: code, at: program, place)
+        try bash.mount(content: Array(StaticGlibc.nsswitch.utf8), at: StaticGlibc.nsswitchPath, place)
+        let preamble = platform.map { machineVariables(of: $0, environment: commands.environment) } ?? []
+        // glibc reads C.UTF-8 from files.
         let locale = "/usr/lib/locale/C.utf8"
-        if (try? Kernel.realPath(FilePath(locale))) != nil,
-            !commands.environment.contains(where: { $0.hasPrefix("LOCPATH=") })
-        {
-            try bash.mount(locale, at: locales + "/C.UTF-8")
-            bash.environment = ["LOCPATH=" + locales]
-            preamble.append("unset LOCPATH")
+        if (try? Kernel.realPath(FilePath(locale))) != nil {
+            try bash.mount(locale, at: StaticGlibc.localesPath + "/C.utf8")
         }
         // In the line that werf leaves empty, so that errors have werf's line numbers.
         let lines = ["#!\(program) -e", preamble.joined(separator: "; ")] + commands.items
