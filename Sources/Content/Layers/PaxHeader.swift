@@ -20,34 +20,42 @@ struct PaxHeader {
 
     static let blockBytes = 512
     private static let (sizeField, checksumField, typeField) = (124..<136, 148..<156, 156)
+    /// libarchive's limit.
+    private static let bodyBytesMax = 1 << 20
+    private static let nameKeys = ["path", "linkpath", "GNU.sparse.name"].map { Array($0.utf8) }
 
     private var records: [Record] = []
     /// The block before the records.
     private var firstBlock: [UInt8] = []
     /// The block of the entry itself.
     private let entryBlock: [UInt8]
+    /// Where the values of the records with names are, from the entry's first byte.
+    private(set) var nameRanges: [Range<Int>] = []
 
-    /// `blocks` are all headers of one entry. Nil when it has no pax records.
-    init?(_ blocks: [UInt8]) {
-        var rest = blocks[...]
+    /// Nil for an entry without pax records, or with headers that libarchive is going to reject.
+    /// - Parameter read: gives the entry's bytes in a range; fewer at the archive's end.
+    init?(reading read: (Range<Int>) throws -> [UInt8]) rethrows {
+        var (block, start) = (try read(0..<Self.blockBytes), Self.blockBytes)
         // Pax headers of the entry, then global ones, GNU's long names and volume labels, and Solaris's ACLs.
-        while rest.count >= Self.blockBytes, "xXgLKVA".utf8.contains(rest[rest.startIndex + Self.typeField]) {
-            let block = Array(rest.prefix(Self.blockBytes))
-            guard let size = Self.number(block[Self.sizeField], radix: 8) else { return nil }
-            rest = rest.dropFirst(Self.blockBytes)
+        while block.count == Self.blockBytes, "xXgLKVA".utf8.contains(block[Self.typeField]) {
+            guard let size = Self.number(block[Self.sizeField], radix: 8), size <= Self.bodyBytesMax else { return nil }
             if "xX".utf8.contains(block[Self.typeField]) {
                 firstBlock = block
-                records += Self.records(in: rest.prefix(size))
+                for record in Self.records(in: try read(start..<start + size)[...]) {
+                    records.append(record)
+                    guard Self.nameKeys.contains(record.key) else { continue }
+                    nameRanges.append(start + record.value.startIndex..<start + record.value.endIndex)
+                }
             }
-            rest = rest.dropFirst(size + Self.padding(after: size))
+            start += size + Self.padding(after: size) + Self.blockBytes
+            block = try read(start - Self.blockBytes..<start)
         }
-        guard !records.isEmpty, rest.count >= Self.blockBytes else { return nil }
-        entryBlock = Array(rest.prefix(Self.blockBytes))
+        guard !records.isEmpty else { return nil }
+        entryBlock = block
     }
 
     var path: [UInt8]? { name("GNU.sparse.name") ?? name("path") }
     var linkTarget: [UInt8]? { name("linkpath") }
-    var hasRegularType: Bool { "0\0".utf8.contains(entryBlock[Self.typeField]) }
 
     /// A header that libarchive wrote with both spellings of each attribute, as a layer has it.
     ///

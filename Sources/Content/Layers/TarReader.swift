@@ -3,11 +3,11 @@ import CArchive
 import Linux
 
 // Safety: the archive belongs to one object, which frees it once; the bridge that libarchive points to lives as long
-// as that object, its buffer as long as the bridge; libarchive's own buffers are used before its next call.
+// as that object; libarchive's own buffers are used before its next call.
 
 @safe final class TarReader {
     private let archive: OpaquePointer
-    private let bridge: InputBridge
+    private let bridge: TarInput
     private let limits: LayerLimits
     /// The size of the current entry, until its data is read to the end.
     private var unreadSize: Int64?
@@ -18,9 +18,11 @@ import Linux
         guard let archive = unsafe archive_read_new() else { preconditionFailure("out of memory for an archive") }
         unsafe self.archive = archive
         self.limits = limits
-        bridge = InputBridge(source, headerBytesMax: limits.headerBytes)
+        bridge = TarInput(source, headerBytesMax: limits.headerBytes)
         try check(unsafe archive_read_support_format_tar(archive))
         try check(unsafe archive_read_support_format_empty(archive))
+        // Opening looks at the first block, which must still be in the buffer afterwards.
+        try bridge.readAhead(to: PaxHeader.blockBytes)
         let context = unsafe Unmanaged.passUnretained(bridge).toOpaque()
         try check(unsafe archive_read_open(archive, context, nil, readForArchive, nil))
     }
@@ -30,15 +32,18 @@ import Linux
     /// The next entry, or nil at the archive's end. The rest of the entry before is skipped.
     func next() throws -> TarEntry? {
         try unsafe forEachPiece { _, _ in }
-        bridge.beginHeader(at: position)
+        bridge.beginHeader()
         defer { bridge.endHeader() }
+        let start = unsafe archive_filter_bytes(archive, 0)
+        let pax = try bridge.takePaxHeader(at: Int(start))
         var entry: OpaquePointer?
         let code = unsafe archive_read_next_header(archive, &entry)
         if code == ARCHIVE_EOF, bridge.failure == nil { return nil }
         try check(code)
         guard let entry = unsafe entry else { throw LayerError.damaged(reason: "an entry without a header") }
-        let start = Int(unsafe archive_read_header_position(archive))
-        let pax = position - start > PaxHeader.blockBytes ? PaxHeader(bridge.header(in: start..<position)) : nil
+        guard unsafe archive_read_header_position(archive) == start else {
+            throw LayerError.damaged(reason: "an entry has more data than its header declares")
+        }
         let described = try unsafe describe(entry, pax)
         unreadSize = described.size
         return described
@@ -62,9 +67,6 @@ import Linux
 
     /// Reads what follows the archive's end.
     func finish() throws { try bridge.drain() }
-
-    /// Bytes that libarchive has consumed.
-    private var position: Int { Int(unsafe archive_filter_bytes(archive, 0)) }
 
     private func check(_ code: CInt) throws {
         if let failure = bridge.failure { throw failure }
@@ -96,8 +98,6 @@ import Linux
         if let target = unsafe bytes(archive_entry_hardlink(entry)) {
             return .hardLink(target: pax?.linkTarget ?? target)
         }
-        // libarchive applies this rule of old archives to the name that it has converted.
-        if pax?.hasRegularType == true { return path.last == Directory.slash ? .directory : .regular }
         let device = DeviceNumber(
             major: UInt32(truncatingIfNeeded: unsafe archive_entry_rdevmajor(entry)),
             minor: UInt32(truncatingIfNeeded: unsafe archive_entry_rdevminor(entry)))
@@ -144,89 +144,5 @@ private func readForArchive(
     _: OpaquePointer?, _ context: UnsafeMutableRawPointer?, _ bytes: UnsafeMutablePointer<UnsafeRawPointer?>?
 ) -> Int {
     guard let context = unsafe context, let bytes = unsafe bytes else { return -1 }
-    return unsafe Unmanaged<InputBridge>.fromOpaque(context).takeUnretainedValue().fill(bytes)
-}
-
-/// What libarchive's read callback is given.
-@safe private final class InputBridge {
-    private(set) var failure: (any Error)?
-    /// All data of an entry has been read, and the zeros that fill its last block are next.
-    var isInPadding = false
-    private var byteCount = 0
-    private let source: ByteSource
-    private let headerBytesMax: Int64
-    private let buffer: UnsafeMutableRawBufferPointer
-    /// Bytes that the header being read may still take; nil outside headers.
-    private var headerBytes: Int64?
-    /// Where `buffer` begins in the archive.
-    private var bufferStart = 0
-    /// Where the header being read begins; nil outside headers. Opening the archive reads into the first one.
-    private var headerStart: Int? = 0
-    /// What earlier buffers held of that header: the bytes just before `bufferStart`.
-    private var earlier: [UInt8] = []
-
-    private static let bufferBytes = 256 << 10
-
-    init(_ source: ByteSource, headerBytesMax: Int64) {
-        self.source = source
-        self.headerBytesMax = headerBytesMax + Int64(Self.bufferBytes)
-        unsafe buffer = .allocate(byteCount: Self.bufferBytes, alignment: 16)
-    }
-
-    deinit { unsafe buffer.deallocate() }
-
-    func beginHeader(at position: Int) { (headerBytes, headerStart) = (headerBytesMax, position) }
-
-    func endHeader() { (headerBytes, headerStart, earlier) = (nil, nil, []) }
-
-    /// The bytes at those positions of the archive, which are in the header being read.
-    func header(in range: Range<Int>) -> [UInt8] {
-        Array(earlier.suffix(max(0, bufferStart - range.lowerBound)).prefix(range.count)) + buffered(range)
-    }
-
-    private func buffered(_ range: Range<Int>) -> [UInt8] {
-        let part = range.clamped(to: bufferStart..<byteCount)
-        return unsafe Array(
-            UnsafeRawBufferPointer(rebasing: buffer[(part.lowerBound - bufferStart)..<(part.upperBound - bufferStart)]))
-    }
-
-    func fill(_ bytes: UnsafeMutablePointer<UnsafeRawPointer?>) -> Int {
-        unsafe bytes.pointee = UnsafeRawPointer(buffer.baseAddress)
-        if let headerStart { earlier += buffered(headerStart..<Int.max) }
-        bufferStart = byteCount
-        do {
-            let pulled = try pull()
-            let count = pulled == 0 && isInPadding ? missingPadding() : pulled
-            byteCount += count
-            return count
-        } catch {
-            failure = error
-            return -1
-        }
-    }
-
-    /// Go's reader accepts an archive that ends inside the padding, and umoci has written such layers; libarchive does
-    /// not. These zeros are no part of the digest.
-    private func missingPadding() -> Int {
-        let count = PaxHeader.padding(after: byteCount)
-        unsafe buffer.copyBytes(from: repeatElement(0, count: count))
-        return count
-    }
-
-    private func pull() throws -> Int {
-        let count = try unsafe source.read(buffer)
-        if let rest = headerBytes {
-            guard rest >= Int64(count) else {
-                throw LayerError.exceeded(
-                    limit: "the size of one entry's header", allowed: headerBytesMax, entry: "after the last valid one")
-            }
-            headerBytes = rest - Int64(count)
-        }
-        return count
-    }
-
-    func drain() throws {
-        if let failure { throw failure }
-        while try pull() > 0 {}
-    }
+    return unsafe Unmanaged<TarInput>.fromOpaque(context).takeUnretainedValue().fill(bytes)
 }

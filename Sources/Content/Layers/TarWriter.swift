@@ -49,7 +49,8 @@ import Linux
         var bytes = bridge.held.take() ?? []
         // They begin with the padding of the entry before.
         let start = bytes.count % PaxHeader.blockBytes
-        if let header = PaxHeader(Array(bytes[start...])) { bytes.replaceSubrange(start..., with: header.corrected) }
+        let header = PaxHeader { Array(bytes.dropFirst(start + $0.lowerBound).prefix($0.count)) }
+        if let header { bytes.replaceSubrange(start..., with: header.corrected) }
         try unsafe bytes.withUnsafeBytes { try unsafe bridge.output($0) }
     }
 
