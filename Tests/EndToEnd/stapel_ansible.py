@@ -160,6 +160,28 @@ def test_downloads_archives_and_users_need_no_programs_in_the_image(world):
     assert not [path for path in found if 'ansible' in path or 'werf' in path or path.startswith('root/')], found
 
 
+def test_forms_of_ansible_2_7_run(world):
+    need_ansible()
+    registry = world.registry()
+    ours = world.project(config(push_busybox(registry, link('bin/crontab', 'busybox')), f'''
+  install:
+  - shell: "\\n\\n  echo one > /text\\n"
+  - lineinfile: " path=/text line=two follow=yes force=yes"
+  - raw: "\\necho << ports.iteritems() | first | join >> >/ports"
+    vars:
+      ports: {{web: 80}}
+    when: ports.has_key('web') and [1] | issubset([1, 2])
+  - get_url: {{url: "http://{registry.host}/v2/", dest: /answer, headers: "Accept:application/json,X-Other:1"}}
+  - uri: {{url: "http://{registry.host}/v2/", HEADER_Accept: application/json, status-code: 200}}
+  - cron: {{cron_file: /jobs, user: root, job: date}}
+network: host
+'''))
+    found = added(registry, world.build(ours, f'--repo={registry.host}/shop'))
+    assert {path: value[-1] for path, value in found.items()} == {
+        'text': sha('one\ntwo\n'), 'ports': sha('web80\n'), 'answer': sha('{}'),
+        'jobs': sha('#Ansible: date\n* * * * * root date\n')}, found
+
+
 def test_a_failed_task_is_named_and_ends_the_stage(world):
     need_ansible()
     registry = world.registry()

@@ -61,12 +61,13 @@ def add_host_programs(name: str) -> None:
 def run(arguments: list[str]) -> None:
     """The payload is the file that the first argument names, or else the standard input."""
     descriptor = os.environ.pop(LOG_VARIABLE, None)
-    load_parameters, initialize = basic._load_params, basic.AnsibleModule.__init__
+    load_parameters, initialize = basic.AnsibleModule._load_params, basic.AnsibleModule.__init__
 
-    def load() -> dict[str, Any]:
-        parameters: dict[str, Any] = load_parameters()
-        legacy.translate_parameters(parameters.get('_ansible_module_name', '').rpartition('.')[2], parameters)
-        return parameters
+    def load(module: Any) -> None:  # noqa: ANN401
+        load_parameters(module)
+        name = module.params.get('_ansible_module_name', '').rpartition('.')[2]
+        legacy.translate_parameters(name, module.params)
+        legacy.translate_unknown(name, module.params, module.argument_spec)
 
     def adapt(module: Any, *values: object, **named: object) -> None:  # noqa: ANN401
         initialize(module, *values, **named)
@@ -82,7 +83,7 @@ def run(arguments: list[str]) -> None:
         if name == 'pip':
             sys.executable = shutil.which('python3') or shutil.which('python') or 'python3'
 
-    basic._load_params, basic.AnsibleModule.__init__ = load, adapt
+    basic.AnsibleModule._load_params, basic.AnsibleModule.__init__ = load, adapt
     sys.executable, tempfile.tempdir, sys.argv = INTERPRETER, TMP, arguments or ['']
     with open(arguments[0] if arguments else 0, 'rb', closefd=bool(arguments)) as file:
         payload = file.read()

@@ -52,6 +52,7 @@ def run() -> None:
     from ansible.cli.playbook import PlaybookCLI
     from ansible.errors import AnsibleError
     del os.environ['ANSIBLE_CONFIG']
+    legacy.adapt_parsers()
     try:
         sys.exit(PlaybookCLI(['ansible-playbook', '--inventory', 'localhost,', playbook]).run())
     except AnsibleError as error:
