@@ -69,7 +69,10 @@ extension LayerFolder {
         do {
             try Disk.makeDirectory(temporary.appending(Self.filesName))
             let merger = LayerMerger(into: try Directory(temporary.appending(Self.filesName)), checkpoint)
-            for diffID in diffIDs { try merger.add(Directory(known(diffID).path), implied: implied(diffID)) }
+            for diffID in diffIDs {
+                try LayerRepair(of: diffID, in: self).run(checkpoint)
+                try merger.add(Directory(path(diffID)), implied: implied(diffID))
+            }
             try Disk.write(Array(Boot.current.utf8), to: temporary.appending(Self.bootName))
             try Disk.write(
                 Array(diffIDs.map(\.hex).joined(separator: "\n").utf8), to: temporary.appending(Self.partsName))

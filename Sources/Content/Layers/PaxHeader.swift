@@ -20,8 +20,8 @@ struct PaxHeader {
 
     static let blockBytes = 512
     private static let (sizeField, checksumField, typeField) = (124..<136, 148..<156, 156)
-    /// libarchive's limit.
-    private static let bodyBytesMax = 1 << 20
+    /// libarchive's limits for one entry.
+    private static let (bodyBytesMax, headersMax) = (1 << 20, 32)
     private static let nameKeys = ["path", "linkpath", "GNU.sparse.name"].map { Array($0.utf8) }
 
     private var records: [Record] = []
@@ -36,8 +36,11 @@ struct PaxHeader {
     /// - Parameter read: gives the entry's bytes in a range; fewer at the archive's end.
     init?(reading read: (Range<Int>) throws -> [UInt8]) rethrows {
         var (block, start) = (try read(0..<Self.blockBytes), Self.blockBytes)
+        var headerCount = 0
         // Pax headers of the entry, then global ones, GNU's long names and volume labels, and Solaris's ACLs.
         while block.count == Self.blockBytes, "xXgLKVA".utf8.contains(block[Self.typeField]) {
+            headerCount += 1
+            guard headerCount <= Self.headersMax else { return nil }
             guard let size = Self.number(block[Self.sizeField], radix: 8), size <= Self.bodyBytesMax else { return nil }
             if "xX".utf8.contains(block[Self.typeField]) {
                 firstBlock = block
