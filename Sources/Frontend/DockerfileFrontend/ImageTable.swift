@@ -29,7 +29,7 @@ package final class ImageTable: Sendable {
     private let contexts = Mutex<[String: ImageContext]>([:])
     private let ahead = Mutex<[Int: NameAhead]>([:])
     /// By path: many images may be targets of one file, and each is asked for more than once.
-    private let dockerfiles = Mutex<[String: Dockerfile]>([:])
+    private let dockerfiles = Mutex<[[UInt8]: Dockerfile]>([:])
 
     package init(
         images: [ProjectImage], tree: ProjectTree, files: ProjectFileSet, hashes: BlobHashes,
@@ -148,13 +148,13 @@ package final class ImageTable: Sendable {
     /// The parsed Dockerfile of an image.
     func dockerfile(_ number: Int) throws -> Dockerfile {
         let path = Self.dockerfilePath(try image(number))
-        if let known = dockerfiles.withLock({ $0[path] }) { return known }
+        if let known = dockerfiles.withLock({ $0[Array(path.utf8)] }) { return known }
         guard let bytes = try files.dockerfiles.read(path) else {
             throw BuildingError(
                 "\(images[number].location): the Dockerfile \(path) was not found in the project git repository")
         }
         let parsed = try Dockerfile.parse(bytes, name: path)
-        dockerfiles.withLock { $0[path] = parsed }
+        dockerfiles.withLock { $0[Array(path.utf8)] = parsed }
         return parsed
     }
 

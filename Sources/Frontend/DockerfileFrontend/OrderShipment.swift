@@ -138,11 +138,11 @@ extension StageWork {
                 + Set(copy.repositoryContexts).sorted { $0.lexicographicallyPrecedes($1) }
         case .run(let run):
             Set(
-                run.mounts.compactMap { mount -> [String]? in
+                run.mounts.compactMap { mount -> [UInt8]? in
                     guard case .bind(from: .context, let source, _, _) = mount else { return nil }
-                    return [PathText.relative(source)]
+                    return Array(PathText.relative(source).utf8)
                 }
-            ).sorted { $0[0] < $1[0] }
+            ).sorted { $0.lexicographicallyPrecedes($1) }.map { [String(decoding: $0, as: UTF8.self)] }
         case .stapel(let stapel):
             Set(stapel.git.map(\.context)).filter { !$0.isEmpty }.sorted { $0.lexicographicallyPrecedes($1) }
         case .config, .base, .makeDirectory, .collect: []

@@ -17,7 +17,7 @@ final class MappedCommit: Sendable {
     let diffs: FileDiffs
     private let isShallow: Bool
     private let results: StoredTexts?
-    private let selections = Memo<[[String]], MappedSelection>()
+    private let selections = Memo<[[[UInt8]]], MappedSelection>()
     private let merges = Memo<MappingCommit, ObjectID?>()
 
     init(
@@ -33,7 +33,9 @@ final class MappedCommit: Sendable {
 
     /// Mappings that take the same files get the same object, wherever they put them.
     func selection(_ mapping: FileMapping) throws -> MappedSelection {
-        try selections.value(for: [[mapping.add], mapping.includePaths, mapping.excludePaths]) {
+        // As bytes: strings are equal across Unicode forms.
+        let key = [[mapping.add], mapping.includePaths, mapping.excludePaths].map { $0.map { Array($0.utf8) } }
+        return try selections.value(for: key) {
             try MappedSelection(mapping, in: files, changes: changes, results: results)
         }
     }

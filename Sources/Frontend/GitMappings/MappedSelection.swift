@@ -19,7 +19,7 @@ final class MappedSelection: Sendable {
     private let mapping: FileMapping
     private let results: StoredTexts?
     /// werf's checksum, empty when nothing matches, and the hash of paths, modes and contents.
-    private let checksums = Memo<String, (werf: String, exact: BlobDigest)>()
+    private let checksums = Memo<[UInt8], (werf: String, exact: BlobDigest)>()
     private let changesSince = Memo<ObjectID, [FileChange]>()
 
     init(_ mapping: FileMapping, in commit: CommitFiles, changes: CommitChanges, results: StoredTexts?) throws {
@@ -56,7 +56,7 @@ final class MappedSelection: Sendable {
         var exact = InputHasher("stageDependencies")
         var unmatched: [String] = []
         for pattern in patterns {
-            let checksum = try checksums.value(for: pattern) { try storedChecksum(of: pattern) }
+            let checksum = try checksums.value(for: Array(pattern.utf8)) { try storedChecksum(of: pattern) }
             if checksum.werf.isEmpty { unmatched.append(pattern) }
             werf.update(checksum.werf)
             exact.add(checksum.exact)

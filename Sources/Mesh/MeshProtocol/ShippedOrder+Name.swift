@@ -37,7 +37,7 @@ extension ShippedOrder {
     }
 
     private func name(of patterns: [String]) throws(MissingContext) -> String {
-        guard let context = contexts.first(where: { $0.patterns == patterns }) else {
+        guard let context = contexts.first(where: { $0.isFor(patterns) }) else {
             throw MissingContext(patterns: patterns)
         }
         return context.name
@@ -50,4 +50,9 @@ extension ShippedOrder {
         guard order.isRemembered, !order.ignoresCache, let digest = order.digest else { return nil }
         return ClaimWant(key: ClaimKey(buildClass: buildClass, digest: digest), build: build)
     }
+}
+
+extension ShippedContext {
+    /// Compares bytes: strings are equal across Unicode forms, and paths are not.
+    package func isFor(_ wanted: [String]) -> Bool { patterns.elementsEqual(wanted) { $0.utf8.elementsEqual($1.utf8) } }
 }

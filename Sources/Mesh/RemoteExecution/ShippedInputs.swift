@@ -25,7 +25,7 @@ package struct ShippedInputs: StageInputs {
     }
 
     private func context(_ patterns: [String]) throws -> ShippedContext {
-        guard let context = contexts.first(where: { $0.patterns == patterns }) else {
+        guard let context = contexts.first(where: { $0.isFor(patterns) }) else {
             throw BuildingError("the request lacks the build context for \(patterns.joined(separator: " "))")
         }
         return context
