@@ -9,7 +9,7 @@ import tarfile
 from pathlib import Path
 
 from doctor import cover, doctor, script
-from images import HandMade, entry, files, folder, shell_layer, tar
+from images import HandMade, entry, files, folder, hard_link, shell_layer, tar
 from mesh_world import Mesh, built_by
 from multiarch import FOREIGN, MACHINE, busybox_for
 from old_kernels import LOOK, SEEN, ordinary_project
@@ -116,7 +116,6 @@ def test_errors_name_what_the_kernel_forbids(world):
     stranger = entry('file')
     stranger[0].uid = 70000
     cases = {
-        'FROM ' + HandMade([tar([entry('null', kind=tarfile.CHRTYPE, device=(1, 3))])]).push(registry, 'device', '1'): DEVICES,
         'FROM ' + HandMade([tar([stranger])]).push(registry, 'owner', '1'): '70000:0 is not mapped',
         SHELL + 'COPY --chown=1:70000 busybox /copy': '1:70000 is not mapped',
         SHELL + 'USER 70000\nRUN true': '70000:0 is not mapped',
@@ -128,6 +127,20 @@ def test_errors_name_what_the_kernel_forbids(world):
         run = world.fails(project_of(user, world, dockerfile + '\n', f'case-{number}', network='host'), 'build')
         assert text in run.errors.rpartition('Error:')[2], run
     assert_clean(world)
+
+
+def test_devices_of_a_base_are_skipped_and_stay_in_its_layer(world):
+    registry, user = world.registry(), become_user(world)
+    devices = tar([folder('nodes'), entry('nodes/null', kind=tarfile.CHRTYPE, device=(1, 3)), hard_link('nodes/same', 'nodes/null'),
+                   entry('nodes/disk', kind=tarfile.BLKTYPE, device=(7, 0)), entry('nodes/pipe', kind=tarfile.FIFOTYPE)])
+    base = HandMade([shell_layer(busybox()), devices])
+    project = world.project({
+        'Dockerfile': f'FROM {base.push(registry, "base", "1")}\nRUN [ "$(ls /nodes)" = pipe ]\n', 'devices.tar': devices,
+        'added': 'FROM scratch\nADD devices.tar /\n', 'werf.yaml': werf(image('app', network='none'), image('added', 'added'))})
+    user.own(project.folder)
+    tag = world.build(project, 'app', f'--repo={registry.host}/shop').report['Images']['app']['DockerTag']
+    assert registry.blob('shop', registry.manifest('shop', tag)[0]['layers'][1]['digest']) == base.blobs[1]
+    world.fails(project, 'build', 'added', says=DEVICES)
 
 
 def test_git_and_credential_helpers_run_as_the_user(world):

@@ -55,7 +55,7 @@ def test_stages_run_where_their_mounts_and_interpreters_are(world):
         'app', base, git=[{'add': '/src', 'to': '/app', 'owner': 'shop', 'group': 'staff'}], secrets=[{'env': 'TOKEN'}],
         mount=[KEPT], shell={
             'install': ['echo "root is $(head -n 1 /proc/self/uid_map)"', 'stat -c %u:%g /app/one > /owner',
-                        'echo more >> /app/deep/two', 'touch /kept/file'],
+                        'echo more >> /app/deep/two', 'touch /kept/file', 'echo >> /etc/hosts'],
             'setup': ['sha256sum < /run/secrets/TOKEN > /sum']})
     relays = [f'relay-{number}' for number in range(3)]
     ours = world.project({

@@ -9,7 +9,7 @@ from images import HandMade, entry, files, folder, link, shell_layer, tar
 from services import wait_until
 from stapel_images import KERNEL_DIRECTORIES, allowing, edit, rebuilt, sha, stapel, started, tag
 from tiers import quick
-from world import busybox, finish, need, werf
+from world import busybox, finish, image, need, werf
 
 TEMPORARY = {'from': 'tmp_dir', 'to': '/scratch'}
 KEPT = {'from': 'build_dir', 'to': '/kept'}
@@ -123,6 +123,32 @@ def test_bash_has_utf_8_and_leaves_nothing_behind(world):
     found = files(registry, 'shop', tag(run))
     assert found.keys() - files(registry, 'base', '1').keys() == {'seen'} | KERNEL_DIRECTORIES, found
     assert found['seen'][-1] == sha('1 0\n') and 'setlocale' not in run.all, run
+
+
+def test_bash_opens_no_library_or_locale_of_the_image(world):
+    """Each of them is a FIFO, and a writer in the background notes that it was opened."""
+    registry, base, _ = started(world)
+    system = f'/usr/lib/{os.uname().machine}-linux-gnu'
+    paths = ['/lib/libnss_other.so.2', f'{system}/gconv/gconv-modules.cache', f'{system}/gconv/gconv-modules', '/own/gconv-modules',
+             '/own/xx/LC_CTYPE', '/usr/lib/locale/locale-archive', '/usr/lib/locale/xx/LC_CTYPE']
+    lookups = r'[[ ~shop == /shop ]]; : <> /dev/tcp/localhost/registry; LC_ALL= LC_CTYPE=xx; LC_ALL=C; printf "\u20ac"'
+    shell = {'install': [
+        f'for path in {" ".join(paths)}; do mkdir -p ${{path%/*}}; mkfifo $path',
+        'while :; do { echo $path >> /opened; } > $path; sleep 0.01; done 2> /dev/null & done; sleep 0.1',
+        r'printf "%s: other files\n" passwd hosts services > /etc/nsswitch.conf',
+        f'echo shop:x:5:5::/shop: >> /etc/passwd; echo registry {registry.host.split(":")[1]}/tcp > /etc/services',
+        f"$BASH -ec '{lookups}'", f"env LOCPATH=/own GCONV_PATH=/own $BASH -ec '{lookups}'", 'sleep 0.1; ! cat /opened']}
+    world.build(world.project({'werf.yaml': werf(stapel('app', base, shell=shell, network='host'))}))
+
+
+def test_hosts_and_resolv_conf_are_writable_for_one_stage(world):
+    registry, base, repo = started(world)
+    each = 'for file in /etc/hosts /etc/resolv.conf; do {}; done'.format
+    shell = {'install': each('echo "# added" >> $file; grep "# added" $file'), 'setup': each('[[ $(< $file) != *"# added"* ]]')}
+    ours = world.project({'Dockerfile': f'FROM {base}\nRUN ! touch /etc/hosts\n',
+                          'werf.yaml': werf(stapel('app', base, shell=shell), image('plain'))})
+    found = files(registry, 'shop', tag(world.build(ours, repo)))
+    assert found.keys() - files(registry, 'base', '1').keys() == KERNEL_DIRECTORIES, found
 
 
 def test_a_missing_bash_is_named(world):

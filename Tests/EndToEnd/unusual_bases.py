@@ -70,3 +70,13 @@ def test_a_layer_may_lack_its_padding_but_not_its_data(world):
     ours = project(world, registry, ['unpadded', 'cut'])
     assert world.weft(ours, 'run', 'unpadded', '--', 'cat', '/mark').output.endswith('whole\n')
     world.fails(ours, 'run', 'cut', '--', 'cat', '/mark', says=['Truncated'])
+
+
+def test_the_os_version_and_features_of_a_base_are_kept(world):
+    registry, base = world.registry(), HandMade([tar([entry('mark')])])
+    own = {'os.version': '6.1', 'os.features': ['one']}
+    base.config |= own
+    base.push(registry, 'base', 'app')
+    built = world.build(project(world, registry, ['app']), '--repo', f'{registry.host}/shop').report['Images']
+    config = registry.config('shop', built['app']['DockerTag'])
+    assert {key: config.get(key) for key in own} == own, config
