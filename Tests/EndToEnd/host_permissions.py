@@ -22,8 +22,9 @@ def share(directory):
 
 def test_images_are_the_same_wherever_the_store_is(world):
     registry, base, repo = started(world)
-    script = ('for top in /. /etc /out /kept /scratch; do mkdir -p $top/new; touch $top/new/file; (umask 077; touch $top/new/key); '
-              'stat -c "%n %a %u:%g" $top $top/new $top/new/* >> /out/seen; cp -a $top/new /out/of-${top#/}; rm -r $top/new; done')
+    script = ('for top in /. /etc /out /kept /scratch; do mkdir -p $top/new; touch $top/new/file; '
+              '(umask 077; touch $top/new/key); stat -c "%n %a %u:%g" $top $top/new $top/new/* >> /out/seen; '
+              'cp -a $top/new /out/of-${top#/}; rm -r $top/new; done')
     ours = world.project({
         'src/deep/file': '', 'src.tar': tar([entry('implied/file')]), 'werf-giterminism.yaml': MOUNTS_ALLOWED,
         'Dockerfile': f'FROM {base}\nCOPY src /out/src\nADD src.tar /out/added/\nWORKDIR /out/work\nCOPY <<E /out/text\nx\nE\n'
@@ -34,7 +35,8 @@ def test_images_are_the_same_wherever_the_store_is(world):
     def build(store, umask):
         world.prefix = ['sh', '-c', f'umask {umask}; exec "$@"', 'sh']
         run = world.build(ours, repo, '--no-cache', store=store)
-        return [(published(registry, tag(run, name), 'out'), files(registry, 'shop', tag(run, name))) for name in ('docker', 'app')]
+        return [(published(registry, tag(run, name), 'out'), files(registry, 'shop', tag(run, name)))
+                for name in ('docker', 'app')]
 
     expected = build(world.store, '022')
     assert b'/etc/new/key 600 0:0' in expected[0][0]['seen'][1], expected

@@ -14,6 +14,7 @@ from images import HandMade, entry, folder, link, push_shell, shell_layer, tar
 from mesh_world import Mesh
 from never_stale import seeds
 from stapel_images import stapel, tag
+from tiers import long
 from world import busybox, image, werf
 
 ATTRIBUTE = 'SCHILY.xattr.'
@@ -21,7 +22,8 @@ ATTRIBUTE = 'SCHILY.xattr.'
 ALIKE = [[text.encode('utf-8', 'surrogatepass') for text in group] for group in (
     ('\u00e9', 'e\u0301'), ('\ud55c', '\u1112\u1161\u11ab'), ('\u212b', '\u00c5', 'A\u030a'), ('K', '\u212a', 'k'),
     ('q\u0307\u0323', 'q\u0323\u0307'), ('\U0001f600', '\ud83d\ude00'), ('\U000e0041', '\U000e0042'), ('\u0301', '\ufeff'))]
-ALIKE += [[b'\xff', b'\xfe', b'\xef\xbf\xbd', b'?'], [b'\xc0\xaf', b'\xe2\x82'], [b' ', b'%20'], [b'\n', b'\r\n', b'\\n'], [b'*', b'"']]
+ALIKE += [[b'\xff', b'\xfe', b'\xef\xbf\xbd', b'?'], [b'\xc0\xaf', b'\xe2\x82'], [b' ', b'%20']]
+ALIKE += [[b'\n', b'\r\n', b'\\n'], [b'*', b'"']]
 
 
 def text(name):
@@ -83,7 +85,8 @@ def published(registry, tag, top):
     for layer in registry.manifest('shop', tag)[0]['layers']:
         with tarfile.open(fileobj=io.BytesIO(registry.blob('shop', layer['digest'])), encoding='utf-8') as members:
             for member in members:
-                attributes = {key.removeprefix(ATTRIBUTE): value for key, value in member.pax_headers.items() if key.startswith(ATTRIBUTE)}
+                attributes = {key.removeprefix(ATTRIBUTE): value for key, value in member.pax_headers.items()
+                              if key.startswith(ATTRIBUTE)}
                 content = members.extractfile(member).read() if member.isreg() else member.linkname or b''
                 found[member.name] = found[member.linkname] if member.islnk() else (member.type, content, attributes)
     return {path.removeprefix(top + '/'): value for path, value in found.items() if path.startswith(top + '/')}
@@ -145,11 +148,13 @@ def check_written_paths(world, registry, build):
     base, (one, two) = push_shell(registry, busybox()), map(text, ALIKE[0])
     ours = world.project({
         f'{one}/file': '1', f'{two}/file': '2', f'{one}.Dockerfile': f'FROM {base}\nCOPY {one} /out/1\nCOPY {two} /out/2\n',
-        f'{two}.Dockerfile': f'FROM {base}\nRUN --mount=source={one},target=/in/3 --mount=source={two},target=/in/4 cp -r /in /out\n',
+        f'{two}.Dockerfile': f'FROM {base}\nRUN --mount=source={one},target=/in/3 '
+                             f'--mount=source={two},target=/in/4 cp -r /in /out\n',
         'werf.yaml': werf(image('copied', f'{one}.Dockerfile'), image('mounted', f'{two}.Dockerfile'), stapel(
             'mapped', base, git=[{'add': f'/{one}', 'to': '/out/5'}, {'add': f'/{two}', 'to': '/out/6'}]))}, folder='written')
     run = build(ours, '--insecure-registry', f'--repo={registry.host}/shop', '--synchronization=:local')
-    found = {path[0]: value[1] for name in run.report['Images'] for path, value in published(registry, tag(run, name), 'out').items()}
+    found = {path[0]: value[1] for name in run.report['Images']
+             for path, value in published(registry, tag(run, name), 'out').items()}
     assert found == dict(zip('123456', [b'1', b'2'] * 3, strict=True)), found
 
 
@@ -158,9 +163,12 @@ def test_trees_come_back_from_a_registry(world):
         subprocess.run(['mount', '-t', 'tmpfs', 'tmpfs', '/usr/lib/locale'], check=True)
         return world.build(*arguments, store=world.path('second'), env={'LC_ALL': 'ja_JP.eucJP'})
 
-    check_trees(world, world.registry(), world.build, build_without_locales)
+    registry = world.registry()
+    check_written_paths(world, registry, world.build)
+    check_trees(world, registry, world.build, build_without_locales)
 
 
+@long
 def test_trees_come_back_from_a_mesh(world):
     mesh = Mesh(world)
 

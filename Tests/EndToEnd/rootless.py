@@ -131,7 +131,8 @@ def test_errors_name_what_the_kernel_forbids(world):
 
 def test_devices_of_a_base_are_skipped_and_stay_in_its_layer(world):
     registry, user = world.registry(), become_user(world)
-    devices = tar([folder('nodes'), entry('nodes/null', kind=tarfile.CHRTYPE, device=(1, 3)), hard_link('nodes/same', 'nodes/null'),
+    devices = tar([folder('nodes'), entry('nodes/null', kind=tarfile.CHRTYPE, device=(1, 3)),
+                   hard_link('nodes/same', 'nodes/null'),
                    entry('nodes/disk', kind=tarfile.BLKTYPE, device=(7, 0)), entry('nodes/pipe', kind=tarfile.FIFOTYPE)])
     base = HandMade([shell_layer(busybox()), devices])
     project = world.project({

@@ -129,8 +129,8 @@ def test_bash_opens_no_library_or_locale_of_the_image(world):
     """Each of them is a FIFO, and a writer in the background notes that it was opened."""
     registry, base, _ = started(world)
     system = f'/usr/lib/{os.uname().machine}-linux-gnu'
-    paths = ['/lib/libnss_other.so.2', f'{system}/gconv/gconv-modules.cache', f'{system}/gconv/gconv-modules', '/own/gconv-modules',
-             '/own/xx/LC_CTYPE', '/usr/lib/locale/locale-archive', '/usr/lib/locale/xx/LC_CTYPE']
+    paths = ['/lib/libnss_other.so.2', f'{system}/gconv/gconv-modules.cache', f'{system}/gconv/gconv-modules',
+             '/own/gconv-modules', '/own/xx/LC_CTYPE', '/usr/lib/locale/locale-archive', '/usr/lib/locale/xx/LC_CTYPE']
     lookups = r'[[ ~shop == /shop ]]; : <> /dev/tcp/localhost/registry; LC_ALL= LC_CTYPE=xx; LC_ALL=C; printf "\u20ac"'
     shell = {'install': [
         f'for path in {" ".join(paths)}; do mkdir -p ${{path%/*}}; mkfifo $path',

@@ -58,7 +58,8 @@ def is_true(value: object) -> bool:
 
 def translate_headers(parameters: dict[str, Any]) -> None:
     if isinstance(text := parameters.get('headers'), str) and re.match(r'[\w-]+:', text):
-        parameters['headers'] = {name.strip(): value.strip() for name, _, value in (item.partition(':') for item in text.split(','))}
+        items = (item.partition(':') for item in text.split(','))
+        parameters['headers'] = {name.strip(): value.strip() for name, _, value in items}
     for key in [key for key in parameters if key.startswith('HEADER_')]:
         parameters.setdefault('headers', {})[key.removeprefix('HEADER_')] = parameters.pop(key)
 
