@@ -3,25 +3,26 @@ import CArchive
 import Linux
 
 // Safety: the archive belongs to one object, which frees it once; the bridge that libarchive points to lives as long
-// as that object, its buffer as long as the bridge; libarchive's own buffers are used before its next call.
+// as that object; libarchive's own buffers are used before its next call.
 
 @safe final class TarReader {
     private let archive: OpaquePointer
-    private let bridge: InputBridge
+    private let bridge: TarInput
     private let limits: LayerLimits
     /// The size of the current entry, until its data is read to the end.
     private var unreadSize: Int64?
 
     /// `source` gives uncompressed bytes.
     init(_ source: ByteSource, limits: LayerLimits) throws {
-        try CharacterSet.requireUTF8()
         try Libarchive.load()
         guard let archive = unsafe archive_read_new() else { preconditionFailure("out of memory for an archive") }
         unsafe self.archive = archive
         self.limits = limits
-        bridge = InputBridge(source, headerBytesMax: limits.headerBytes)
+        bridge = TarInput(source, headerBytesMax: limits.headerBytes)
         try check(unsafe archive_read_support_format_tar(archive))
         try check(unsafe archive_read_support_format_empty(archive))
+        // Opening looks at the first block, which must still be in the buffer afterwards.
+        try bridge.readAhead(to: PaxHeader.blockBytes)
         let context = unsafe Unmanaged.passUnretained(bridge).toOpaque()
         try check(unsafe archive_read_open(archive, context, nil, readForArchive, nil))
     }
@@ -33,12 +34,17 @@ import Linux
         try unsafe forEachPiece { _, _ in }
         bridge.beginHeader()
         defer { bridge.endHeader() }
+        let start = unsafe archive_filter_bytes(archive, 0)
+        let pax = try bridge.takePaxHeader(at: Int(start))
         var entry: OpaquePointer?
         let code = unsafe archive_read_next_header(archive, &entry)
         if code == ARCHIVE_EOF, bridge.failure == nil { return nil }
         try check(code)
         guard let entry = unsafe entry else { throw LayerError.damaged(reason: "an entry without a header") }
-        let described = try unsafe describe(entry)
+        guard unsafe archive_read_header_position(archive) == start else {
+            throw LayerError.damaged(reason: "an entry has more data than its header declares")
+        }
+        let described = try unsafe describe(entry, pax)
         unreadSize = described.size
         return described
     }
@@ -68,10 +74,10 @@ import Linux
         throw LayerError.damaged(reason: unsafe ArchiveMessage.text(of: archive))
     }
 
-    private func describe(_ entry: OpaquePointer) throws -> TarEntry {
-        let path = unsafe bytes(archive_entry_pathname(entry)) ?? []
+    private func describe(_ entry: OpaquePointer, _ pax: PaxHeader?) throws -> TarEntry {
+        let path = unsafe pax?.path ?? bytes(archive_entry_pathname(entry)) ?? []
         return TarEntry(
-            path: path, kind: try unsafe kind(of: entry, at: path),
+            path: path, kind: try unsafe kind(of: entry, at: path, pax),
             permissions: UInt32(unsafe archive_entry_perm(entry)) & 0o7777,
             owner: unsafe archive_entry_uid(entry), group: unsafe archive_entry_gid(entry),
             modified: unsafe time(of: entry),
@@ -88,15 +94,18 @@ import Linux
 
     private static let secondsMax = UInt64(Int64.max) / 1_000_000_000
 
-    private func kind(of entry: OpaquePointer, at path: [UInt8]) throws -> TarEntry.Kind {
-        if let target = unsafe bytes(archive_entry_hardlink(entry)) { return .hardLink(target: target) }
+    private func kind(of entry: OpaquePointer, at path: [UInt8], _ pax: PaxHeader?) throws -> TarEntry.Kind {
+        if let target = unsafe bytes(archive_entry_hardlink(entry)) {
+            return .hardLink(target: pax?.linkTarget ?? target)
+        }
         let device = DeviceNumber(
             major: UInt32(truncatingIfNeeded: unsafe archive_entry_rdevmajor(entry)),
             minor: UInt32(truncatingIfNeeded: unsafe archive_entry_rdevminor(entry)))
         switch Int(unsafe archive_entry_filetype(entry)) {
         case ARCHIVE_FILE: return .regular
         case ARCHIVE_DIRECTORY: return .directory
-        case ARCHIVE_LINK: return .symbolicLink(target: unsafe bytes(archive_entry_symlink(entry)) ?? [])
+        case ARCHIVE_LINK:
+            return .symbolicLink(target: unsafe pax?.linkTarget ?? bytes(archive_entry_symlink(entry)) ?? [])
         case ARCHIVE_CHARACTER: return .character(device)
         case ARCHIVE_BLOCK: return .block(device)
         case ARCHIVE_FIFO: return .fifo
@@ -135,71 +144,5 @@ private func readForArchive(
     _: OpaquePointer?, _ context: UnsafeMutableRawPointer?, _ bytes: UnsafeMutablePointer<UnsafeRawPointer?>?
 ) -> Int {
     guard let context = unsafe context, let bytes = unsafe bytes else { return -1 }
-    return unsafe Unmanaged<InputBridge>.fromOpaque(context).takeUnretainedValue().fill(bytes)
-}
-
-/// What libarchive's read callback is given.
-@safe private final class InputBridge {
-    private(set) var failure: (any Error)?
-    /// All data of an entry has been read, and the zeros that fill its last block are next.
-    var isInPadding = false
-    private var byteCount = 0
-    private let source: ByteSource
-    private let headerBytesMax: Int64
-    private let buffer: UnsafeMutableRawBufferPointer
-    /// Bytes that the header being read may still take; nil outside headers.
-    private var headerBytes: Int64?
-
-    private static let bufferBytes = 256 << 10
-    private static let blockBytes = 512
-
-    init(_ source: ByteSource, headerBytesMax: Int64) {
-        self.source = source
-        self.headerBytesMax = headerBytesMax + Int64(Self.bufferBytes)
-        unsafe buffer = .allocate(byteCount: Self.bufferBytes, alignment: 16)
-    }
-
-    deinit { unsafe buffer.deallocate() }
-
-    func beginHeader() { headerBytes = headerBytesMax }
-
-    func endHeader() { headerBytes = nil }
-
-    func fill(_ bytes: UnsafeMutablePointer<UnsafeRawPointer?>) -> Int {
-        unsafe bytes.pointee = UnsafeRawPointer(buffer.baseAddress)
-        do {
-            let pulled = try pull()
-            let count = pulled == 0 && isInPadding ? missingPadding() : pulled
-            byteCount += count
-            return count
-        } catch {
-            failure = error
-            return -1
-        }
-    }
-
-    /// Go's reader accepts an archive that ends inside the padding, and umoci has written such layers; libarchive does
-    /// not. These zeros are no part of the digest.
-    private func missingPadding() -> Int {
-        let count = (Self.blockBytes - byteCount % Self.blockBytes) % Self.blockBytes
-        unsafe buffer.copyBytes(from: repeatElement(0, count: count))
-        return count
-    }
-
-    private func pull() throws -> Int {
-        let count = try unsafe source.read(buffer)
-        if let rest = headerBytes {
-            guard rest >= Int64(count) else {
-                throw LayerError.exceeded(
-                    limit: "the size of one entry's header", allowed: headerBytesMax, entry: "after the last valid one")
-            }
-            headerBytes = rest - Int64(count)
-        }
-        return count
-    }
-
-    func drain() throws {
-        if let failure { throw failure }
-        while try pull() > 0 {}
-    }
+    return unsafe Unmanaged<TarInput>.fromOpaque(context).takeUnretainedValue().fill(bytes)
 }

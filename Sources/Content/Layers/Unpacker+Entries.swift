@@ -16,6 +16,11 @@ extension Unpacker {
         let owner = try owner(of: entry)
         let directory = try parent(of: names, for: entry)
         let path = EntryPath.joined(names)
+        if isSkippedDevice(entry) {
+            if skippedDevices.insert(path).inserted { try countPending(path.count, at: path) }
+            return try makeRoom(name, in: directory)
+        }
+        if !skippedDevices.isEmpty { skippedDevices.remove(path) }
         switch entry.kind {
         case .directory: try placeDirectory(entry, owner, name, in: directory, path: path)
         case .regular: try placeFile(entry, owner, name, in: directory, reader)
@@ -34,12 +39,23 @@ extension Unpacker {
         }
     }
 
+    /// As containerd in a user namespace. Not for ADD, whose layer would then depend on who built it.
+    private func isSkippedDevice(_ entry: TarEntry) -> Bool {
+        switch entry.kind {
+        case .character(let device): isLayer && Rootless.isActive && device != .whiteout
+        case .block: isLayer && Rootless.isActive
+        case .hardLink(let target): skippedDevices.contains(EntryPath.joined(EntryPath.names(target) ?? []))
+        default: false
+        }
+    }
+
     /// An entry for the root itself: `./`, `/` or an empty name.
     private func placeTop(_ entry: TarEntry) throws {
         // As in BuildKit, only the name `/` describes the destination of ADD.
         guard !entry.path.isEmpty, isLayer || entry.path.first == Directory.slash else { return }
         guard entry.kind == .directory else { throw refused(entry, "it would replace the root") }
         try setMetadata(entry, owner(of: entry), on: root.file())
+        try setDefaultACLLater([], of: entry)
         try setTimeLater([], entry.modified)
     }
 
@@ -56,6 +72,7 @@ extension Unpacker {
         try setMetadata(entry, owner, on: file)
         // The whiteout that stood here removed what lies below; the directory must go on hiding it.
         if isLayer, before?.isWhiteout == true { try file.markOpaque() }
+        try setDefaultACLLater(path, of: entry)
         try setTimeLater(path, entry.modified)
     }
 
@@ -138,7 +155,8 @@ extension Unpacker {
 
     private func setMetadata(_ entry: TarEntry, _ owner: FileOwner, on file: OpenFile) throws {
         try file.setMetadata(
-            owner: owner.uid, group: owner.gid, permissions: entry.permissions, attributes: entry.attributes)
+            owner: owner.uid, group: owner.gid, permissions: entry.permissions,
+            attributes: entry.attributes.filter { $0.name != ExtendedAttribute.defaultACL })
     }
 
     private func owner(of entry: TarEntry) throws -> FileOwner {
