@@ -10,7 +10,7 @@ import shutil
 import subprocess
 import tarfile
 
-from images import HandMade, entry, folder, link, push_shell, shell_layer, tar
+from images import HandMade, entry, files, folder, link, push_shell, shell_layer, tar
 from mesh_world import Mesh
 from never_stale import seeds
 from stapel_images import stapel, tag
@@ -178,6 +178,17 @@ def test_trees_come_back_from_a_mesh(world):
     registry = mesh.registry()
     check_trees(world, registry, build, build)
     check_written_paths(world, registry, build)
+
+
+def test_a_destination_behind_a_link_keeps_its_name(world):
+    registry, name = world.registry(), os.fsdecode(b'not\xffutf8')
+    base = HandMade([shell_layer(busybox()), tar([folder(name), link('link', name)])]).push(registry, 'base', '1')
+    dockerfile = f'FROM {base} AS files\nADD a.tar /link/\nCOPY b /link/\nFROM files\nWORKDIR /link\nRUN true\n'
+    ours = world.project({'werf.yaml': werf(image('app', target='files'), image('runs')), 'Dockerfile': dockerfile,
+                          'a.tar': tar([entry('a')]), 'b': ''})
+    found = files(registry, 'shop', tag(world.build(ours, 'app', f'--repo={registry.host}/shop')))
+    assert {path for path in found if path.startswith('not')} == {name, name + '/a', name + '/b'}, list(found)
+    world.fails(ours, 'build', 'runs', says=['Dockerfile:6', 'not UTF-8'])
 
 
 def test_a_layer_that_a_release_unpacked_under_other_names_is_unpacked_again(world):

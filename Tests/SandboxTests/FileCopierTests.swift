@@ -214,7 +214,8 @@ struct CopyWorld {
             $0.unpacking = CopyRequest.Unpacking(
                 isArchive: { _ in true },
                 unpack: { _, root, path, _ in
-                    let directory = try RootDirectory(root).open(try FileName(path), flags: O_RDONLY | O_DIRECTORY)
+                    let directory = try RootDirectory(root).open(
+                        try FileName(bytes: path), flags: O_RDONLY | O_DIRECTORY)
                     try Kernel.writeFile("unpacked", at: directory, [], mode: 0o600)
                 })
         }
@@ -313,7 +314,7 @@ struct CopyWorld {
             isArchive: { try Kernel.readAll(Handle.duplicate(of: $0), limit: 100) == Array("a".utf8) },
             unpack: { archive, root, path, owner in
                 #expect(owner == FileOwner(uid: 3, gid: 3))
-                let directory = try RootDirectory(root).open(try FileName(path), flags: O_RDONLY | O_DIRECTORY)
+                let directory = try RootDirectory(root).open(try FileName(bytes: path), flags: O_RDONLY | O_DIRECTORY)
                 try Kernel.writeFile("unpacked", at: directory, [], mode: 0o600)
             })
         try copy.copy(["a", "b.txt"], to: "/u/v/") {

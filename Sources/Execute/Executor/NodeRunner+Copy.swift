@@ -91,7 +91,7 @@ extension NodeRunner {
     private static let unpacking = CopyRequest.Unpacking(
         isArchive: { try unpacker.isArchive($0) },
         unpack: { archive, root, path, owner in
-            try unpacker.extract(archive, into: root, at: Array(path.utf8), owner: owner)
+            try unpacker.extract(archive, into: root, at: path, owner: owner)
         })
 
     private static var unpacker: ArchiveUnpacker { ArchiveUnpacker { try Task.checkCancellation() } }

@@ -48,12 +48,12 @@ package struct CopyRequest: Sendable {
         /// The file, the destination's root, the directory in it (it exists, links are resolved), the owner that
         /// `--chown` gives.
         package var unpack:
-            @Sendable (_ archive: FileDescriptor, _ root: FileDescriptor, _ path: String, _ owner: FileOwner?) throws
+            @Sendable (_ archive: FileDescriptor, _ root: FileDescriptor, _ path: [UInt8], _ owner: FileOwner?) throws
                 -> Void
 
         package init(
             isArchive: @escaping @Sendable (FileDescriptor) throws -> Bool,
-            unpack: @escaping @Sendable (FileDescriptor, FileDescriptor, String, FileOwner?) throws -> Void
+            unpack: @escaping @Sendable (FileDescriptor, FileDescriptor, [UInt8], FileOwner?) throws -> Void
         ) {
             self.isArchive = isArchive
             self.unpack = unpack

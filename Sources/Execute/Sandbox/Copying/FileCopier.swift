@@ -128,7 +128,7 @@ package struct FileCopier {
             final = location.missing.removeLast()
         }
         location.leaf = nil
-        return (location.deepest, final, try FileName(location.text))
+        return (location.deepest, final, location.path)
     }
 
     /// A directory's content goes into the destination, which keeps its own owner and mode.
@@ -161,7 +161,7 @@ package struct FileCopier {
             throw SandboxError.request("cannot copy a directory onto \(location.text), which is not a directory")
         }
         try writer.makeMissing(&location, modified: modified)
-        return CopyTarget(location.deepest, path: try FileName(location.text))
+        return CopyTarget(location.deepest, path: location.path)
     }
 
     private func finish(_ target: CopyTarget, modified: FileTime) throws {
@@ -217,7 +217,7 @@ package struct FileCopier {
         }
         try writer.makeMissing(&location, modified: modified, forArchive: true)
         let folder = try FolderTime(of: location.deepest)
-        try unpacking.unpack(archive.descriptor, writer.root.handle.descriptor, location.text, writer.owner)
+        try unpacking.unpack(archive.descriptor, writer.root.handle.descriptor, location.path.content, writer.owner)
         try folder.settle(with: modified)
         return true
     }

@@ -43,7 +43,7 @@ package struct GitFileWriter {
         }
         guard let source = request.source else { return }
         try writer.prepare(&location, modified: try Kernel.status(of: source.handle).modified)
-        try writer.write(source.handle, into: location.deepest, at: try FileName(location.text), parents: [])
+        try writer.write(source.handle, into: location.deepest, at: location.path, parents: [])
     }
 
     private init(_ request: Request, _ root: RootDirectory, _ checkpoint: @escaping () throws -> Void) throws {

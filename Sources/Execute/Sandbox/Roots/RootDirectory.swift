@@ -72,7 +72,17 @@ extension RootDirectory {
         var isDirectory: Bool { exists && leaf == nil }
         /// All parts, with every link resolved.
         var parts: [FileName] { names + (leaf.map { [$0] } ?? []) + missing }
+        var path: FileName { FileName(content: [47] + parts.map { $0.bytes.dropLast() }.joined(separator: [47])) }
+        /// For messages: a link may lead to a name that is not UTF-8.
         var text: String { "/" + parts.map(\.text).joined(separator: "/") }
+
+        /// For the runtime's JSON, where such a name would become another directory.
+        func runtimePath() throws -> String {
+            guard let text = String(validating: path.content, as: UTF8.self) else {
+                throw SandboxError.image("cannot start or mount at \(text), whose name is not UTF-8: use another path")
+            }
+            return text
+        }
     }
 
     /// Resolves `path` part by part with a stack of open directories, so that neither links nor `..` lead outside; parts

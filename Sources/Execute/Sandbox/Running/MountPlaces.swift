@@ -45,7 +45,7 @@ struct MountPlaces {
         if let cover = all.last(where: { Self.isCovered(target, by: $0.mount.target) }) {
             return cover.path + target.dropFirst(cover.mount.target.count)
         }
-        return try Self.isInSystemMount(target) ? target : root.locate(try FileName(target)).text
+        return try Self.isInSystemMount(target) ? target : root.locate(try FileName(target)).runtimePath()
     }
 
     private func isInRoot(_ place: Place) throws -> Bool {

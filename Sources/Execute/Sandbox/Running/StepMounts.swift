@@ -22,7 +22,7 @@ enum StepMounts {
             _ = try stubs.prepare(system.target, directory: true, stays: true)
         }
         for (target, source) in [("/etc/resolv.conf", resolver), ("/etc/hosts", hosts)] {
-            let resolved = try root.locate(try FileName(target)).text
+            let resolved = try root.locate(try FileName(target)).runtimePath()
             guard !places.contains(where: { $0.path == resolved || $0.mount.target == target }) else { continue }
             try StepMount.checkPlace(resolved, of: target)
             let place = try stubs.prepare(resolved, directory: false)

@@ -18,7 +18,7 @@ enum StepDirectory {
         guard location.leaf == nil else {
             throw SandboxError.image("the working directory \(path) is a file in the image")
         }
-        let text = location.text
+        let text = try location.runtimePath()
         for name in location.missing {
             try location.makeDirectory(name, mode: 0o755, owner: owner, modified: .fixed)
         }
