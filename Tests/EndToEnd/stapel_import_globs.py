@@ -5,6 +5,7 @@ import random
 import subprocess
 
 from images import HandMade, entry, files, folder, link, tar
+from never_stale import seeds
 from stapel_images import stapel, tag
 from tiers import long, quick
 from world import need, werf
@@ -82,9 +83,9 @@ def compare(world, count):
     subprocess.run(['tar', '-xC', world.path('source')], input=layer, check=True)
     with open(world.path('rsyncd.conf'), 'w') as file:
         file.write(f'uid = 0\ngid = 0\nreverse lookup = no\nlog file = /dev/null\n[import]\npath = {world.path("source")}\n')
-    seeds = world.seeds(count)
-    imports = [random_import(random.Random(seed)) for seed in seeds]
-    for seed, item, taken in zip(seeds, imports, by_weft(world, layer, imports), strict=True):
+    chosen = seeds(count)
+    imports = [random_import(random.Random(seed)) for seed in chosen]
+    for seed, item, taken in zip(chosen, imports, by_weft(world, layer, imports), strict=True):
         copied = by_rsync(world, world.path(f'copy-{seed}'), *item)
         assert taken == copied, f'seed {seed}, {item}: extra {[*taken - copied][:5]}, missing {[*copied - taken][:5]}'
 

@@ -6,6 +6,7 @@ import shutil
 
 from images import HandMade, entry, files, folder, link, sha256, shell_layer, tar
 from mesh_world import Mesh, built_by
+from never_stale import seeds
 from stapel_git import Executable, Link, put
 from stapel_images import rebuilt, stapel, tag
 from tiers import long, quick
@@ -216,12 +217,12 @@ def random_project(world, registry, seed):
 
 def test_random_projects_are_the_same_warm_and_cold(world):
     registry = world.registry()
-    for seed in world.seeds(4):
+    for seed in seeds(4):
         random_project(world, registry, seed)
 
 
 @long
 def test_many_random_projects_are_the_same_warm_and_cold(world):
     registry = world.registry()
-    lowest = {stage for seed in world.seeds(30) for stage in random_project(world, registry, seed)}
+    lowest = {stage for seed in seeds(30, skipped=4) for stage in random_project(world, registry, seed)}
     assert lowest >= {'gitArchive', 'gitLatestPatch'}, lowest

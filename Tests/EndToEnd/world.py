@@ -51,11 +51,6 @@ class World:
     def path(self, *parts):
         return os.path.join(self.folder, *parts)
 
-    def seeds(self, count):
-        """For a property test: `count` seeds, or as many as WEFT_SEEDS says."""
-        first = self.random.randrange(1 << 32)
-        return range(first, first + int(os.environ.get('WEFT_SEEDS', count)))
-
     def close(self, keeps=False):
         for service in reversed(self.services):
             service.stop()
