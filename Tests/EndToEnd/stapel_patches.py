@@ -159,9 +159,10 @@ def as_built_by_0_1_0(registry, name):
 def test_doubtful_patches_of_0_1_0_are_built_again_once(world):
     registry = world.registry()
     mapping = SOURCES | {'stageDependencies': {'install': ['i'], 'setup': ['s']}}
+    shell = {'install': ':', 'setup': 'chmod +x /app/a'}
     cases = [({}, []), ({'i': '2'}, []), ({'a': '2'}, PATCH), ({'s': '2'}, ['setup']), ({'i': None}, ['install', 'setup'])]
     for number, (changes, built) in enumerate(cases):
-        app = Patched(world, dict.fromkeys('ais', '1'), mapping, registry, f'shop{number}', shell={'install': ':', 'setup': ':'})
+        app = Patched(world, dict.fromkeys('ais', '1'), mapping, registry, f'shop{number}', shell=shell)
         app.build()
         app.commit(changes)
         app.build()

@@ -147,7 +147,7 @@ import Testing
         #expect(removal?.files.removedPaths == ["/app/lib/changed", "/app/lib/kept"])
     }
 
-    @Test func `a submodule's earlier commit is fetched, and its loss is an error with a cure`() async throws {
+    @Test func `a submodule's earlier commit is fetched, and its loss makes that commit unreadable`() async throws {
         let lib = try GitFixture(committing: ["l": "1\n"])
         let fixture = try GitFixture(committing: ["a": "a"])
         try fixture.git("config", "protocol.file.allow", "always")
@@ -162,8 +162,10 @@ import Testing
         #expect(try await fixture.sources().text(mapping("/lib"), since: earlier).hasSuffix("-1\n+2\n"))
         try fixture.remove(".git/weft")
         try lib.remove(".git")
-        let message = await failure { try await fixture.sources().text(mapping("/lib"), since: earlier) }
-        #expect(message.hasPrefix("werf.yaml:7: can't compare") && message.contains("--no-cache"))
+        let error = await #expect(throws: UnreadableCommit.self) {
+            try await fixture.sources().text(mapping("/lib"), since: earlier)
+        }
+        #expect(error?.description.contains(earlier.id) == true)
     }
 
     @Test func `a remote mapping has the remote's files and history`() async throws {

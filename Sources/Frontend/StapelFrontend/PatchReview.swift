@@ -69,7 +69,10 @@ struct PatchReview {
         guard let last = stages.last, let below = stages.dropLast().last, last.published.id == top.id,
             top.labels[StageLabel.versionName] == Self.uncheckedBuilder
         else { return }
-        let followsCommands = stages.dropLast().contains { !$0.commands.isEmpty }
+        // The next change replaces a gitLatestPatch anyway, while later commits are built on the other stages.
+        let isLatest = expansion.request.stages[last.number].title.name == StageKind.gitLatestPatch.rawValue
+        let commands = stages.dropLast().flatMap(\.commands)
+        let followsCommands = isLatest ? CommandEffects.mentionsMetadata(in: commands) : !commands.isEmpty
         for mapping in expansion.mappings {
             let commits = [below, last].map { MappingCommit(labels: $0.published.labels, mapping: mapping.hash) }
             guard commits[0] != commits[1] else { continue }

@@ -30,7 +30,8 @@ package struct CommandEffects {
 
     /// - Parameter old: the mapping as the patch finds it; `new` is what it leaves.
     package static func conflicts(
-        of patch: [MappedChange], from old: MappedTree, to new: MappedTree, commands: [String], below: MappedTree, seen: MappedTree
+        of patch: [MappedChange], from old: MappedTree, to new: MappedTree, commands: [String], below: MappedTree,
+        seen: MappedTree
     ) -> PatchConflicts {
         var effects = CommandEffects(commands, below: below, seen: seen)
         // `mkdir -p` leaves no trace where git had the directory.
@@ -49,6 +50,11 @@ package struct CommandEffects {
             }
         }
         return effects.conflicts
+    }
+
+    /// Whether `chmod` or the like is written in them; a script that they call may have it too.
+    package static func mentionsMetadata(in commands: [String]) -> Bool {
+        !names(in: commands, with: metadataWords).isEmpty
     }
 
     private init(_ commands: [String], below: MappedTree, seen: MappedTree) {
