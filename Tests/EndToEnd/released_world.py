@@ -282,7 +282,8 @@ class Probe:
         # The store is set by its variable, which both the flag and `variables` override.
         run = attempt(self.world, *words, cwd=f'{place}/project',
                       **{'HOME': f'{place}/user', 'WERF_BACKEND_STORAGE_PATH': f'{place}/store', **variables})
-        lines = sorted(re.sub(r'[0-9a-f]{12,}|\d+', '0', run.all).splitlines())
+        # A time on a whole second is printed without a fraction.
+        lines = sorted(re.sub(r'[0-9a-f]{12,}|\d+(\.\d+(?= \+0000 UTC))?', '0', run.all).splitlines())
         made = sorted(set(os.listdir(f'{place}/project')) - {'.git', *self.FILES})
         return run.code, lines, made
 
