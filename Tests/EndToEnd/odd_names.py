@@ -183,9 +183,10 @@ def test_trees_come_back_from_a_mesh(world):
 def test_a_destination_behind_a_link_keeps_its_name(world):
     registry, name = world.registry(), os.fsdecode(b'not\xffutf8')
     base = HandMade([shell_layer(busybox()), tar([folder(name), link('link', name)])]).push(registry, 'base', '1')
-    dockerfile = f'FROM {base} AS files\nADD a.tar /link/\nCOPY b /link/\nFROM files\nWORKDIR /link\nRUN true\n'
+    dockerfile = f'FROM {base} AS files\nADD a.tar /link/\nWORKDIR /link\nRUN touch b\n'
+    dockerfile += 'FROM files\nRUN --mount=type=tmpfs,target=/link/m true\n'
     ours = world.project({'werf.yaml': werf(image('app', target='files'), image('runs')), 'Dockerfile': dockerfile,
-                          'a.tar': tar([entry('a')]), 'b': ''})
+                          'a.tar': tar([entry('a')])})
     found = files(registry, 'shop', tag(world.build(ours, 'app', f'--repo={registry.host}/shop')))
     assert {path for path in found if path.startswith('not')} == {name, name + '/a', name + '/b'}, list(found)
     world.fails(ours, 'build', 'runs', says=['Dockerfile:6', 'not UTF-8'])

@@ -79,7 +79,7 @@ extension RootDirectory {
         /// For the runtime's JSON, where such a name would become another directory.
         func runtimePath() throws -> String {
             guard let text = String(validating: path.content, as: UTF8.self) else {
-                throw SandboxError.image("cannot start or mount at \(text), whose name is not UTF-8: use another path")
+                throw SandboxError.image("cannot mount at \(text), whose name is not UTF-8: use another path")
             }
             return text
         }

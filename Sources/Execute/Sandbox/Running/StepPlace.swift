@@ -18,7 +18,8 @@ enum StepDirectory {
         guard location.leaf == nil else {
             throw SandboxError.image("the working directory \(path) is a file in the image")
         }
-        let text = try location.runtimePath()
+        // The runtime follows a link to a name that is not UTF-8 by itself.
+        let text = (try? location.runtimePath()) ?? path
         for name in location.missing {
             try location.makeDirectory(name, mode: 0o755, owner: owner, modified: .fixed)
         }
