@@ -2,22 +2,33 @@
 import platform
 import re
 import subprocess
+import tempfile
 
+from tiers import quick
 from world import Skipped, need
 
 TAIL_CALL = re.compile(r'jmp\s+\w+ <mem\w+@plt>')
 JUMP = re.compile(r'(?:notrack )?(j\w+)\s+(\w+)?')
 
 
+def function_ends(program):
+    """Start address → end address, for each symbol that has a size."""
+    listed = subprocess.run([need('nm'), '--print-size', '--defined-only', program], capture_output=True, text=True, check=True)
+    symbols = (line.split() for line in listed.stdout.splitlines())
+    return {int(words[0], 16): int(words[0], 16) + int(words[1], 16) for words in symbols if len(words) == 4}
+
+
 def functions(program):
     """Name and lines of each Swift function that has a tail call of memset or its like."""
+    ends = function_ends(program)
     with subprocess.Popen([need('objdump'), '-d', '--no-show-raw-insn', program], stdout=subprocess.PIPE, text=True) as dump:
-        name, lines, has_call = '', [], False
+        name, start, lines, has_call = '', 0, [], False
         for line in dump.stdout:
             if line.endswith('>:\n'):
                 if has_call and name.startswith('$s'):
-                    yield name, lines
-                name, lines, has_call = line[line.index('<') + 1:-3], [], False
+                    # Swift's outlined helpers have no symbol, so objdump lists them as part of the function before them.
+                    yield name, [each for each in lines if int(each.partition(':')[0], 16) < ends[start]]
+                name, start, lines, has_call = line[line.index('<') + 1:-3], int(line.split()[0], 16), [], False
             elif ':\t' in line:
                 lines.append(line)
                 has_call = has_call or ('@plt' in line and bool(TAIL_CALL.search(line)))
@@ -52,10 +63,37 @@ def loses_error_register(lines):
     return False
 
 
-def test_no_throwing_function_ends_in_a_tail_call_with_a_stray_error(world):
+def faulty_functions(program):
+    return [name for name, lines in functions(program) if loses_error_register(lines)]
+
+
+def need_x86_64():
     if platform.machine() != 'x86_64':
         raise Skipped('the check reads x86-64 code')
-    faulty = ['1:\tlea    0x10(%r13),%r12', '2:\tje     4 <f>', '3:\tret', '4:\tjmp    9 <memset@plt>']
-    assert loses_error_register(faulty) and not loses_error_register(faulty[1:])
-    found = [name for name, lines in functions(world.program) if loses_error_register(lines)]
+
+
+@quick
+def test_the_check_reads_each_function_to_its_end_and_no_further(world):
+    need_x86_64()
+    # Name → the function's code, and code without a symbol that follows it.
+    samples = {
+        '$sFaulty': ('lea 16(%r13), %r12; je 1f; ret; 1: jmp memset@PLT', ''),
+        '$sUnwritten': ('je 1f; ret; 1: jmp memset@PLT', ''),
+        '$sSaved': ('push %r12; lea 16(%r13), %r12; pop %r12; jmp memset@PLT', ''),
+        '$sSoundBeforeHelper': ('mov %rbx, %r12; jne 1f; ret; 1: call __stack_chk_fail@PLT', 'jmp memset@PLT'),
+        '$sFaultyBeforeHelper': ('lea 16(%r13), %r12; jmp 2f; 1: jmp memset@PLT; 2: je 1b; call abort@PLT', 'push %r12; ret'),
+    }
+    source = ''.join(f'"{name}": {code}\n.size "{name}", . - "{name}"\n{helper}\n' for name, (code, helper) in samples.items())
+    with tempfile.TemporaryDirectory() as directory:
+        library = f'{directory}/samples.so'
+        subprocess.run([need('gcc'), '-shared', '-Wa,--noexecstack', '-x', 'assembler', '-o', library, '-'],
+                       input=source, text=True, check=True)
+        found = faulty_functions(library)
+    assert found == ['$sFaulty', '$sFaultyBeforeHelper'], found
+
+
+@quick
+def test_no_throwing_function_ends_in_a_tail_call_with_a_stray_error(world):
+    need_x86_64()
+    found = faulty_functions(world.program)
     assert not found, f'{found}: see "The release binary" in Testing.md'
