@@ -42,7 +42,7 @@ class HandMade:
     """The documents and blobs of an image with the given uncompressed layers; all of them may be changed."""
 
     def __init__(self, layers, config=None):
-        self.blobs = [gzip.compress(layer, mtime=0) for layer in layers]
+        self.blobs = [gzip.compress(layer, compresslevel=2, mtime=0) for layer in layers]
         self.config = {'architecture': 'amd64', 'os': 'linux', 'created': '2024-01-01T00:00:00Z',
                        'config': {'Env': ['PATH=/bin'], 'Cmd': ['sh'], **(config or {})},
                        'rootfs': {'type': 'layers', 'diff_ids': [sha256(layer) for layer in layers]}}

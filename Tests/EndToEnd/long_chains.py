@@ -1,5 +1,6 @@
 """Images far longer than anybody writes: more layers than the kernel stacks, thousands of instructions."""
 from images import HandMade, entry, folder, shell_layer, tar
+from tiers import long
 from world import SHELL, busybox, image, werf
 
 LAYERS = 520  # the kernel stacks 500
@@ -31,10 +32,12 @@ def test_more_layers_than_the_kernel_stacks(world):
     check_layers(world, LAYERS - STEPS, STEPS)
 
 
+@long
 def test_more_steps_than_the_kernel_stacks(world):
     check_layers(world, 20, 600)
 
 
+@long
 def test_more_steps_than_an_image_has_layers(world):
     lines = '\n'.join(f'COPY word /copy/{n}' for n in range(10_000))
     project = world.project({'word': 'x', 'werf.yaml': werf(image('app')), 'Dockerfile': f'FROM scratch\n{lines}\n'})

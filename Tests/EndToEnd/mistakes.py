@@ -2,7 +2,7 @@
 import os, socket, subprocess
 from images import push_shell
 from services import Deadline, free_port
-from tiers import quick
+from tiers import long, quick
 from traces import assert_clean
 from world import SHELL, Project, busybox, image, werf
 
@@ -89,6 +89,7 @@ def test_a_registry_that_refuses_connections(world):
     world.fails(project, 'build', says=f'localhost:{port}', timeout=60)
 
 
+@long
 def test_a_registry_that_never_answers(world):
     with socket.socket() as listener:
         listener.bind(('127.0.0.1', 0))

@@ -5,7 +5,7 @@ import os
 
 TIERS = ('quick', 'standard', 'long')
 # CI runs one share of the long tests, chosen by its seed.
-LONG_SHARES = 8
+LONG_SHARES = 16
 
 
 def quick(test):
