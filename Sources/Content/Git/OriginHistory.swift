@@ -21,14 +21,14 @@ extension Repository {
     private static let tagBytesMax = 16 << 20
     private static let peeledSuffix = "^{}"
 
-    /// Nil when the clone is shallow and stays so.
+    /// Nil when the clone is shallow, and lacks a part of that history.
     ///
     /// - Parameter fetches: asks `origin` and fetches its objects, without changing a reference of the clone. Otherwise the
     ///   clone's `origin/*` and tags are taken as they are.
     package func originHistory(fetches: Bool, unshallows: Bool) throws -> OriginHistory? {
-        if try isStillShallow(), !(fetches && unshallows) { return nil }
-        let tips = try fetches ? fetchOrigin() : localTips()
-        guard try !isStillShallow() else { return nil }
+        let tips = try fetches ? fetchOrigin(unshallows: unshallows) : localTips()
+        // Without a fetch, a cut-off HEAD is the sign of a CI checkout that lacks origin's references.
+        if try isStillShallow(), try isCutOff(Array(tips.values) + (fetches ? [] : ["HEAD"])) { return nil }
         let input = Self.lines(tips.values)
         let listed = try git.withoutFetching().run(
             ["rev-list", "--topo-order", "--parents", "--timestamp", "--stdin"], in: workTree, input: input)
@@ -57,8 +57,19 @@ extension Repository {
         try git.run(["rev-parse", "--is-shallow-repository"], in: workTree).starts(with: "true".utf8)
     }
 
+    /// A clone stays shallow for good once origin drops one of its shallow commits, so only those that `tips` reach count.
+    /// git lists them without the parents that their objects name.
+    private func isCutOff(_ tips: [String]) throws -> Bool {
+        let roots = try git.withoutFetching().run(
+            ["rev-list", "--max-parents=0", "--stdin"], in: workTree, input: Self.lines(tips))
+        return try Self.words(roots).joined().contains { root in
+            guard let id = ObjectID(root) else { throw GitError.unexpectedOutput(command: "rev-list", root) }
+            return try !commit(id).parents.isEmpty
+        }
+    }
+
     /// Object IDs by `refs/heads/NAME`, `refs/tags/NAME` and `refs/tags/NAME^{}`.
-    private func fetchOrigin() throws -> [String: String] {
+    private func fetchOrigin(unshallows: Bool) throws -> [String: String] {
         guard let url = try GitConfig(git, in: workTree)["remote.origin.url"].map({ RemoteURL($0) }) else {
             throw GitError.fetchFailed(url: "origin", message: "the repository has no such remote")
         }
@@ -66,7 +77,8 @@ extension Repository {
         let tips = Self.tips(try remote.listRemote(["--heads", "--tags", "origin"], from: url, in: workTree))
         guard !tips.isEmpty else { return tips }
         try withFetchLock(commonDirectory) {
-            let arguments = (try isStillShallow() ? ["--unshallow"] : []) + ["--refmap=", "--stdin", "origin"]
+            let deepens = try unshallows && isStillShallow()
+            let arguments = (deepens ? ["--unshallow"] : []) + ["--refmap=", "--stdin", "origin"]
             let wanted = tips.filter { !$0.key.hasSuffix(Self.peeledSuffix) }.values
             try remote.fetch(arguments, from: url, in: workTree, input: Self.lines(wanted))
         }
