@@ -54,7 +54,11 @@ struct HostCleanupCommand: AsyncParsableCommand, EnvironmentCommand {
     @Flag(help: "Print JSON.")
     var json = false
 
-    static let environment: [EnvironmentFlag] = [EnvironmentFlag("--backend-storage-path", .text)]
+    static let environment: [EnvironmentFlag] = [
+        EnvironmentFlag("--backend-storage-path", .text), EnvironmentFlag("--dry-run", .isSet),
+        EnvironmentFlag("--budget", .text), EnvironmentFlag("--reserve", .text), EnvironmentFlag("--older-than", .text),
+        EnvironmentFlag("--caches", .isSet), EnvironmentFlag("--images", .isSet),
+    ]
 
     func run() async throws {
         var request = CleaningRequest(budget: budget, reserve: reserve, ageMax: olderThan, isDryRun: dryRun)
