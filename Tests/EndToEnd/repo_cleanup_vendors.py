@@ -1,9 +1,30 @@
 """Cleanup in registries that delete through an API of their own, against servers of the test's own."""
 import json
 import os
+import time
 
 from images import MANIFEST_TYPE
-from vendor_apis import ECR, DockerHub, GitHub, Google, Undeleting, old_stage, project_without_history
+from repo_cleanup_world import check_whole
+from vendor_apis import (
+    ECR,
+    DockerHub,
+    GitHub,
+    GitLab,
+    Google,
+    Quay,
+    Server,
+    Undeleting,
+    exists,
+    old_stage,
+    project_without_history,
+    push_index,
+    refusal,
+    reply,
+    untag,
+)
+
+HUB_LOGIN = [f'--repo-docker-hub-username={DockerHub.USER}', f'--repo-docker-hub-password={DockerHub.PASSWORD}']
+AWS_KEYS = {'AWS_ACCESS_KEY_ID': ECR.KEY, 'AWS_SECRET_ACCESS_KEY': ECR.SECRET, 'AWS_SESSION_TOKEN': ECR.SESSION}
 
 
 class Shop:
@@ -31,15 +52,30 @@ class Shop:
         run = self.world.weft(self.project, *self.cleanup, *flags, **options)
         assert self.registry.tags(self.repository) == sorted([self.kept, 'cleanup']), run
         assert self.registry.config(self.repository, self.kept)['config']['Labels']['name'] == 'a'
+        return run
+
+    def rejects_the_first(self, *flags, says):
+        """The run goes on after the stage that it tries first, and blames neither the credentials nor the settings."""
+        run = self.world.run(self.project, *self.cleanup, '--no-parallel', *flags)
+        assert self.left() == [min(self.unused)] and says in run.errors, run
+        assert not any(advice in run.all for advice in ('docker login', 'Enable deletion', 'Give an account')), run
+
+    def left(self):
+        return [tag for tag in self.registry.tags(self.repository) if tag in self.unused]
+
+
+def answering(wanted, *answers, then=None):
+    """An `intercept` for the next requests of one method, and for all after them. None lets a request pass."""
+    rest = iter(answers)
+    return lambda method, path: next(rest, then) if method == wanted else None
 
 
 def test_docker_hub(world):
     shop = Shop(world, 'dockerhub', DockerHub)
-    login = [f'--repo-docker-hub-username={DockerHub.USER}', f'--repo-docker-hub-password={DockerHub.PASSWORD}']
     shop.refuses(says=['dockerhub', '--repo-docker-hub-username'])
-    shop.refuses(login[0], '--repo-docker-hub-password=wrong', says=['cannot log in', '401'])
+    shop.refuses(HUB_LOGIN[0], '--repo-docker-hub-password=wrong', says=['cannot log in', '401'])
     assert 'Would delete' in world.weft(shop.project, *shop.cleanup, '--dry-run').output
-    shop.cleans(*login)
+    shop.cleans(*HUB_LOGIN)
     assert len(shop.api.sessions) > 1, 'the session did not expire'
     world.weft(shop.project, 'managed-images', 'add', 'app', *shop.repo)
     world.weft(shop.project, 'managed-images', 'rm', 'app', *shop.repo, env={'WERF_REPO_DOCKER_HUB_TOKEN': shop.api.sessions[-1]})
@@ -97,8 +133,7 @@ def test_ecr(world):
     world.variables.update(PATH=world.path('bin') + ':' + os.environ['PATH'], AWS_REGION=ECR.REGION)
     shop.refuses(says=['ecr', 'AWS_ACCESS_KEY_ID'])
     shop.api.referenced = {shop.registry.manifest('acme/shop', shop.unused[0])[1]}
-    keys = {'AWS_ACCESS_KEY_ID': ECR.KEY, 'AWS_SECRET_ACCESS_KEY': ECR.SECRET, 'AWS_SESSION_TOKEN': ECR.SESSION}
-    world.fails(shop.project, *shop.cleanup, env=keys, says=['ImageReferencedByManifestList', '1 of 2'])
+    world.fails(shop.project, *shop.cleanup, env=AWS_KEYS, says=['ImageReferencedByManifestList', '1 of 2'])
     assert shop.registry.tags('acme/shop') == sorted([shop.kept, shop.unused[0]])
     shop.api.referenced = set()
     with open(world.path('bin/aws.json'), 'w') as file:
@@ -108,7 +143,124 @@ def test_ecr(world):
 
 
 def test_google(world):
-    Shop(world, 'gcr', front=Google).cleans()
+    shop = Shop(world, 'gcr', front=Google)
+    immutable = refusal(400, 'MANIFEST_INVALID', 'The repository has enabled tag immutability')
+    shop.front.intercept = answering('DELETE', immutable)
+    shop.rejects_the_first(says='immutability')
+    push_index(shop.registry, 'acme/shop', shop.left())
+    shop.cleans()
+
+
+def test_quay_that_is_not_named(world):
+    Shop(world, 'auto', front=Quay).cleans()
+
+
+def test_gitlab_untags_what_an_index_lists(world):
+    shop = Shop(world, 'auto', front=GitLab)
+    index = push_index(shop.registry, 'acme/shop', shop.unused)
+    for shop.front.tag_route in ('manifests', 'tags/reference'):
+        old_stage(shop.registry, 'acme/shop', 'b')
+        shop.cleans()
+    platforms = shop.registry.manifest('acme/shop', index)[0]['manifests']
+    assert [exists(shop.registry, 'acme/shop', platform['digest']) for platform in platforms] == [True, True]
+
+
+def test_gitlab_with_a_protected_tag(world):
+    shop = Shop(world, 'auto', front=GitLab)
+    shop.front.protected = [min(shop.unused)]
+    shop.rejects_the_first(says='PROTECTED_TAG')
+
+
+def test_ecr_deletes_only_indexes_without_a_tag(world):
+    shop = Shop(world, 'ecr', ECR)
+    world.variables.update(AWS_KEYS, AWS_REGION=ECR.REGION)
+    registry = shop.registry
+    index = push_index(registry, 'acme/shop', [shop.kept, *shop.unused])
+    shop.api.allowed.remove('DescribeImages')
+    run = world.run(shop.project, *shop.cleanup)
+    assert 'ecr:DescribeImages' in run.errors and exists(registry, 'acme/shop', index), run
+    shop.api.allowed.add('DescribeImages')
+
+    def tag_after_the_inventory(method, path):
+        if 'late' not in registry.tags('acme/shop'):
+            push_index(registry, 'acme/shop', [shop.kept, *shop.unused], 'late')
+
+    shop.api.intercept = tag_after_the_inventory
+    run = world.run(shop.project, *shop.cleanup)
+    assert 'has the tag "late"' in run.errors and len(shop.left()) == 2, run
+    check_whole(registry, 'acme/shop')
+    untag(registry, 'acme/shop', 'late')
+    outer = push_index(registry, 'acme/shop', [index, shop.unused[0]])
+    shop.api.intercept = answering('POST', reply(400, {'__type': 'ThrottlingException'}))
+    assert 'retrying in' in shop.cleans().errors
+    assert not exists(registry, 'acme/shop', index) and not exists(registry, 'acme/shop', outer)
+
+
+def test_a_protected_manifest_stops_nothing(world):
+    shop = Shop(world, 'auto', front=Server)
+    for status, code in [(412, 'PRECONDITION'), (409, 'TAG_IMMUTABLE'), (405, 'REGISTRY_DISALLOWED_OPERATION'), (405, 'DENIED')]:
+        for name in 'bc':
+            old_stage(shop.registry, 'acme/shop', name)
+        shop.front.intercept = answering('DELETE', refusal(status, code))
+        shop.rejects_the_first(says=f'{min(shop.unused)}: {code} (HTTP {status})')
+
+
+def test_docker_hub_with_an_immutable_tag(world):
+    shop = Shop(world, 'dockerhub', DockerHub)
+    shop.api.intercept = answering('DELETE', reply(403, {'message': 'the tag is immutable'}))
+    shop.rejects_the_first(*HUB_LOGIN, says='immutable')
+
+
+def test_github_rate_limits(world):
+    def primary(reset):
+        """By a clock that is years behind."""
+        return reply(403, {'message': 'API rate limit exceeded'}, Date='Mon, 01 Jan 2024 00:00:00 GMT', X_RateLimit_Limit='1000',
+                     X_RateLimit_Remaining='0', X_RateLimit_Reset=str(1704067200 + reset))
+
+    shop = Shop(world, 'github', GitHub)
+    shop.api.is_throttling, world.variables['WERF_REPO_GITHUB_TOKEN'] = False, GitHub.TOKEN
+    shop.api.intercept = answering('GET', reply(403, {'message': 'You have exceeded a secondary rate limit.'}))
+    shop.refuses(env={'WERF_RATE_LIMIT_TIMEOUT': '59s'}, says=['secondary rate limit of', 'at most 59 s'])
+    shop.api.intercept = answering('GET', primary(13 * 3600))
+    shop.refuses('--rate-limit-timeout=1d', says='must stop deleting')
+    shop.api.intercept = answering('DELETE', None, then=primary(3000))
+    run = world.fails(shop.project, *shop.cleanup, says=['primary rate limit (1000 requests)', 'resets at', 'at most 900 s'])
+    assert len(shop.left()) == 1 and 'scopes' not in run.all, run
+    shop.api.intercept = answering('DELETE', primary(1))
+    assert 'retrying in 1 s' in shop.cleans().errors
+
+
+def test_rate_limit_of_a_registry(world):
+    shop = Shop(world, 'auto', front=Server)
+    shop.front.intercept = answering('DELETE', None, then=refusal(429, 'TOOMANYREQUESTS', Retry_After='3600'))
+    world.fails(shop.project, *shop.cleanup, says=['rate limit of', 'resets at', '--rate-limit-timeout'])
+    assert len(shop.left()) == 1
+    shop.front.intercept = answering('DELETE', refusal(429, 'TOOMANYREQUESTS'))
+    assert 'retrying in' in shop.cleans().errors
+
+
+def check_tag_that_moves_during_a_wait(shop, server, *flags):
+    kept = shop.registry.request('GET', f'/v2/acme/shop/manifests/{shop.kept}', Accept=MANIFEST_TYPE)[2]
+    unmoved = shop.unused[:1]
+
+    def move(method, path):
+        if method == 'DELETE' and unmoved and unmoved[0] in path:
+            shop.registry.push_manifest('acme/shop', unmoved.pop(), kept, MANIFEST_TYPE)
+            return reply(429, Retry_After=str(int(time.time())))
+
+    server.intercept = move
+    shop.world.weft(shop.project, *shop.cleanup, *flags)
+    assert shop.left() == shop.unused[:1]
+
+
+def test_docker_hub_keeps_a_tag_that_moves_during_a_wait(world):
+    shop = Shop(world, 'dockerhub', DockerHub)
+    check_tag_that_moves_during_a_wait(shop, shop.api, *HUB_LOGIN)
+
+
+def test_a_registry_keeps_a_tag_that_moves_during_a_wait(world):
+    shop = Shop(world, 'gcr', front=Google)
+    check_tag_that_moves_during_a_wait(shop, shop.front)
 
 
 def test_vendors_with_the_distribution_api(world):

@@ -8,8 +8,8 @@ import tempfile
 import threading
 from urllib.parse import parse_qs, unquote, urlsplit
 
-from images import HandMade, entry, tar
-from services import Relay
+from images import HandMade, entry, sha256, tar
+from services import MANIFEST_TYPES, Relay
 from world import image, werf
 
 NO_HISTORY = 'shop\ncleanup:\n  disableGitHistoryBasedPolicy: true'
@@ -37,16 +37,46 @@ def untag(registry, repository, tag):
     return True
 
 
+def push_index(registry, repository, entries, tag=None):
+    """An index of these tags or digests. Gives its digest."""
+    manifests = []
+    for reference in entries:
+        _, headers, body = registry.request('GET', f'/v2/{repository}/manifests/{reference}', Accept=MANIFEST_TYPES)
+        manifests.append({'mediaType': headers['Content-Type'], 'size': len(body), 'digest': sha256(body),
+                          'platform': {'os': 'linux', 'architecture': 'amd64'}})
+    kind = 'application/vnd.docker.distribution.manifest.list.v2+json'
+    body = json.dumps({'schemaVersion': 2, 'mediaType': kind, 'manifests': manifests}).encode()
+    registry.push_manifest(repository, tag or sha256(body), body, kind)
+    return sha256(body)
+
+
+def exists(registry, repository, reference):
+    return registry.request('HEAD', f'/v2/{repository}/manifests/{reference}', Accept=MANIFEST_TYPES)[0] == 200
+
+
+def indexes_with(registry, repository, digest):
+    """Those that list `digest`, with a tag or without."""
+    folder = f'{registry.folder}/data/docker/registry/v2/repositories/{repository}/_manifests/revisions/sha256'
+    stored = ['sha256:' + name for name in sorted(os.listdir(folder)) if os.path.exists(f'{folder}/{name}/link')]
+    return [index for index in stored
+            if any(listed['digest'] == digest for listed in registry.manifest(repository, index)[0].get('manifests', []))]
+
+
+def refusal(status, code, message='', **headers):
+    return reply(status, {'errors': [{'code': code, 'message': message}]}, **headers)
+
+
 def reply(status, value=None, **headers):
     body = b'' if value is None else json.dumps(value).encode()
     return status, {'Content-Type': 'application/json', **{name.replace('_', '-'): text for name, text in headers.items()}}, body
 
 
 class Server(Relay):
-    """Answers one request at a time with `serve`, and records them all."""
+    """Answers one request at a time with `intercept`, or else with `serve`, and records them all."""
 
     def __init__(self, world, registry):
         self.requests, self.lock = [], threading.Lock()
+        self.intercept = lambda method, path: None
         super().__init__(registry)
         self.url = 'http://' + self.host
         world.services.append(self)
@@ -55,7 +85,10 @@ class Server(Relay):
         headers = {name.lower(): value for name, value in headers.items()}
         with self.lock:
             self.requests.append((method, path, headers, body))
-            return self.serve(method, path, headers, body)
+            return self.intercept(method, path) or self.serve(method, path, headers, body)
+
+    def serve(self, method, path, headers, body):
+        return self.forward(method, path, headers, body)
 
     def forward(self, method, path, headers, body):
         return self.registry.request(method, path, body or None, **headers)
@@ -84,6 +117,43 @@ class Google(Server):
             return reply(202 if untag(self.registry, repository, reference) else 404)
         if reference in self.registry.digests(repository).values():
             return reply(400, {'errors': [{'code': 'GOOGLE_MANIFEST_DANGLING_TAG', 'message': 'Manifest is still referenced'}]})
+        if indexes_with(self.registry, repository, reference):
+            return refusal(400, 'GOOGLE_MANIFEST_DANGLING_PARENT_IMAGE')
+        return self.forward(method, path, headers, body)
+
+
+class GitLab(Server):
+    """Deletes tags, and manifests that no index lists. With a rule for protected tags it deletes no manifest."""
+
+    tag_route, protected = 'manifests', ()
+
+    def serve(self, method, path, headers, body):
+        if method != 'DELETE':
+            return self.forward(method, path, headers, body)
+        repository, route, reference = re.fullmatch(r'/v2/(.+)/(manifests|tags/reference)/(.+)', path).groups()
+        if reference in self.protected:
+            return refusal(401, 'PROTECTED_TAG')
+        if not reference.startswith('sha256:'):
+            return reply(202 if route == self.tag_route and untag(self.registry, repository, reference) else 404)
+        if self.protected:
+            return refusal(401, 'PROTECTED_MANIFEST')
+        if indexes_with(self.registry, repository, reference):
+            return refusal(409, 'MANIFEST_REFERENCED')
+        return self.forward(method, path, headers, body)
+
+
+class Quay(Server):
+    """Its token server knows three actions. A token is the list of its actions, and `push` allows deleting."""
+
+    def serve(self, method, path, headers, body):
+        if path.startswith('/v2/auth'):
+            scopes = parse_qs(urlsplit(path).query).get('scope', [])
+            actions = {action for scope in scopes for action in scope.split(':')[-1].split(',')}
+            if actions - {'pull', 'push', '*'}:
+                return refusal(400, 'INVALID_REQUEST')
+            return reply(200, {'token': '.'.join(['token', *actions])})
+        if ('pull' if method in ('GET', 'HEAD') else 'push') not in headers.get('authorization', ''):
+            return refusal(401, 'UNAUTHORIZED', WWW_Authenticate=f'Bearer realm="{self.url}/v2/auth",service="quay"')
         return self.forward(method, path, headers, body)
 
 
@@ -154,7 +224,7 @@ class ECR(Server):
     KEY, SECRET, SESSION, REGION = 'AKIDEXAMPLE', 'aws-secret', 'aws-session', 'eu-west-1'
 
     def __init__(self, world, registry):
-        self.referenced = set()
+        self.referenced, self.allowed = set(), {'BatchDeleteImage', 'DescribeImages'}
         super().__init__(world, registry)
 
     def authorization(self, path, headers, body):
@@ -172,12 +242,28 @@ class ECR(Server):
     def serve(self, method, path, headers, body):
         if headers['authorization'] != self.authorization(path, headers, body) or headers['x-amz-security-token'] != self.SESSION:
             return reply(400, {'__type': 'InvalidSignatureException'})
-        operation = (method, headers['content-type'], headers['x-amz-target'])
-        if operation != ('POST', 'application/x-amz-json-1.1', 'AmazonEC2ContainerRegistry_V20150921.BatchDeleteImage'):
+        service, operation = headers['x-amz-target'].split('.')
+        protocol = (method, headers['content-type'], service)
+        if protocol != ('POST', 'application/x-amz-json-1.1', 'AmazonEC2ContainerRegistry_V20150921'):
             return reply(400, {'__type': 'UnknownOperationException'})
+        if operation not in self.allowed:
+            return reply(400, {'__type': 'AccessDeniedException'})
         request = json.loads(body)
         named, = request['imageIds']
-        if named['imageDigest'] in self.referenced:
-            return reply(200, {'imageIds': [], 'failures': [{'imageId': named, 'failureCode': 'ImageReferencedByManifestList'}]})
-        self.registry.delete_manifest(request['repositoryName'], named['imageDigest'])
+        repository, digest = request['repositoryName'], named['imageDigest']
+
+        def failure(code, **more):
+            return reply(200, {'imageIds': [], 'failures': [{'imageId': named, 'failureCode': code, **more}]})
+
+        if not exists(self.registry, repository, digest):
+            return reply(400, {'__type': 'ImageNotFoundException'}) if operation == 'DescribeImages' else failure('ImageNotFound')
+        if operation == 'DescribeImages':
+            tags = [tag for tag, held in self.registry.digests(repository).items() if held == digest]
+            return reply(200, {'imageDetails': [{**named, 'imageTags': tags} if tags else named]})
+        if digest in self.referenced:
+            return failure('ImageReferencedByManifestList')
+        if indexes := indexes_with(self.registry, repository, digest):
+            return failure('ImageReferencedByManifestList',
+                           failureReason=f'Requested image referenced by manifest list: [{", ".join(indexes)}]')
+        self.registry.delete_manifest(repository, digest)
         return reply(200, {'imageIds': [named], 'failures': []})

@@ -102,16 +102,14 @@ extension APIClient {
     /// Repeats `attempt` after lost connections, server errors and rate limits, as requests to registries are repeated.
     /// The last response is returned whatever its status.
     package static func retrying(
-        _ configuration: RegistryConfiguration, isThrottled: (APIResponse) -> Bool = { _ in false },
-        attempt: () async throws -> APIResponse
+        _ configuration: RegistryConfiguration, attempt: () async throws -> APIResponse
     ) async throws -> APIResponse {
         var plan = RetryPlan(configuration.bounds)
         while true {
             let delay: Duration
             do {
                 let response = try await attempt()
-                let status = isThrottled(response) ? 429 : response.status
-                guard let outcome = RetryPlan.Outcome(status: status, response.headers),
+                guard let outcome = RetryPlan.Outcome(status: response.status, response.headers),
                     let next = plan.delay(after: outcome, jitter: configuration.jitter())
                 else { return response }
                 delay = next

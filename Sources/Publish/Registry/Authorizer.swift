@@ -88,15 +88,30 @@ actor Authorizer {
         let (host, path) = (question.endpoint.name, scope.repository)
         let first = try await lookUp(asked) { try await credentials.credential(for: host, repository: path) }
         do {
-            return (try await tokens.token(question, as: first, asked), [first].compactMap(\.self))
+            return (try await request(question, scope, as: first, asked), [first].compactMap(\.self))
         } catch let error as RegistryError where error.isDenied {
             guard let second = try await lookUp(asked, { try await credentials.fallback(for: host, repository: path) }),
                 second.credential != first
             else { throw error }
             do {
-                let token = try await tokens.token(question, as: second.credential, asked)
+                let token = try await request(question, scope, as: second.credential, asked)
                 return (token, [first, second.credential].compactMap(\.self))
             } catch let other as RegistryError where other.isDenied { throw error }
+        }
+    }
+
+    /// Quay answers 400 to an action other than `pull`, `push` and `*` (its endpoints/v2/v2auth.py), and lets a token for
+    /// pushing delete.
+    private func request(_ question: TokenQuestion, _ scope: Scope, as credential: Credential?, _ asked: Asked)
+        async throws -> TokenService.Token
+    {
+        do {
+            return try await tokens.token(question, as: credential, asked)
+        } catch let error as RegistryError where error.status == 400 && scope.actions == .delete {
+            guard let path = scope.repository else { throw error }
+            var narrower = question
+            narrower.scopes = Scope(path, .push).texts + question.scopes.filter { !scope.texts.contains($0) }
+            return try await tokens.token(narrower, as: credential, asked)
         }
     }
 

@@ -39,9 +39,15 @@ struct Refusal {
 
     func error(_ asked: Asked) -> RegistryError {
         let kind = kind(asked)
-        return RegistryError(
+        var error = RegistryError(
             kind, asked, status: status, codes: codes, unknownBlobs: unknownBlobs, reason: reason(kind, asked),
             advice: advice(kind, asked))
+        error.registryText = text
+        return error
+    }
+
+    private var text: String {
+        [codes.joined(separator: ", "), message, detail].filter { !$0.isEmpty }.joined(separator: ": ")
     }
 
     private func kind(_ asked: Asked) -> RegistryError.Kind {
@@ -74,8 +80,7 @@ struct Refusal {
             case .rateLimited: "too many requests"
             default: "the registry rejected the request"
             }
-        let own = [codes.joined(separator: ", "), message, detail].filter { !$0.isEmpty }.joined(separator: ": ")
-        return own.isEmpty ? usual : "\(usual): \(own)"
+        return text.isEmpty ? usual : "\(usual): \(text)"
     }
 
     private func advice(_ kind: RegistryError.Kind, _ asked: Asked) -> String? {

@@ -35,6 +35,13 @@ package struct FetchedManifest: Hashable, Sendable {
     }
 }
 
+/// The path below a repository at which a tag is deleted.
+package enum TagDeletionRoute: String, Sendable {
+    case standard = "manifests"
+    /// GitLab had this before it had the standard one.
+    case olderGitLab = "tags/reference"
+}
+
 extension RegistryClient {
     /// The manifest `target` of `repository`, at most `Manifest.bytesMax` bytes; asked by digest, it has that digest.
     package func manifest(
@@ -128,23 +135,32 @@ extension RegistryClient {
 
     /// Deletes by digest, and so every tag of it. Registries may refuse: Docker's does unless it is configured.
     package func deleteManifest(_ digest: BlobDigest, of repository: RepositoryName) async throws {
-        try await delete(.digest(digest), of: repository)
-    }
-
-    /// Deletes the tag alone, which the distribution specification leaves optional.
-    package func deleteTag(_ tag: String, of repository: RepositoryName) async throws {
-        try await delete(.tag(tag), of: repository)
-    }
-
-    private func delete(_ target: ManifestTarget, of repository: RepositoryName) async throws {
-        let asked = Asked(
-            what: "delete the \(target.isTag ? "tag" : "manifest") \(target) of \(repository)",
-            host: repository.registry)
-        try check(target, asked)
+        let asked = Asked(what: "delete the manifest \(digest) of \(repository)", host: repository.registry)
         let endpoint = try await endpoint(repository.registry, asked)
-        let request = Request(.delete, endpoint.api("\(repository.path)/manifests/\(target)"))
-        await exchange.discard(
-            try await perform(request, endpoint, Scope(repository.path, .delete), asked))
+        let request = Request(.delete, endpoint.api("\(repository.path)/manifests/\(digest)"))
+        await exchange.discard(try await perform(request, endpoint, Scope(repository.path, .delete), asked))
+    }
+
+    /// Deletes the tag alone, which the distribution specification leaves optional. Does nothing unless the tag is at
+    /// `digest`. Each attempt checks that: the tag may move during the wait for a retry.
+    package func deleteTag(
+        _ tag: String, at digest: BlobDigest, of repository: RepositoryName, route: TagDeletionRoute = .standard
+    ) async throws {
+        let asked = Asked(what: "delete the tag \(tag) of \(repository)", host: repository.registry)
+        try check(.tag(tag), asked)
+        let endpoint = try await endpoint(repository.registry, asked)
+        let request = Request(.delete, endpoint.api("\(repository.path)/\(route.rawValue)/\(tag)"))
+        try await repeating(endpoint, asked) { () async throws -> Attempt<Void> in
+            do {
+                guard try await manifestDigest(.tag(tag), of: repository) == digest else { return .done(()) }
+            } catch let error as RegistryError where error.isNotFound { return .done(()) }
+            let answer = try await authorized(request, endpoint, Scope(repository.path, .delete), asked)
+            guard (200..<300).contains(answer.status) else {
+                return .refused(try await refusal(answer, asked), .init(status: answer.status, answer.headers))
+            }
+            await exchange.discard(answer)
+            return .done(())
+        }
     }
 
     /// A tag goes into the request's path: nothing but a tag may stand there.

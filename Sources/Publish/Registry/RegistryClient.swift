@@ -100,7 +100,7 @@ package final class RegistryClient: Sendable {
         }
     }
 
-    private func repeating<Value>(
+    func repeating<Value>(
         _ endpoint: Endpoint, _ asked: Asked, _ attempt: () async throws -> Attempt<Value>
     ) async throws -> Value {
         try await configuration.patience(with: endpoint).repeating(

@@ -24,6 +24,8 @@ package struct RegistryConfiguration: Sendable {
     package var userAgent = "weft"
     package var timeouts = RegistryTimeouts()
     package var bounds = RegistryBounds()
+    /// Takes the place of `bounds.retryWaitMax` for rate limits.
+    package var rateLimitWaits: RateLimitWaits?
     package var timing: Timing
     /// This host's time in unix milliseconds, to compare with registries'.
     package var now: @Sendable () -> Int64

@@ -41,6 +41,8 @@ package struct RegistryError: Error, Sendable, CustomStringConvertible {
     package internal(set) var advice: String?
     /// Of a rejected manifest: the other one that its tag points to.
     package internal(set) var existingManifest: BlobDigest?
+    /// The codes, message and detail of the registry's error document.
+    var registryText = ""
     var isTLSFailure = false
     /// The registry sent a push elsewhere, and the client follows no redirects.
     package private(set) var isRedirectedPush = false
@@ -91,6 +93,11 @@ package struct RegistryError: Error, Sendable, CustomStringConvertible {
 
     /// No connection, or a gateway without the registry behind it. A 500 comes from a registry that runs.
     var isOutage: Bool { kind == .unreachable || (502...504).contains(status ?? 0) }
+
+    /// What the registry said, for a caller that knows the cause better than the status tells it.
+    package var response: String {
+        (registryText.isEmpty ? reason : registryText) + (status.map { " (HTTP \($0))" } ?? "")
+    }
 
     package var description: String {
         let answer = status.map { " (HTTP \($0))" } ?? ""

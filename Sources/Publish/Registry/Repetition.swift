@@ -16,6 +16,7 @@ extension RegistryConfiguration {
         var configuration = self
         configuration.bounds.attemptsMax = 1
         configuration.bounds.retryWaitMax = .zero
+        configuration.rateLimitWaits = nil
         return configuration
     }
 
@@ -27,6 +28,7 @@ extension RegistryConfiguration {
         _ attempt: () async throws -> Attempt<Value>
     ) async throws -> Value {
         var plan = RetryPlan(bounds)
+        var ratePlan = RateLimitPlan()
         var failures = Outages.Failures()
         while true {
             let sent = timing.now()
@@ -36,6 +38,17 @@ extension RegistryConfiguration {
                 return value
             case .refused(let error, let outcome):
                 if !error.isOutage { outages?.noteAnswer(of: asked.host) }
+                if case .rateLimited(let headers)? = outcome, let rateLimitWaits {
+                    do {
+                        let limit = RateLimit("rate limit", headers, now: now())
+                        try await rateLimitWaits.wait(for: limit, at: asked.host, &ratePlan, self)
+                    } catch let exceeded as RateLimitExceeded {
+                        var error = error
+                        error.advice = "Giving up: \(exceeded)."
+                        throw error
+                    }
+                    continue
+                }
                 let delay =
                     try outages?.delay(
                         after: error, of: asked.host, sent: sent, retryAfter: outcome?.retryAfter, &failures)

@@ -3,7 +3,9 @@ import HTTPTypes
 
 struct RetryPlan {
     enum Outcome {
-        /// 429 or 503; `retryAfter` as the registry said.
+        /// 429, with its headers.
+        case rateLimited(HTTPFields)
+        /// 503; `retryAfter` as the registry said.
         case toldToWait(retryAfter: Duration?)
         /// Another 5xx, or a connection that was not made or was lost.
         case failed
@@ -11,13 +13,20 @@ struct RetryPlan {
         /// Nil for a status that says the same however often one asks.
         init?(status: Int, _ headers: HTTPFields) {
             switch status {
-            case 429, 503: self = .toldToWait(retryAfter: RetryAfter.duration(headers))
+            case 429: self = .rateLimited(headers)
+            case 503: self = .toldToWait(retryAfter: RetryAfter.duration(headers))
             case 500, 502, 504: self = .failed
             default: return nil
             }
         }
 
-        var retryAfter: Duration? { if case .toldToWait(let duration) = self { duration } else { nil } }
+        var retryAfter: Duration? {
+            switch self {
+            case .rateLimited(let headers): RetryAfter.duration(headers)
+            case .toldToWait(let duration): duration
+            case .failed: nil
+            }
+        }
     }
 
     private let bounds: RegistryBounds
@@ -39,9 +48,9 @@ struct RetryPlan {
         case .failed:
             failures += 1
             return failures < bounds.attemptsMax ? usual : nil
-        case .toldToWait(let retryAfter):
+        case .rateLimited, .toldToWait:
             // Never less than the back-off: "Retry-After: 0" for ever has to come to an end, too.
-            let delay = max(retryAfter ?? .zero, usual)
+            let delay = max(outcome.retryAfter ?? .zero, usual)
             guard waited + delay <= bounds.retryWaitMax else { return nil }
             waited += delay
             return delay

@@ -8,7 +8,7 @@ struct TokenQuestion: Sendable {
     let endpoint: Endpoint
     let realm: String
     let service: String?
-    let scopes: [String]
+    var scopes: [String]
 }
 
 /// Which server may get what. Registries name any server as their `realm` (auth.docker.io for docker.io,

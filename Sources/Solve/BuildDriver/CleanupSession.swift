@@ -58,7 +58,7 @@ package struct CleanupSession {
     /// - Parameter onDeleted: called concurrently.
     package func run(onDeleted: @escaping @Sendable (Deletion) -> Void) async throws -> CleanupRun.Outcome {
         let flags = options.repo
-        let configuration = RegistryConfiguration.ofCleanup(flags)
+        let configuration = RegistryConfiguration.ofCleanup(flags, options.vendor)
         let client = RegistryClient(configuration)
         var run = CleanupRun(
             InventoryReader(client: client, repos: repos, concurrency: options.concurrency),
@@ -140,13 +140,16 @@ package struct CleanupSession {
 }
 
 extension RegistryConfiguration {
-    static func ofCleanup(_ flags: RepoOptions) -> RegistryConfiguration {
+    static func ofCleanup(_ flags: RepoOptions, _ vendor: VendorOptions) -> RegistryConfiguration {
         var configuration = ofCommand(
             dockerConfig: flags.dockerConfig, allowsPlainHTTP: flags.insecureRegistry,
             skipsTLSVerification: flags.skipTlsVerifyRegistry
         ) { Failure.note("Warning: " + $0) }
         // A mirror may have what a tag held earlier.
         configuration.mirrors = RegistryMirrors()
+        configuration.warn = { Failure.note("Warning: " + $0) }
+        configuration.rateLimitWaits = RateLimitWaits(
+            timeout: vendor.rateLimitTimeout, deadline: configuration.now() + CleanupID.deletionTimeMax)
         return configuration.withIdentity(ofMesh: flags.mesh)
     }
 }

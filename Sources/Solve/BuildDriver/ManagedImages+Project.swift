@@ -13,7 +13,7 @@ extension ManagedImages {
     ) async throws {
         var repos = try CleanupRepos(flags, finalRepo: nil)
         repos.caches = []
-        let configuration = RegistryConfiguration.ofCleanup(flags)
+        let configuration = RegistryConfiguration.ofCleanup(flags, vendor)
         let client = RegistryClient(configuration)
         let deleter = try VendorDeleters(
             repos, primary: vendor, final: vendor, client: client, configuration: configuration,

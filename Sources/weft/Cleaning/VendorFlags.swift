@@ -1,4 +1,4 @@
-// How the registries of --repo and --final-repo delete; names and environment forms are werf's, but for -api-url.
+// How the registries of --repo and --final-repo delete; the flags are werf's, but for -api-url and --rate-limit-timeout.
 import ArgumentParser
 import RegistryCleanup
 
@@ -51,7 +51,14 @@ struct VendorFlags: ParsableArguments {
     @Option(help: ArgumentHelp("GitHub token for --final-repo.", valueName: "token"))
     var finalRepoGithubToken: String?
 
-    static let environment = ["--repo-", "--final-repo-"].flatMap { prefix in
+    @Option(
+        help: ArgumentHelp("Longest wait of a request for a rate limit to reset (default: 15m).", valueName: "time"),
+        transform: HostSizes.seconds)
+    var rateLimitTimeout: Int64?
+
+    static let environment = repoEnvironment + [EnvironmentFlag("--rate-limit-timeout", .text)]
+
+    private static let repoEnvironment = ["--repo-", "--final-repo-"].flatMap { prefix in
         [
             "container-registry", "api-url", "docker-hub-username", "docker-hub-password", "docker-hub-token",
             "github-token",
@@ -66,6 +73,7 @@ struct VendorFlags: ParsableArguments {
         options.dockerHubPassword = repoDockerHubPassword
         options.dockerHubToken = repoDockerHubToken
         options.githubToken = repoGithubToken
+        if let rateLimitTimeout { options.rateLimitTimeout = .seconds(rateLimitTimeout) }
         return options
     }
 

@@ -7,7 +7,7 @@ package struct CleanupID: Hashable, Comparable, Sendable, CustomStringConvertibl
     private let nonce: String
 
     /// Milliseconds after its start for which a run may delete.
-    static let deletionTimeMax: Int64 = 12 * 3_600_000
+    package static let deletionTimeMax: Int64 = 12 * 3_600_000
     /// Milliseconds after its start for which its tags count. The difference allows for clock skew.
     static let lifetime: Int64 = 20 * 3_600_000
 

@@ -18,6 +18,8 @@ final class GitHubDeleter: VendorDeleter {
     private let options: VendorOptions
     /// The path of each version, by digest.
     private let versions = Mutex<[String: String]>([:])
+    /// Looked up once: each request counts against the rate limit.
+    private let listPath = Mutex<String?>(nil)
 
     private static let pageSize = 100
     private static let pagesMax = 20_000
@@ -30,13 +32,17 @@ final class GitHubDeleter: VendorDeleter {
     func prepare(_ repository: RepositoryName) async throws { try await list(repository, until: nil) }
 
     private func versionsPath(_ repository: RepositoryName) async throws -> String {
+        if let path = listPath.withLock({ $0 }) { return path }
         let parts = repository.path.split(separator: "/", maxSplits: 1).map(String.init)
         guard parts.count == 2 else {
             throw CleanupError("\(repository) is not a GitHub package: write \(repository.registry)/OWNER/PACKAGE")
         }
         let owner = try await get(Owner.self, "/users/\(parts[0])", to: "look up the owner of \(repository)").value
-        return "/\(owner.type == "User" ? "users" : "orgs")/\(parts[0])/packages/container/"
+        let path =
+            "/\(owner.type == "User" ? "users" : "orgs")/\(parts[0])/packages/container/"
             + "\(APIClient.encoded(parts[1]))/versions"
+        listPath.withLock { $0 = path }
+        return path
     }
 
     /// - Parameter digest: ends the listing at its page; the newest versions come first.
@@ -90,8 +96,8 @@ final class GitHubDeleter: VendorDeleter {
         guard let token = options.githubToken else {
             throw CleanupError("GitHub Packages (github) deletes only through its own API. \(advice)")
         }
-        let headers: HTTPFields = [.accept: "application/vnd.github+json", .authorization: "Bearer " + token]
-        // A secondary rate limit is a 403 with Retry-After.
-        return try await api.send(method, path, headers) { $0.status == 403 && $0.headers[.retryAfter] != nil }
+        return try await api.send(method, path) {
+            [.accept: "application/vnd.github+json", .authorization: "Bearer " + token]
+        }
     }
 }

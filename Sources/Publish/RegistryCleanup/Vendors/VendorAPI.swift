@@ -21,25 +21,30 @@ struct VendorAPI: Sendable {
     let address: APIAddress
     let registry: RegistryClient
     let configuration: RegistryConfiguration
+    private let vendor: RegistryVendor
     private let client: APIClient
 
-    init(_ address: APIAddress, _ registry: RegistryClient, _ configuration: RegistryConfiguration) {
+    init(
+        _ vendor: RegistryVendor, _ address: APIAddress, _ registry: RegistryClient,
+        _ configuration: RegistryConfiguration
+    ) {
         (self.address, self.registry, self.configuration) = (address, registry, configuration)
+        self.vendor = vendor
         client = APIClient(vendorOf: configuration)
     }
 
-    /// - Parameters:
-    ///   - headers: evaluated for each attempt, since a signature expires.
-    ///   - isThrottled: for an API that says so with another status than 429.
+    /// - Parameter headers: called for each attempt, since signatures and credentials expire during a wait.
     func send(
-        _ method: HTTPRequest.Method, _ path: String, _ headers: @autoclosure () -> HTTPFields, body: [UInt8]? = nil,
-        isThrottled: (APIResponse) -> Bool = { _ in false }
+        _ method: HTTPRequest.Method, _ path: String, body: [UInt8]? = nil, headers: () async throws -> HTTPFields
     ) async throws -> APIResponse {
+        func limit(_ response: APIResponse) -> RateLimit? { vendor.rateLimit(in: response, now: configuration.now()) }
         do {
-            return try await APIClient.retrying(configuration, isThrottled: isThrottled) {
-                var fields = headers()
-                fields[.userAgent] = configuration.userAgent
-                return try await client.send(method, address.description + path, fields, body: body)
+            return try await APIClient.retrying(configuration) {
+                try await configuration.waitingForRateLimits(at: address.host, limit) {
+                    var fields = try await headers()
+                    fields[.userAgent] = configuration.userAgent
+                    return try await client.send(method, address.description + path, fields, body: body)
+                }
             }
         } catch let failure as APIFailure { throw CleanupError(unanswered: "cannot reach \(address): \(failure)") }
     }
@@ -53,8 +58,11 @@ struct VendorAPI: Sendable {
 
     /// These APIs answer 404 for what is gone, and for what the credentials may not see: the registry tells which.
     func isGone(_ deletion: Deletion) async throws -> Bool {
-        for tag in deletion.tags where try await registry.isCurrent(tag, of: deletion) { return false }
-        return true
+        guard deletion.tags.isEmpty else { return try await !registry.hasTag(of: deletion) }
+        do {
+            _ = try await registry.manifestDigest(.digest(deletion.digest), of: deletion.repository)
+            return false
+        } catch let error as RegistryError where error.isNotFound { return true }
     }
 
     static func decoded<Value: Decodable>(_ type: Value.Type, _ bytes: [UInt8]) -> Value? {
@@ -69,9 +77,14 @@ extension RegistryClient {
     func isCurrent(_ tag: String, of deletion: Deletion) async throws -> Bool {
         try await digest(at: tag, of: deletion.repository) == deletion.digest
     }
+
+    func hasTag(of deletion: Deletion) async throws -> Bool {
+        for tag in deletion.tags where try await isCurrent(tag, of: deletion) { return true }
+        return false
+    }
 }
 
 extension Deletion {
     /// For messages.
-    var name: String { "\(repository):\(tags.last ?? digest.short)" }
+    var name: String { tags.last.map { "\(repository):\($0)" } ?? "\(repository)@\(digest)" }
 }

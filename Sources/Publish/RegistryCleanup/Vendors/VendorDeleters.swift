@@ -27,11 +27,12 @@ package struct VendorDeleters: ManifestDeleter {
                 }
             let vendor = try options.vendor(of: repository)
             func api(_ standard: String?) throws -> VendorAPI {
-                VendorAPI(try options.api(of: vendor, for: repository, standard: standard), client, configuration)
+                VendorAPI(
+                    vendor, try options.api(of: vendor, for: repository, standard: standard), client, configuration)
             }
             switch vendor {
-            case .default, .acr, .gitlab, .harbor, .quay: deleters[repository] = DistributionDeleter(client)
-            case .gcr: deleters[repository] = UntaggingDeleter(client: client)
+            case .default, .acr, .gcr, .gitlab, .harbor, .quay:
+                deleters[repository] = DistributionDeleter(client, vendor: vendor)
             case .dockerhub: deleters[repository] = DockerHubDeleter(try api("https://hub.docker.com"), options)
             case .github: deleters[repository] = GitHubDeleter(try api("https://api.github.com"), options)
             case .ecr:
@@ -57,19 +58,5 @@ package struct VendorDeleters: ManifestDeleter {
     private func deleter(_ repository: RepositoryName) throws -> any ManifestDeleter {
         guard let deleter = deleters[repository] else { throw CleanupError("\(repository) is not a repo of this run") }
         return deleter
-    }
-}
-
-/// Google's registries delete a manifest only when it has no tags.
-struct UntaggingDeleter: ManifestDeleter {
-    let client: RegistryClient
-
-    func delete(_ deletion: Deletion) async throws {
-        for tag in deletion.tags where try await client.isCurrent(tag, of: deletion) {
-            do {
-                try await client.deleteTag(tag, of: deletion.repository)
-            } catch let error as RegistryError where error.isNotFound { continue }
-        }
-        try await DistributionDeleter(client).delete(deletion)
     }
 }

@@ -12,6 +12,8 @@ package struct VendorOptions: Sendable, CustomReflectable {
     package var dockerHubPassword: String?
     package var dockerHubToken: String?
     package var githubToken: String?
+    /// That of `--repo` holds for all repos.
+    package var rateLimitTimeout = Duration.seconds(15 * 60)
 
     package init(flag: String) { self.flag = flag }
 
