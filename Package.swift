@@ -78,7 +78,7 @@ let modules: [Target] = [
     module("Etcd", in: .publish, uses: ["HTTP2", "Linux", "TLS", "Wire", .httpTypes, .nioCore, .nioPosix, .system]),
     // Before Publishing: voters keep the records of repos that they publish nothing to.
     module("Ledgers", in: .publish, uses: ["Digests", "Etcd", "Linux", "Settings", .system]),
-    module("Kubernetes", in: .publish, uses: ["Images", "Linux", "Registry", "TLS", "YAML", .httpTypes]),
+    module("Kubernetes", in: .publish, uses: ["Images", "Linux", "Registry", "TLS", "Tasks", "YAML", .httpTypes]),
     module(
         "Locks", in: .publish,
         uses: ["Digests", "Kubernetes", "Linux", "Registry", "TLS", .httpTypes, .system]),
@@ -238,7 +238,7 @@ let modules: [Target] = [
         "HostChecks", in: .execute,
         uses: [
             "BlobStore", "BuildDriver", "Etcd", "Executor", "Git", "Gossip", "HTTPClient", "Images", "Linux",
-            "MeshAccess", "NodeDaemon", "Registry", "Reports", "Sandbox", "Settings", "Stages", "TLS", .system,
+            "MeshAccess", "NodeDaemon", "Registry", "Reports", "Sandbox", "Settings", "Stages", .system,
         ]),
 
     // The command line, and the one place that joins the parts.

@@ -20,22 +20,21 @@ import Testing
     @Test func `need a trusted CA and the right name, unless verification is off`() async throws {
         let otherCA = ClientTLS(system: nil) { certificates("other") }
         #expect(try await makePool(otherCA).failure(plainRequest) == .untrusted)
-        #expect(try await makePool(ClientTLS()).failure(plainRequest) == .untrusted)
-        #expect(try await makePool(ClientTLS(verifies: false)).failure(plainRequest) == nil)
+        #expect(try await makePool(ClientTLS(system: nil)).failure(plainRequest) == .untrusted)
+        #expect(try await makePool(ClientTLS(verifies: false, system: nil)).failure(plainRequest) == nil)
         let wrongName = request(.get, "https://localhost:\(servers.mutualPort)/port")
         #expect(try await makePool(identity("node-1")).failure(wrongName) == .untrusted)
     }
 
     @Test func `trust the system's hashed directory and its bundle`() async throws {
         let ca = TestCertificates.shared.folder + "/mesh.pem"
-        var system = ClientTLS.SystemCAs()
-        system.directory = TestCertificates.shared.folder + "/hashed"
-        system.bundles = [system.directory + "/missing", ca]
+        let directory = TestCertificates.shared.folder + "/hashed"
+        var system = ClientTLS.SystemCAs(hashedDirectory: directory) { certificates("mesh") }
         #expect(try await makePool(ClientTLS(system: system)).failure(plainRequest) == nil)
-        system.bundles = []
+        system = ClientTLS.SystemCAs(hashedDirectory: directory) { [] }
         #expect(try await makePool(ClientTLS(system: system)).failure(plainRequest) == .untrusted)
         let script = #"mkdir "$0" && cp "$1" "$0" && openssl rehash "$0""#
-        #expect(await runInBackground("/bin/sh", ["-c", script, system.directory, ca]).status == 0)
+        #expect(await runInBackground("/bin/sh", ["-c", script, directory, ca]).status == 0)
         #expect(try await makePool(ClientTLS(system: system)).failure(plainRequest) == nil)
     }
 
@@ -137,7 +136,7 @@ import Testing
         let before = try Self.descriptors()
         // Only new ones count: Dispatch closes the eventfd of its main queue when the main thread parks.
         func opened() throws -> [Int32: String] { try Self.descriptors().filter { before[$0.key] != $0.value } }
-        let pool = makePool(ClientTLS(verifies: false))
+        let pool = makePool(ClientTLS(verifies: false, system: nil))
         #expect(!Self.hasLibcurl())
         #expect(try opened().isEmpty)
         _ = try await pool.text(url)

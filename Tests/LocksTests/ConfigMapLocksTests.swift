@@ -48,7 +48,7 @@ import Testing
                 "kubernetes://werf-synchronization:admin@test@base64:\(text)", isFile: { _ in false })
         else { throw LockError("none") }
         let configs = KubernetesConfigs(
-            base64: nil, paths: nil, context: nil, usual: "/nowhere", environment: [:],
+            base64: [], paths: [], context: nil, usual: "/nowhere", environment: [:],
             read: { path in [UInt8](try Data(contentsOf: URL(fileURLWithPath: path))) }, isFile: { _ in false })
         return try ConfigMapLocks(
             address, configs, times: `Locks of a server`.quick, now: { time.now.withLock { $0 } },

@@ -10,7 +10,7 @@ import Testing
         current-context: one
         clusters:
         - {name: c, cluster: {server: "https://c:6443", certificate-authority: ca.pem, insecure-skip-tls-verify: true}}
-        - {name: behind, cluster: {server: "https://b", proxy-url: "http://p"}}
+        - {name: behind, cluster: {server: "https://b", proxy-url: "ftp://p"}}
         contexts:
         - {name: one, context: {cluster: c, user: u, namespace: default}}
         - {name: two@c, context: {cluster: c, user: nobody}}
@@ -20,42 +20,47 @@ import Testing
         - {name: u, user: {token: secret, client-certificate: /abs.pem, client-key-data: a2V5}}
         """
 
+    private func list(_ bytes: some Sequence<UInt8>) throws -> KubeconfigList {
+        KubeconfigList([try Kubeconfig(Array(bytes), name: "config", path: "/home/me/.kube/config")])
+    }
+
     @Test func `joins a cluster and a user`() throws {
-        let config = try Kubeconfig(Self.text, folder: "/home/me/.kube")
-        let (cluster, user) = try config.choice(nil)
+        let config = try list(Self.text.utf8)
+        let (cluster, user) = try config.merged(nil)
         #expect(cluster.server == "https://c:6443")
         #expect(cluster.authority == .file("/home/me/.kube/ca.pem"))
         #expect(cluster.skipsVerification)
         #expect(user.token == "secret")
         #expect(user.certificate == .file("/abs.pem"))
         #expect(user.key == .base64("a2V5"))
-        #expect(try config.choice("two@c").user == Kubeconfig.User())
+        #expect(try config.merged("two@c").user == Kubeconfig.User())
     }
 
     @Test func `may begin with a byte order mark, in UTF-8 or UTF-16`() throws {
         let text = "\u{FEFF}" + Self.text
         for bytes in [Array(text.utf8), text.utf16.flatMap { [UInt8($0 & 0xFF), UInt8($0 >> 8)] }] {
-            #expect(try Kubeconfig(bytes: bytes, folder: ".").choice(nil).user.token == "secret")
+            #expect(try list(bytes).merged(nil).user.token == "secret")
         }
     }
 
     @Test func `says what is missing`() throws {
-        let config = try Kubeconfig(Self.text, folder: ".")
+        let config = try list(Self.text.utf8)
         for (context, said) in [("three", "two@c"), ("lost", "gone")] {
-            let error = #expect(throws: KubernetesError.self) { try config.choice(context) }
+            let error = #expect(throws: KubernetesError.self) { try config.merged(context) }
             #expect(error?.description.contains(said) == true)
         }
-        for text in ["", "- a", "a: [", "just text"] {
-            #expect(throws: KubernetesError.self) { try Kubeconfig(text, folder: ".") }
+        for text in ["- a", "a: [", "just text"] {
+            #expect(throws: KubernetesError.self) { try list(text.utf8) }
         }
-        #expect(throws: KubernetesError.self) { try Kubeconfig("contexts: []", folder: ".").choice(nil) }
-        let error = #expect(throws: KubernetesError.self) { try KubernetesAccess(config, context: "far") { _ in [] } }
-        #expect(error?.description.contains("proxy-url") == true)
+        #expect(throws: KubernetesError.self) { try list("contexts: []".utf8).merged(nil) }
+        #expect(throws: KubernetesError.self) { try list("".utf8).merged(nil) }
+        let error = #expect(throws: KubernetesError.self) { try config.merged("far") }
+        #expect(error?.description.contains("config:4: `proxy-url`") == true)
     }
 
     private func configs(_ files: [String: String], _ change: (inout KubernetesConfigs) -> Void) -> KubernetesConfigs {
         var configs = KubernetesConfigs(
-            base64: nil, paths: nil, context: nil, usual: "/usual", environment: [:],
+            base64: [], paths: [], context: nil, usual: "/usual", environment: [:],
             read: { path in
                 guard let text = files[path] else { throw KubernetesError("\(path) can't be read") }
                 return Array(text.utf8)
@@ -83,12 +88,14 @@ import Testing
         let files = ["/usual": file("usual"), "/a": file("a"), "/b": file("b", context: "y"), "/c": file("c")]
         let base64 = Data(file("data").utf8).base64EncodedString()
         #expect(try server("kubernetes://ns", configs(files) { _ in }) == "http://usual")
-        #expect(try server("kubernetes://ns", configs(files) { $0.paths = "/missing:/a:/b" }) == "http://a")
-        #expect(try server("kubernetes://ns:y", configs(files) { $0.paths = "/a:/b" }) == "http://b")
-        #expect(try server("kubernetes://ns", configs(files) { ($0.paths, $0.context) = ("/a:/b", "y") }) == "http://b")
+        #expect(try server("kubernetes://ns", configs(files) { $0.paths = ["/c", "/missing:/a:/b"] }) == "http://a")
+        #expect(try server("kubernetes://ns:y", configs(files) { $0.paths = ["/a:/b"] }) == "http://b")
         #expect(
-            try server("kubernetes://ns", configs(files) { ($0.paths, $0.base64) = ("/a", base64) }) == "http://data")
-        #expect(try server("kubernetes://ns@/c", configs(files) { $0.base64 = base64 }) == "http://c")
+            try server("kubernetes://ns", configs(files) { ($0.paths, $0.context) = (["/a:/b"], "y") }) == "http://b")
+        #expect(
+            try server("kubernetes://ns", configs(files) { ($0.paths, $0.base64) = (["/a"], [base64]) })
+                == "http://data")
+        #expect(try server("kubernetes://ns@/c", configs(files) { $0.base64 = [base64] }) == "http://c")
     }
 
     @Test func `is not needed in a pod`() throws {

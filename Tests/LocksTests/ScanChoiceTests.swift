@@ -17,7 +17,7 @@ import Testing
         _ files: [String: String], inPod: Bool = false, _ change: (inout ScanOptions) -> Void = { _ in }
     ) throws -> [String: [String]] {
         let configs = KubernetesConfigs(
-            base64: nil, paths: nil, context: "prod", usual: "/config",
+            base64: [], paths: [], context: "prod", usual: "/config",
             environment: inPod ? ["KUBERNETES_SERVICE_HOST": "pod.invalid", "KUBERNETES_SERVICE_PORT": "443"] : [:],
             read: { path in
                 if path.hasSuffix("/ca.crt") {
@@ -27,7 +27,8 @@ import Testing
             }, isFile: { files[$0] != nil })
         var options = ScanOptions()
         change(&options)
-        return Dictionary(uniqueKeysWithValues: try configs.scans(options).map { ($0.context, $0.namespaces) })
+        return Dictionary(
+            uniqueKeysWithValues: try configs.scans(options, warn: { _ in }).map { ($0.context, $0.namespaces) })
     }
 
     @Test func `takes every context, and all namespaces of one that names none`() throws {
@@ -35,7 +36,7 @@ import Testing
         #expect(try scans(files, inPod: true) == ["prod": [], "dev": []])
         #expect(try scans(files) { $0.scanContextNamespaceOnly = true } == ["prod": ["shop"], "dev": []])
         #expect(
-            try scans(files) { $0.kubeAPIServer = "https://a.invalid" }.keys.sorted() == [
+            try scans(files) { $0.kubeAPIServer = ["https://a.invalid"] }.keys.sorted() == [
                 "dev", "https://a.invalid", "prod",
             ])
     }
@@ -44,7 +45,7 @@ import Testing
         let files = [KubernetesAccess.serviceAccount + "namespace": "jobs\n"]
         #expect(try scans(files, inPod: true) == ["inClusterContext": []])
         #expect(try scans(files, inPod: true) { $0.scanContextNamespaceOnly = true } == ["inClusterContext": ["jobs"]])
-        #expect(throws: KubernetesError.self) { try scans(files, inPod: true) { $0.scanContextOnly = "prod" } }
+        #expect(throws: KubernetesError.self) { try scans(files, inPod: true) { $0.scanContextOnly = ["prod"] } }
     }
 
     @Test(arguments: [

@@ -45,7 +45,8 @@ import Testing
         ("http://me:a%3Ab@p:1", "http://p:1"), ("HTTP://p", "http://p:80"), ("p", "http://p:80"),
         ("[fd00::1]:3128", "http://[fd00::1]:3128"),
         ("socks5://p", "socks://p:1080"), ("socks5://p:80", "socks://p:80"), ("socks5h://p:9", "socks://p:9"),
-        ("https://p:1", "(no usable proxy)"), ("socks5://me:x@p", "(no usable proxy)"),
+        ("https://p:1", "https://p:1"), ("https://p", "https://p:443"), ("socks5://me:x@p", "socks://p:1080"),
+        ("socks4://p", "(no usable proxy)"),
         ("http://", "(no usable proxy)"),
         ("p:x", "(no usable proxy)"),
     ])
@@ -65,7 +66,7 @@ import Testing
         let clock = JumpingClock()
         try await ScriptedServer.run({ _, _ in .answer(200) }) { server in
             var configuration = RegistryConfiguration.test(clock)
-            configuration.proxies = ProxySettings(["HTTPS_PROXY": "https://\(server.host)"])
+            configuration.proxies = ProxySettings(["HTTPS_PROXY": "ftp://\(server.host)"])
             try await withClient(configuration) { client in
                 let error = try await registryError { try await client.ping(server.proxiedHost) }
                 #expect(error?.kind == .unusable)

@@ -43,10 +43,12 @@ struct weft_transfer {
     weft_pool *pool;
     void *context;
     CURL *easy;
-    struct curl_slist *headers, *proxy_headers;
+    struct curl_slist *headers, *proxy_headers, *connect_to;
     int64_t upload_left;
     CURLcode result;
     bool is_sent;
+    /// TLS handshakes begun on its latest socket.
+    int handshakes;
     char detail[CURL_ERROR_SIZE];
 };
 

@@ -13,12 +13,14 @@ static const CURLoption quick_exit_option = CURLOPTTYPE_LONG + 322;
 static curl_socket_t open_socket(void *context, curlsocktype purpose, struct curl_sockaddr *address) {
     weft_transfer *transfer = context;
     if (transfer->is_sent) return CURL_SOCKET_BAD;
+    transfer->handshakes = 0;
     return weft_pool_open_socket(transfer->pool, transfer->easy, address);
 }
 
 static CURLcode handshake(CURL *easy, void *ssl_context, void *context) {
     weft_transfer *transfer = context;
-    return transfer->pool->callbacks.handshake(transfer->context, ssl_context) ? CURLE_OK : CURLE_SSL_CERTPROBLEM;
+    bool is_first = transfer->handshakes++ == 0;
+    return transfer->pool->callbacks.handshake(transfer->context, ssl_context, is_first) ? CURLE_OK : CURLE_SSL_CERTPROBLEM;
 }
 
 static int before_request(void *context, char *remote_ip, char *local_ip, int remote_port, int local_port) {
@@ -86,9 +88,10 @@ static bool set_protocol(weft_transfer *transfer) {
 
 /// The handshake callback decides whom to trust; libcurl checks the host name.
 static bool set_tls(weft_transfer *transfer, bool verifies) {
-    return SET(CAINFO, NULL) && SET(CAPATH, NULL) && SET(SSL_OPTIONS, (long)CURLSSLOPT_NO_PARTIALCHAIN) &&
+    return SET(CAINFO, NULL) && SET(CAPATH, NULL) && SET(PROXY_CAINFO, NULL) && SET(PROXY_CAPATH, NULL) &&
            SET(SSL_SESSIONID_CACHE, 0L) && SET(SSL_VERIFYPEER, verifies ? 1L : 0L) &&
-           SET(SSL_VERIFYHOST, verifies ? 2L : 0L);
+           SET(SSL_VERIFYHOST, verifies ? 2L : 0L) && SET(PROXY_SSL_VERIFYPEER, verifies ? 1L : 0L) &&
+           SET(PROXY_SSL_VERIFYHOST, verifies ? 2L : 0L);
 }
 
 /// Empty strings, unlike NULL, keep libcurl from reading http_proxy and no_proxy.
@@ -108,7 +111,8 @@ static bool set_method(weft_transfer *transfer, const char *method) {
 
 weft_transfer *weft_transfer_start(
     weft_pool *pool, void *context, const char *method, const char *url, const char *target, const char *headers,
-    int64_t upload_bytes, const char *proxy, const char *proxy_headers, bool verifies_tls, long connect_timeout_ms) {
+    int64_t upload_bytes, const char *proxy, const char *proxy_headers, const char *connect_to, bool verifies_tls,
+    long connect_timeout_ms) {
     weft_pool_expire_closed_connections(pool);
     weft_transfer *transfer = malloc(sizeof *transfer);
     if (!transfer) return NULL;
@@ -118,6 +122,7 @@ weft_transfer *weft_transfer_start(
         set_proxy(transfer, proxy, proxy_headers) && set_method(transfer, method) && SET(URL, url) &&
         SET(REQUEST_TARGET, target) && SET(CONNECTTIMEOUT_MS, connect_timeout_ms) &&
         append_lines(&transfer->headers, headers) && SET(HTTPHEADER, transfer->headers) &&
+        append_lines(&transfer->connect_to, connect_to) && SET(CONNECT_TO, transfer->connect_to) &&
         weft_libcurl.multi_add_handle(pool->multi, transfer->easy) == CURLM_OK)
         return transfer;
     weft_transfer_free(transfer);
@@ -143,10 +148,12 @@ static weft_outcome outcome_after_sending(CURLcode result) {
 
 weft_outcome weft_transfer_outcome(weft_transfer *transfer) {
     if (transfer->is_sent) return outcome_after_sending(transfer->result);
-    long tunnel_status = 0, system_error = 0;
+    long tunnel_status = 0, system_error = 0, socks_error = 0;
     weft_libcurl.easy_getinfo(transfer->easy, CURLINFO_HTTP_CONNECTCODE, &tunnel_status);
     weft_libcurl.easy_getinfo(transfer->easy, CURLINFO_OS_ERRNO, &system_error);
-    if (tunnel_status == 407) return weft_outcome_proxy_authentication;
+    weft_libcurl.easy_getinfo(transfer->easy, CURLINFO_PROXY_ERROR, &socks_error);
+    if (tunnel_status == 407 || socks_error == CURLPX_USER_REJECTED || socks_error == CURLPX_NO_AUTH)
+        return weft_outcome_proxy_authentication;
     if (tunnel_status >= 300) return weft_outcome_proxy_refused;
     switch (transfer->result) {
     case CURLE_URL_MALFORMAT:
@@ -178,5 +185,6 @@ void weft_transfer_free(weft_transfer *transfer) {
     }
     weft_libcurl.slist_free_all(transfer->headers);
     weft_libcurl.slist_free_all(transfer->proxy_headers);
+    weft_libcurl.slist_free_all(transfer->connect_to);
     free(transfer);
 }

@@ -5,8 +5,8 @@ import FoundationEssentials
 import Git
 import HTTPClient
 import Linux
+import Registry
 import SystemPackage
-import TLS
 
 enum ProgramChecks {
     private static let versionBytesMax = 64 << 10
@@ -40,9 +40,8 @@ enum ProgramChecks {
         if let failure = Libcurl.failure {
             return .failed("https", "\(failure)", fix: "install libcurl 7.80 or newer (apt-get install libcurl4)")
         }
-        let system = ClientTLS.SystemCAs()
         let named = ["SSL_CERT_FILE", "SSL_CERT_DIR"].compactMap { environment[$0] }.filter { !$0.isEmpty }
-        let files = named.flatMap { $0.split(separator: ":").map(String.init) } + system.bundles
+        let files = named.flatMap { $0.split(separator: ":").map(String.init) } + CertificatePlaces.systemBundles
         guard let found = files.first(where: { FileManager.default.isReadableFile(atPath: $0) }) else {
             return .warning(
                 "https", "there are no CA certificates, so public registries are not trusted",

@@ -13,6 +13,7 @@ package enum ClientFailure: Error, Hashable, CustomStringConvertible {
     case proxyTimeout
     case proxyAuthentication
     case proxyRefused
+    case proxyHandshakeFailed(String)
     case handshakeTimeout
     case notTLS
     case handshakeFailed(String)
@@ -38,6 +39,7 @@ package enum ClientFailure: Error, Hashable, CustomStringConvertible {
         case .proxyTimeout: "the connection through the proxy timed out"
         case .proxyAuthentication: "the proxy requires authentication, or rejected the credentials"
         case .proxyRefused: "the proxy refused to connect"
+        case .proxyHandshakeFailed(let reason): "the TLS handshake with the proxy failed: \(reason)"
         case .handshakeTimeout: "the TLS handshake timed out"
         case .notTLS: "it doesn't use TLS"
         case .handshakeFailed(let reason): "the TLS handshake failed: \(reason)"

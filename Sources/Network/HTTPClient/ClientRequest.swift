@@ -1,5 +1,6 @@
 // One HTTP request: where it goes, by which proxy, and how long it may take.
 package import HTTPTypes
+package import TLS
 
 package struct ClientRequest: Sendable {
     package enum Content: Sendable {
@@ -13,9 +14,10 @@ package struct ClientRequest: Sendable {
     /// An IPv6 address has brackets.
     package enum Proxy: Sendable {
         /// Forwards http, and opens a tunnel with CONNECT for https. `authorization` is Proxy-Authorization's value.
-        case http(host: String, port: Int, authorization: String?)
-        /// SOCKS 5; the proxy resolves names.
-        case socks(host: String, port: Int)
+        /// With `tls` the proxy is reached by https; it is not verified for a server that is not.
+        case http(host: String, port: Int, authorization: String?, tls: ClientTLS? = nil)
+        /// SOCKS 5; the proxy resolves names. `login` is `user:password`, each percent-encoded.
+        case socks(host: String, port: Int, login: String? = nil)
     }
 
     package var method: HTTPRequest.Method
@@ -25,6 +27,8 @@ package struct ClientRequest: Sendable {
     package var headers = HTTPFields()
     package var content = Content.none
     package var proxy: Proxy?
+    /// Replaces the URL's host in SNI and in the check of the certificate, and nowhere else.
+    package var serverName: String?
     /// From the start to the end of the response's head.
     package var headTimeout: Duration
     /// Without a byte sent or received. Time in which the response's reader is behind does not count.

@@ -1,5 +1,6 @@
 // A request, checked and written as the strings that libcurl takes.
 import HTTPTypes
+import TLS
 
 struct CurlRequest: Sendable {
     let method: String
@@ -13,12 +14,14 @@ struct CurlRequest: Sendable {
     let uploadBytes: Int64?
     let proxy: String
     let proxyHeaders: String
+    let proxyTLS: ClientTLS?
+    let connectTo: String
 
     init(_ request: ClientRequest) throws(ClientFailure) {
         guard let scheme = ["http://", "https://"].first(where: request.url.hasPrefix),
             request.url.utf8.allSatisfy({ (0x21...0x7E).contains($0) })
         else { throw .badURL }
-        url = String(request.url.prefix { $0 != "#" })
+        let url = String(request.url.prefix { $0 != "#" })
         let authority = url.dropFirst(scheme.count).prefix { $0 != "/" && $0 != "?" }
         guard !authority.isEmpty else { throw .badURL }
         let rest = url[authority.endIndex...]
@@ -26,16 +29,27 @@ struct CurlRequest: Sendable {
         method = request.method.rawValue
         origin = scheme + authority
         isTLS = scheme == "https://"
+        var host = ""
+        if scheme == "https://", let name = request.serverName {
+            // libcurl takes the TLS name from the URL, so the real address goes into its other options.
+            self.url = scheme + (name.contains(":") ? "[\(name)]" : name) + path
+            (connectTo, host) = ("::\(authority)\n", "Host: \(authority)\n")
+        } else {
+            (self.url, connectTo) = (url, "")
+        }
         // A name without a value keeps libcurl from adding that header.
-        headers = Self.lines(request.headers) + "Expect:\n" + (request.headers.contains(.accept) ? "" : "Accept:\n")
+        headers =
+            host + Self.lines(request.headers) + "Expect:\n" + (request.headers.contains(.accept) ? "" : "Accept:\n")
         uploadBytes = Self.uploadBytes(request)
         var forProxy = HTTPFields()
         switch request.proxy {
-        case nil: (proxy, target) = ("", path)
-        case .socks(let host, let port): (proxy, target) = ("socks5h://\(host):\(port)", path)
-        case .http(let host, let port, let authorization):
+        case nil: (proxy, proxyTLS, target) = ("", nil, path)
+        case .socks(let host, let port, let login):
+            (proxy, proxyTLS, target) = ("socks5h://\(login.map { $0 + "@" } ?? "")\(host):\(port)", nil, path)
+        case .http(let host, let port, let authorization, let tls):
+            (proxy, proxyTLS) = ("\(tls == nil ? "http" : "https")://\(host):\(port)", tls)
             // RFC 9112 §3.2.2
-            (proxy, target) = ("http://\(host):\(port)", isTLS ? path : origin + path)
+            target = isTLS ? path : origin + path
             forProxy[.proxyAuthorization] = authorization
         }
         proxyHeaders = Self.lines(forProxy) + "Proxy-Connection:\n"

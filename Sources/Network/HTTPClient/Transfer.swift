@@ -28,7 +28,7 @@ import TLS
     /// A piece that outgrows this gets its whole capacity; smaller ones take only what they need.
     private static let smallPieceBytes = 16 << 10
 
-    let tls: ClientTLS?
+    private let tls: ClientTLS?
     /// Weak: a reader that drops the body cancels the transfer.
     weak var download: Body?
 
@@ -71,6 +71,9 @@ import TLS
         self.queue = queue
     }
 
+    /// What its connection refers to.
+    var usedTLS: [ClientTLS] { [tls, request.proxyTLS].compactMap { $0 } }
+
     private var isUploading: Bool { sentBytes < (request.uploadBytes ?? 0) }
 
     /// For the reader: true once after the download was paused.
@@ -82,7 +85,8 @@ import TLS
         self.receiving = receiving
         unsafe handle = weft_transfer_start(
             pool, Unmanaged.passUnretained(self).toOpaque(), request.method, request.url, request.target,
-            request.headers, request.uploadBytes ?? -1, request.proxy, request.proxyHeaders, tls?.verifies ?? true,
+            request.headers, request.uploadBytes ?? -1, request.proxy, request.proxyHeaders, request.connectTo,
+            tls?.verifies ?? true,
             timeouts.connect.roundedUpMilliseconds)
         return unsafe handle != nil
     }
@@ -93,6 +97,7 @@ import TLS
         // libcurl 8 takes an upload that stopped at an early response for an error.
         guard missingBytes != 0 else { return nil }
         let detail = unsafe String(cString: weft_transfer_detail(handle))
+        let isAtProxy = request.proxyTLS != nil && phase == .connecting
         let found: ClientFailure? =
             switch unsafe weft_transfer_outcome(handle) {
             case .complete: head.isComplete ? nil : .closed
@@ -102,9 +107,9 @@ import TLS
             case .connect_timeout: connectTimeout
             case .proxy_authentication: .proxyAuthentication
             case .proxy_refused: .proxyRefused
-            case .not_tls: .notTLS
-            case .handshake_failed: .handshakeFailed(detail)
-            case .untrusted: .untrusted
+            case .not_tls: isAtProxy ? .proxyHandshakeFailed("it doesn't use TLS; write it as http://") : .notTLS
+            case .handshake_failed: isAtProxy ? .proxyHandshakeFailed(detail) : .handshakeFailed(detail)
+            case .untrusted: isAtProxy ? .proxyHandshakeFailed(detail) : .untrusted
             case .bad_url: .badURL
             case .closed: .closed
             case .lost: .lost(detail)
@@ -199,15 +204,17 @@ import TLS
 
     static func callbacks() -> weft_callbacks {
         unsafe weft_callbacks(
-            handshake: { unsafe Transfer.of($0).handshake(OpaquePointer($1)) },
+            handshake: { unsafe Transfer.of($0).handshake(OpaquePointer($1), isFirst: $2) },
             connected: { unsafe Transfer.of($0).connected() },
             header: { unsafe Transfer.of($0).header(Array(UnsafeBufferPointer(start: $1, count: $2))) },
             download: { unsafe Transfer.of($0).receive(UnsafeBufferPointer(start: $1, count: $2)) },
             upload: { unsafe Transfer.of($0).send(into: UnsafeMutableRawBufferPointer(start: $1, count: $2)) })
     }
 
-    private func handshake(_ context: OpaquePointer) -> Bool {
-        phase = .handshaking
+    private func handshake(_ context: OpaquePointer, isFirst: Bool) -> Bool {
+        let isWithProxy = isFirst && request.proxyTLS != nil
+        if !isWithProxy { phase = .handshaking }
+        let tls = isWithProxy ? request.proxyTLS : tls
         do { try unsafe tls?.configure(context) } catch { failure = ClientFailure.handshakeFailed("\(error)") }
         return failure == nil
     }

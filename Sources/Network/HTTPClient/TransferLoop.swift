@@ -54,7 +54,7 @@ import TLS
                 return end(transfer, ClientFailure.noResources)
             }
             transfers[ObjectIdentifier(transfer)] = transfer
-            if let tls = transfer.tls { usedTLS[ObjectIdentifier(tls)] = tls }
+            for tls in transfer.usedTLS { usedTLS[ObjectIdentifier(tls)] = tls }
             nextCheck = min(nextCheck, transfer.nextCheck(after: .now))
         case .resume(let transfer): transfer.resume()
         case .cancel(let transfer): end(transfer, CancellationError())

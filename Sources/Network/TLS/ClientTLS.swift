@@ -1,6 +1,5 @@
 // Trusted CAs and a client certificate, applied to the SSL_CTX that libcurl creates for each connection.
 import COpenSSL
-import Glibc
 import Synchronization
 
 // Safety: the store is used only under `loaded`'s lock, and the caller of `configure` keeps this object alive.
@@ -16,13 +15,14 @@ import Synchronization
         package init(chain: [ParsedCertificate], key: ParsedKey) { (self.chain, self.key) = (chain, key) }
     }
 
-    /// Where the system keeps its CAs.
     package struct SystemCAs: Sendable {
-        package var directory = "/etc/ssl/certs"
-        /// The first that exists counts.
-        package var bundles = ["/etc/ssl/certs/ca-certificates.crt", "/etc/pki/tls/certs/ca-bundle.crt"]
+        let hashedDirectory: String
+        let all: @Sendable () -> [ParsedCertificate]
 
-        package init() {}
+        /// `all` is called at most once, when a certificate is not trusted without it.
+        package init(hashedDirectory: String, all: @escaping @Sendable () -> [ParsedCertificate]) {
+            (self.hashedDirectory, self.all) = (hashedDirectory, all)
+        }
     }
 
     private enum Loaded { case nothing, allButBundle, all }
@@ -37,7 +37,7 @@ import Synchronization
 
     /// `authorities` are trusted beside those of `system`; it is called at most once.
     package init(
-        verifies: Bool = true, system: SystemCAs? = SystemCAs(), identity: Identity? = nil,
+        verifies: Bool = true, system: SystemCAs?, identity: Identity? = nil,
         authorities: @escaping @Sendable () -> [ParsedCertificate] = { [] }
     ) {
         self.verifies = verifies
@@ -89,14 +89,13 @@ import Synchronization
         return loaded.withLock { loaded in
             if loaded == .nothing {
                 for authority in authorities() { unsafe X509_STORE_add_cert(store, authority.pointer) }
-                if let system { unsafe X509_STORE_load_path(store, system.directory) }
+                if let system { unsafe X509_STORE_load_path(store, system.hashedDirectory) }
                 loaded = .allButBundle
             }
             let result = unsafe verifyWithStore(check)
             guard result != X509_V_OK, loaded != .all else { return result }
             loaded = .all
-            guard let bundle = system?.bundles.first(where: { unsafe access($0, R_OK) == 0 }) else { return result }
-            unsafe X509_STORE_load_file(store, bundle)
+            for authority in system?.all() ?? [] { unsafe X509_STORE_add_cert(store, authority.pointer) }
             return unsafe verifyWithStore(check)
         }
     }
@@ -111,6 +110,8 @@ import Synchronization
                 == 1,
             unsafe X509_VERIFY_PARAM_set1(X509_STORE_CTX_get0_param(own), X509_STORE_CTX_get0_param(check)) == 1
         else { return X509_V_ERR_OUT_OF_MEM }
+        // As in Go, a chain may end at any trusted certificate, not only at a self-signed one.
+        unsafe X509_STORE_CTX_set_flags(own, UInt(X509_V_FLAG_PARTIAL_CHAIN))
         if unsafe X509_verify_cert(own) == 1 { return X509_V_OK }
         let error = unsafe X509_STORE_CTX_get_error(own)
         return error == X509_V_OK ? X509_V_ERR_UNSPECIFIED : error

@@ -34,7 +34,7 @@ func withPrivateKey(
 }
 
 /// The bytes are copied: the BIO may outlive the array's storage.
-private func readOnlyBIO(over bytes: [UInt8]) throws(TLSFailure) -> OpaquePointer {
+func readOnlyBIO(over bytes: [UInt8]) throws(TLSFailure) -> OpaquePointer {
     guard let bio = unsafe BIO_new(BIO_s_mem()) else { throw .badSettings("out of memory for a certificate") }
     let count = Int32(clamping: bytes.count)
     let written = unsafe bytes.withUnsafeBytes { unsafe BIO_write(bio, $0.baseAddress, count) }

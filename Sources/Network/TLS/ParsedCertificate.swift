@@ -20,6 +20,22 @@ import COpenSSL
         guard !found.isEmpty else { throw .badSettings("there is no certificate in the PEM text") }
         return found
     }
+
+    /// The CAs of a bundle. As in Go, a block that can't be parsed does not spoil the others.
+    package static func valid(inBundle bytes: [UInt8]) -> [ParsedCertificate] {
+        guard let bio = try? unsafe readOnlyBIO(over: bytes) else { return [] }
+        defer { unsafe BIO_free(bio) }
+        var found: [ParsedCertificate] = []
+        var unread = Int.max
+        while unsafe BIO_ctrl_pending(bio) < unread {
+            unread = unsafe BIO_ctrl_pending(bio)
+            guard let certificate = unsafe PEM_read_bio_X509(bio, nil, { _, _, _, _ in 0 }, nil) else { continue }
+            found.append(unsafe ParsedCertificate(certificate))
+            unsafe X509_free(certificate)
+        }
+        ERR_clear_error()
+        return found
+    }
 }
 
 @safe package final class ParsedKey: @unchecked Sendable {

@@ -25,14 +25,14 @@ package struct ClusterScan: Sendable {
         responseBytesMax: 256 << 20, connectTimeout: .seconds(10), responseTimeout: .seconds(70),
         idleTimeout: .seconds(60))
 
-    init(context: String, namespaces: [String], access: KubernetesAccess, environment: [String: String]) throws {
+    init(context: String, namespaces: [String], access: KubernetesAccess) throws {
         if let wrong = namespaces.first(where: { !KubernetesAddress.isNamespace($0) }) {
             throw KubernetesError(
                 "\(PrintableText.quoted(wrong)) is not a valid namespace: it has lower-case letters, digits and dashes")
         }
         self.context = context
         self.namespaces = namespaces
-        client = KubernetesClient(access, limits: Self.limits, environment: environment)
+        client = KubernetesClient(access, limits: Self.limits)
     }
 
     /// Throws unless every list was read to its end.

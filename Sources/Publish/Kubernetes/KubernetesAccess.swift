@@ -1,101 +1,88 @@
-// Where a cluster's API is, and as who it is asked: from a kubeconfig, or from the pod that weft runs in.
-import FoundationEssentials
-package import TLS
+// Where a cluster's API is and how to log in to it, with the files of its kubeconfig entries read.
+import HTTPTypes
+import Registry
+import TLS
 
 package struct KubernetesAccess: Sendable {
+    /// What the contexts of one run share.
+    struct Host: Sendable {
+        let environment: [String: String]
+        let read: @Sendable (String) throws -> [UInt8]
+        let credentials = ClusterCredentials()
+
+        /// As in client-go, `authorities` replace the host's CAs unless they are empty.
+        func tls(_ authorities: [ParsedCertificate], verifies: Bool = true, identity: ClientTLS.Identity? = nil)
+            -> ClientTLS
+        {
+            authorities.isEmpty
+                ? CertificatePlaces(environment).tls(verifies: verifies, identity: identity)
+                : ClientTLS(verifies: verifies, system: nil, identity: identity) { authorities }
+        }
+
+        func bundle(_ bytes: Kubeconfig.Bytes?, key: String) throws -> (pem: [UInt8], authorities: [ParsedCertificate])
+        {
+            guard let pem = try bytes?.contents(of: "its `\(key)-data`", read) else { return ([], []) }
+            let authorities = ParsedCertificate.valid(inBundle: pem)
+            guard !authorities.isEmpty else { throw KubernetesError("its `\(key)` has no valid PEM certificate") }
+            return (pem, authorities)
+        }
+    }
+
     package let server: String
-    package let tls: ClientTLS
-    package let token: KubernetesToken
+    let impersonation: [HTTPField]
+    private let cluster: Kubeconfig.Cluster
+    private let authorities: [ParsedCertificate]
+    private let certificate: ClientCertificate?
+    private let source: ClusterCredentials.Source
+    private let host: Host
 
     static let serviceAccount = "/var/run/secrets/kubernetes.io/serviceaccount/"
 
-    typealias Reading = @Sendable (String) throws -> [UInt8]
-
-    init(_ config: Kubeconfig, context: String?, read: @escaping Reading) throws {
-        let (cluster, user) = try config.choice(context)
-        try self.init(cluster, user, read: read)
-    }
-
-    init(_ cluster: Kubeconfig.Cluster, _ user: Kubeconfig.User, read: @escaping Reading) throws {
-        if let key = (cluster.unknown + user.unknown).first {
-            throw KubernetesError("its `\(key)` is not supported by this version; use a token or a client certificate")
-        }
-        let parts = Parts(read: read)
-        var identity: ClientTLS.Identity?
-        if let certificate = user.certificate, let key = user.key {
-            identity = try ClientTLS.Identity(chain: parts.certificates(certificate), key: parts.key(key))
-        }
-        let tls = try parts.tls(cluster.authority, verifies: !cluster.skipsVerification, identity: identity)
-        try self.init(server: cluster.server, tls: tls, token: KubernetesToken(Self.token(of: user), read: read))
-    }
-
-    private static func token(of user: Kubeconfig.User) -> KubernetesToken.Source {
-        if let file = user.tokenFile { return .file(file) }
-        if let token = user.token { return .text(token) }
-        if let exec = user.exec { return .command(exec) }
-        return .nothing
-    }
-
-    /// What Kubernetes gives every pod; nil outside of one.
-    init?(podWith environment: [String: String], read: @escaping Reading) throws {
-        guard let host = environment["KUBERNETES_SERVICE_HOST"], let port = environment["KUBERNETES_SERVICE_PORT"],
-            !host.isEmpty
-        else { return nil }
-        try self.init(
-            server: "https://\(host.contains(":") ? "[\(host)]" : host):\(port)",
-            tls: Parts(read: read).tls(.file(Self.serviceAccount + "ca.crt")),
-            token: KubernetesToken(.file(Self.serviceAccount + "token"), read: read))
-    }
-
-    private init(server: String, tls: ClientTLS, token: KubernetesToken) throws(KubernetesError) {
-        guard server.hasPrefix("https://") || server.hasPrefix("http://") else {
-            throw KubernetesError("the server \"\(server)\" of its cluster is not an http or https URL")
-        }
-        self.server = server.hasSuffix("/") ? String(server.dropLast()) : server
-        self.tls = tls
-        self.token = token
-    }
-}
-
-private struct Parts {
-    let read: KubernetesAccess.Reading
-
-    /// - Parameter authority: nil: the system's are trusted.
-    func tls(
-        _ authority: Kubeconfig.Bytes?, verifies: Bool = true, identity: ClientTLS.Identity? = nil
-    ) throws -> ClientTLS {
-        guard let authority else { return ClientTLS(verifies: verifies, identity: identity) }
-        let authorities = try certificates(authority)
-        return ClientTLS(verifies: verifies, system: nil, identity: identity) { authorities }
-    }
-
-    func certificates(_ bytes: Kubeconfig.Bytes) throws -> [ParsedCertificate] {
-        let pem = try contents(bytes)
-        do { return try ParsedCertificate.all(inPEM: pem) } catch {
-            throw KubernetesError("\(name(bytes)) is not a valid certificate")
+    init(_ cluster: Kubeconfig.Cluster, _ user: Kubeconfig.User, host: Host) throws {
+        let bundle = try host.bundle(cluster.authority, key: "certificate-authority")
+        (self.cluster, self.host, authorities, impersonation) = (cluster, host, bundle.authorities, user.impersonation)
+        // client-go reaches a server without a scheme by http, and sends it no login.
+        let hasScheme = cluster.server.contains("://")
+        server = try Self.url(hasScheme ? cluster.server : "http://" + cluster.server)
+        source = hasScheme ? Self.source(user, cluster, authority: bundle.pem) : .fixed(nil)
+        if let chain = user.certificate, let key = user.key {
+            certificate = try ClientCertificate(
+                chain.contents(of: "its `client-certificate-data`", host.read),
+                key: key.contents(of: "its `client-key-data`", host.read))
+        } else {
+            certificate = nil
         }
     }
 
-    func key(_ bytes: Kubeconfig.Bytes) throws -> ParsedKey {
-        let pem = try contents(bytes)
-        do { return try ParsedKey(pem: pem) } catch {
-            throw KubernetesError("\(name(bytes)) is not a valid key")
-        }
+    /// - Parameter rejected: one that got a 401.
+    func credential(replacing rejected: ClusterCredential? = nil) async throws -> ClusterCredential {
+        try await host.credentials.credential(of: source, replacing: rejected, host: host)
     }
 
-    private func contents(_ bytes: Kubeconfig.Bytes) throws -> [UInt8] {
-        switch bytes {
-        case .file(let path): return try read(path)
-        case .base64(let text):
-            guard let data = Data(base64Encoded: text, options: .ignoreUnknownCharacters) else {
-                throw KubernetesError("its inline data is not valid base64")
-            }
-            return Array(data)
-        }
+    func client(for credential: ClusterCredential, limits: APIClient.Limits) -> APIClient {
+        let identity = (certificate ?? credential.certificate)?.identity
+        return APIClient(
+            tls: host.tls(authorities, verifies: !cluster.skipsVerification, identity: identity),
+            serverName: cluster.serverName,
+            proxies: ProxySettings(host.environment, url: cluster.proxy, authorities: authorities), limits: limits)
     }
 
-    private func name(_ bytes: Kubeconfig.Bytes) -> String {
-        if case .file(let path) = bytes { return "its file \(path)" }
-        return "its inline data"
+    private static func source(
+        _ user: Kubeconfig.User, _ cluster: Kubeconfig.Cluster, authority: [UInt8]
+    ) -> ClusterCredentials.Source {
+        if let file = user.tokenFile { return .file(file, fallback: user.token) }
+        if let token = user.token { return .fixed("Bearer " + token) }
+        if let basic = user.basic { return .fixed(basic) }
+        if let exec = user.exec { return .command(exec, cluster: exec.info(cluster, authority: authority)) }
+        return user.oidc.map { .oidc($0) } ?? .fixed(nil)
+    }
+
+    private static func url(_ text: String) throws -> String {
+        guard let scheme = ["https://", "http://"].first(where: text.lowercased().hasPrefix) else {
+            throw KubernetesError("the server \"\(text)\" of its cluster is not an http or https URL")
+        }
+        var rest = text.dropFirst(scheme.count).prefix { $0 != "?" && $0 != "#" }
+        while rest.hasSuffix("/") { rest.removeLast() }
+        return scheme + rest
     }
 }

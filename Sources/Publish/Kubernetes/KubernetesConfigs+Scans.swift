@@ -1,11 +1,11 @@
-// Chooses the clusters and namespaces that a cleanup scans, as werf does.
+// Chooses the clusters and namespaces that a cleanup scans.
 
 /// The values of werf's flags of the same names.
 package struct ScanOptions: Sendable {
-    package var scanContextOnly: String?
+    package var scanContextOnly: [String] = []
     package var scanContextNamespaceOnly = false
     package var kubeScanNamespaces: [String] = []
-    package var kubeAPIServer: String?
+    package var kubeAPIServer: [String] = []
     package var kubeToken: String?
     package var kubeTokenPath: String?
     package var kubeCAData: String?
@@ -18,10 +18,17 @@ package struct ScanOptions: Sendable {
         return scanContextNamespaceOnly ? own.map { [$0] } ?? [] : []
     }
 
-    fileprivate func override(_ cluster: inout Kubeconfig.Cluster, _ user: inout Kubeconfig.User) {
-        if let kubeCAData { cluster.authority = .base64(kubeCAData) }
-        if skipTLSVerifyKube { cluster.skipsVerification = true }
-        if kubeToken != nil || kubeTokenPath != nil { (user.token, user.tokenFile) = (kubeToken, kubeTokenPath) }
+    /// The context's own login and CA stay, unless the flags are `meantForIt`.
+    fileprivate func applied(to target: ScanTarget, meantForIt: Bool) -> ScanTarget {
+        var result = target
+        if let kubeCAData, meantForIt || target.cluster.authority == nil {
+            result.cluster.authority = .base64(kubeCAData)
+        }
+        if skipTLSVerifyKube { result.cluster.skipsVerification = true }
+        if kubeToken != nil || kubeTokenPath != nil, meantForIt || !target.user.hasLogin {
+            (result.user.token, result.user.tokenFile) = (kubeToken, kubeTokenPath)
+        }
+        return result
     }
 }
 
@@ -30,57 +37,62 @@ extension KubernetesConfigs {
     private static let podContext = "inClusterContext"
 
     /// At least one. `context` plays no part: WERF_KUBE_CONTEXT says where to deploy, and must not narrow a scan.
-    package func scans(_ options: ScanOptions) throws -> [ClusterScan] {
-        if base64 == nil, let missing = pathList.first(where: { !isFile($0) }) {
-            throw KubernetesError("the kubeconfig \(missing) is missing, so its clusters cannot be scanned")
-        }
-        var scans = try chosen(nil).map { try contexts(of: $0, named: $1, options) } ?? []
-        if let server = options.kubeAPIServer {
-            var (cluster, user) = (Kubeconfig.Cluster(server: server), Kubeconfig.User())
-            options.override(&cluster, &user)
+    package func scans(_ options: ScanOptions, warn: (String) -> Void) throws -> [ClusterScan] {
+        let (targets, host) = (try targets(options, warn: warn), host())
+        return try targets.map { target in
+            let isUnique = targets.count { $0.context == target.context } == 1
             do {
-                scans.append(try scan(server, nil, KubernetesAccess(cluster, user, read: read), options))
-            } catch { throw KubernetesError("--kube-api-server: \(error)") }
+                return try ClusterScan(
+                    context: isUnique ? target.context : "\(target.context) (\(target.origin))",
+                    namespaces: options.namespaces(ofContext: target.namespace),
+                    access: KubernetesAccess(target.cluster, target.user, host: host))
+            } catch { throw KubernetesError("\(target.origin): context \"\(target.context)\": \(error)") }
         }
-        guard scans.isEmpty else { return scans }
-        guard let pod = try KubernetesAccess(podWith: environment, read: read) else {
+    }
+
+    func targets(_ options: ScanOptions, warn: (String) -> Void) throws -> [ScanTarget] {
+        let list = KubeconfigList(try allFiles(warn: warn))
+        let contexts = try list.targets(only: options.scanContextOnly, besides: options.kubeAPIServer, warn: warn)
+        guard options.kubeAPIServer.isEmpty else {
+            return try contexts
+                + options.kubeAPIServer.map { server in
+                    guard server.contains("://") else {
+                        throw KubernetesError("--kube-api-server: \"\(server)\" is not an http or https URL")
+                    }
+                    let target = ScanTarget(
+                        context: server, origin: "--kube-api-server", cluster: .init(server: server))
+                    return options.applied(to: target, meantForIt: true)
+                }
+        }
+        guard let first = contexts.first else { return [try podTarget(options)] }
+        // Variables are set for a whole pipeline, and belong to the context that it deploys to.
+        let deployed = environment["WERF_KUBE_CONTEXT"].flatMap { $0.isEmpty ? nil : $0 } ?? list.current
+        let values = [
+            "WERF_KUBE_TOKEN": options.kubeToken, "WERF_KUBE_TOKEN_PATH": options.kubeTokenPath,
+            "WERF_KUBE_CA_DATA": options.kubeCAData,
+        ]
+        let usesVariables = values.contains { $0.value != nil && $0.value == environment[$0.key] }
+        let isDeployed = deployed.map { $0 == first.context } ?? options.scanContextOnly.isEmpty
+        return contexts.map {
+            options.applied(to: $0, meantForIt: contexts.count == 1 && (isDeployed || !usesVariables))
+        }
+    }
+
+    private func podTarget(_ options: ScanOptions) throws -> ScanTarget {
+        guard let (cluster, user) = pod else {
             throw KubernetesError(
                 "no Kubernetes context to scan for images in use: specify a kubeconfig with --kube-config or "
                     + "KUBECONFIG, or put it at \(usual); if no cluster uses these images, pass --without-kube")
         }
-        if let only = options.scanContextOnly, only != Self.podContext {
+        if let only = options.scanContextOnly.first(where: { $0 != Self.podContext }) {
             throw KubernetesError("there is no kubeconfig with the context \"\(only)\"")
         }
-        return [try scan(Self.podContext, options.scanContextNamespaceOnly ? podNamespace() : nil, pod, options)]
-    }
-
-    private func contexts(of config: Kubeconfig, named name: String, _ options: ScanOptions) throws -> [ClusterScan] {
-        do {
-            guard config.unreadableContextCount == 0 || options.scanContextOnly != nil else {
-                throw KubernetesError("an entry of `contexts` lacks `name` or `context`, or repeats a name")
-            }
-            return try (options.scanContextOnly.map { [$0] } ?? config.contexts.keys.sorted()).map { context in
-                var (cluster, user) = try config.choice(context)
-                // With --kube-api-server the credentials of the flags are that server's.
-                if options.kubeAPIServer == nil { options.override(&cluster, &user) }
-                do {
-                    let access = try KubernetesAccess(cluster, user, read: read)
-                    return try scan(context, config.contexts[context]?.namespace, access, options)
-                } catch { throw KubernetesError("context \"\(context)\": \(error)") }
-            }
-        } catch { throw KubernetesError("the kubeconfig \(name): \(error)") }
-    }
-
-    private func podNamespace() throws -> String {
-        String(decoding: try read(KubernetesAccess.serviceAccount + "namespace"), as: UTF8.self)
-            .filter { !$0.isWhitespace }
-    }
-
-    private func scan(
-        _ context: String, _ namespace: String?, _ access: KubernetesAccess, _ options: ScanOptions
-    ) throws -> ClusterScan {
-        try ClusterScan(
-            context: context, namespaces: options.namespaces(ofContext: namespace), access: access,
-            environment: environment)
+        var target = ScanTarget(
+            context: Self.podContext, origin: "the pod's service account", cluster: cluster, user: user)
+        if options.scanContextNamespaceOnly {
+            let bytes = try read(KubernetesAccess.serviceAccount + "namespace")
+            target.namespace = String(decoding: bytes, as: UTF8.self).filter { !$0.isWhitespace }
+        }
+        return target
     }
 }

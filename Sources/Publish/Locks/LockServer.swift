@@ -18,7 +18,8 @@ package struct LockServer: Sendable {
 
     /// `address`: as `SynchronizationAddress` gives it. `environment` may name proxies.
     package init(_ address: String, environment: [String: String] = [:]) {
-        client = APIClient(tls: ClientTLS(), proxies: ProxySettings(environment), limits: .locks)
+        client = APIClient(
+            tls: CertificatePlaces(environment).tls(), proxies: ProxySettings(environment), limits: .locks)
         name = "the lock server \(address)"
         isMesh = false
         addresses = LockAddresses { [address] }
@@ -30,7 +31,7 @@ package struct LockServer: Sendable {
         name = "the mesh"
         isMesh = true
         // Like every connection to a node, without a proxy.
-        client = APIClient(tls: ClientTLS(), proxies: ProxySettings([:]), limits: .locks)
+        client = APIClient(tls: CertificatePlaces().tls(), proxies: ProxySettings([:]), limits: .locks)
         self.addresses = LockAddresses(addresses)
     }
 

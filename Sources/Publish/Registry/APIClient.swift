@@ -46,12 +46,15 @@ package final class APIClient: Sendable {
     private let pool: ConnectionPool
     private let proxies: ProxySettings
     private let limits: Limits
+    private let serverName: String?
 
     private static let connectionsMax = 8
     /// Bytes of a server's text in a message.
     private static let shownMax = 200
 
-    package init(tls: ClientTLS, proxies: ProxySettings, limits: Limits) {
+    /// - Parameter serverName: what the server's certificate is checked for, if not its host.
+    package init(tls: ClientTLS, serverName: String? = nil, proxies: ProxySettings, limits: Limits) {
+        self.serverName = serverName
         self.proxies = proxies
         self.limits = limits
         pool = ConnectionPool(connectTimeout: limits.connectTimeout, connectionsPerHostMax: Self.connectionsMax) { _ in
@@ -68,6 +71,7 @@ package final class APIClient: Sendable {
         var request = ClientRequest(
             method, address, headTimeout: timeout ?? limits.responseTimeout, idleTimeout: limits.idleTimeout)
         request.headers = headers
+        request.serverName = serverName
         do {
             request.proxy = try proxies.route(to: address)
         } catch { throw APIFailure("\(error.reason). \(InvalidProxy.advice.dropLast())", isPermanent: true) }
@@ -84,7 +88,7 @@ package final class APIClient: Sendable {
         } catch let failure as ClientFailure {
             try Task.checkCancellation()
             if case .noLibrary = failure { throw APIFailure("\(failure)", isPermanent: true) }
-            let route = request.proxy == nil ? "" : " (through a proxy; NO_PROXY lists hosts that bypass it)"
+            let route = request.proxy == nil ? "" : " (\(proxies.hint))"
             let isPermanent = if case .proxyAuthentication = failure { true } else { false }
             throw APIFailure(Self.shown(Array("\(failure)".utf8)) + route, isPermanent: isPermanent)
         }
@@ -125,4 +129,7 @@ extension APIClient {
     package static func encoded(_ text: String) -> String {
         WebAddress.encodedItem(text).replacing("/", with: "%2F")
     }
+
+    /// Only RFC 3986's unreserved characters stay.
+    package static func strictlyEncoded(_ text: String) -> String { encoded(text).replacing(":", with: "%3A") }
 }

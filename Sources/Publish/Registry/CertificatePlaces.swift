@@ -1,14 +1,21 @@
-// Where certificates of authorities lie beside the system's: named by the environment, and Docker's for one registry.
+// Which CAs this host trusts for registries, lock servers, clusters and proxies (Registries.md#tls-and-proxies).
 import Logging
 import SystemPackage
-import TLS
+package import TLS
 
-/// As Go's programs have it: SSL_CERT_FILE stands for the system's file, and SSL_CERT_DIR names more folders.
+/// As in Go, SSL_CERT_FILE replaces the system's bundle but not its folders, and both variables together replace all.
 package struct CertificatePlaces: Sendable {
-    let file: FilePath?
-    let folders: [FilePath]
+    private let file: FilePath?
+    private let folders: [FilePath]
     /// Has a folder for each registry, `HOST` or `HOST:PORT`.
     var dockerFolder = FilePath("/etc/docker/certs.d")
+
+    /// Where Go's crypto/x509 looks on Linux. The first that can be read counts.
+    package static let systemBundles = [
+        "/etc/ssl/certs/ca-certificates.crt", "/etc/pki/tls/certs/ca-bundle.crt", "/etc/ssl/ca-bundle.pem",
+        "/etc/pki/tls/cacert.pem", "/etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem", "/etc/ssl/cert.pem",
+    ]
+    private static let systemFolders: [FilePath] = ["/etc/ssl/certs", "/etc/pki/tls/certs"]
 
     /// Largest file read, in bytes, and most names of one folder.
     static let bytesMax = 16 << 20
@@ -19,23 +26,43 @@ package struct CertificatePlaces: Sendable {
         folders = (environment["SSL_CERT_DIR"] ?? "").split(separator: ":").map { FilePath(String($0)) }
     }
 
-    /// None when there is no file, or it can't be read.
-    func ofFile(_ logger: Logger) -> [ParsedCertificate] { file.map { Self.read($0, logger) } ?? [] }
+    /// Trusts the host's CAs and `authorities`.
+    package func tls(
+        verifies: Bool = true, identity: ClientTLS.Identity? = nil, adding authorities: [ParsedCertificate] = []
+    ) -> ClientTLS {
+        tls(verifies: verifies, identity: identity, adding: authorities, logger: nil)
+    }
 
-    /// What isn't a certificate is left out, and each file is parsed once: in the system's folders they have two names.
-    func ofFolders() -> [ParsedCertificate] {
-        var seen: Set<[UInt8]> = []
-        var found: [ParsedCertificate] = []
-        for folder in folders {
-            for name in FileSystemCall.names(in: folder, countMax: Self.namesMax) {
-                guard let pem = try? BoundedFile.read(folder.appending(name), bytesMax: Self.bytesMax),
-                    let certificates = seen.contains(pem) ? nil : try? ParsedCertificate.all(inPEM: pem)
-                else { continue }
-                seen.insert(pem)
-                found += certificates
-            }
+    func tls(verifies: Bool, identity: ClientTLS.Identity?, adding authorities: [ParsedCertificate], logger: Logger?)
+        -> ClientTLS
+    {
+        ClientTLS(verifies: verifies, system: system, identity: identity) {
+            let named = file.map { Self.read($0, logger) } ?? []
+            return named + Self.files(in: folders).flatMap(ParsedCertificate.valid(inBundle:)) + authorities
         }
-        return found
+    }
+
+    private var system: ClientTLS.SystemCAs? {
+        guard file == nil || folders.isEmpty else { return nil }
+        return ClientTLS.SystemCAs(hashedDirectory: Self.systemFolders[0].string) {
+            var files = Self.files(in: Self.systemFolders)
+            if file == nil, let bundle = Self.systemBundles.lazy.compactMap({ Self.contents(FilePath($0)) }).first {
+                files.insert(bundle)
+            }
+            return files.flatMap(ParsedCertificate.valid(inBundle:))
+        }
+    }
+
+    /// A set, because in the system's folders each file has two names.
+    private static func files(in folders: [FilePath]) -> Set<[UInt8]> {
+        let paths = folders.flatMap { folder in
+            FileSystemCall.names(in: folder, countMax: namesMax).map { folder.appending($0) }
+        }
+        return Set(paths.compactMap(contents))
+    }
+
+    private static func contents(_ path: FilePath) -> [UInt8]? {
+        try? BoundedFile.read(path, bytesMax: bytesMax, options: .nonBlocking)
     }
 
     /// Docker's for the registry at `address`.
@@ -50,11 +77,13 @@ package struct CertificatePlaces: Sendable {
         return found
     }
 
-    private static func read(_ path: FilePath, _ logger: Logger) -> [ParsedCertificate] {
+    private static func read(_ path: FilePath, _ logger: Logger?) -> [ParsedCertificate] {
         do {
-            return try ParsedCertificate.all(inPEM: BoundedFile.read(path, bytesMax: bytesMax))
+            let found = ParsedCertificate.valid(inBundle: try BoundedFile.read(path, bytesMax: bytesMax))
+            guard !found.isEmpty else { throw TLSFailure.badSettings("it has no valid PEM certificate") }
+            return found
         } catch {
-            logger.error("can't read certificates", metadata: ["file": "\(path)", "reason": "\(error)"])
+            logger?.error("can't read certificates", metadata: ["file": "\(path)", "reason": "\(error)"])
             return []
         }
     }

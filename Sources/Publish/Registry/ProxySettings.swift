@@ -1,11 +1,12 @@
 // Which proxy an address is reached by: HTTP_PROXY, HTTPS_PROXY and NO_PROXY, as Go's httpproxy reads them.
 package import HTTPClient
+package import TLS
 
 /// What one of the variables names. Printing it shows no password.
 struct Proxy: Sendable, CustomStringConvertible, CustomReflectable {
     enum Kind: Sendable {
-        case http, socks
-        /// Not supported: TLS, a password for SOCKS, or no address at all.
+        case http, https, socks
+        /// Another scheme, or no address at all.
         case unusable
     }
 
@@ -13,28 +14,31 @@ struct Proxy: Sendable, CustomStringConvertible, CustomReflectable {
     /// An IPv6 address has brackets.
     let host: String
     let port: Int
-    /// Basic's value for the proxy.
+    /// Basic's value, or for SOCKS `user:password`, percent-encoded.
     let authorization: String?
 
     private static let socksPort = 1_080
 
-    /// `[http://][user:password@]host[:port]`, or `socks5://host[:port]`.
+    /// `[scheme://][user:password@]host[:port]`
     init(_ text: String) {
         let mark = text.range(ofFirst: "://")
         let scheme = mark.map { text[..<$0.lowerBound].lowercased() } ?? "http"
         let rest = mark.map { String(text[$0.upperBound...]) } ?? text
-        guard let source = SourceAddress("http://" + rest), ["http", "socks5", "socks5h"].contains(scheme),
-            scheme == "http" || source.authorization == nil
+        let kinds: [String: Kind] = ["http": .http, "https": .https, "socks5": .socks, "socks5h": .socks]
+        guard let known = kinds[scheme], let source = SourceAddress((known == .https ? "https://" : "http://") + rest)
         else {
             (kind, host, port, authorization) = (.unusable, "", 0, nil)
             return
         }
         // http and https agree on a port only where it is written.
         let isPortWritten = SourceAddress("https://" + rest)?.address.port == source.address.port
-        kind = scheme == "http" ? .http : .socks
+        kind = known
         host = source.address.host
-        port = scheme == "http" || isPortWritten ? source.address.port : Self.socksPort
-        authorization = source.authorization
+        port = known != .socks || isPortWritten ? source.address.port : Self.socksPort
+        let login = source.login.map {
+            APIClient.strictlyEncoded($0.user) + ":" + APIClient.strictlyEncoded($0.password)
+        }
+        authorization = known == .socks ? login : source.authorization
     }
 
     var description: String { kind == .unusable ? "(no usable proxy)" : "\(kind)://\(host):\(port)" }
@@ -46,18 +50,35 @@ package struct ProxySettings: Sendable {
     private let http: Proxy?
     private let https: Proxy?
     private let exceptions: [ProxyException]
+    private let forced: Proxy?
+    /// Nil without an https proxy. It has no client certificate: that is meant for the server.
+    private let tls: ClientTLS?
 
-    package init(_ environment: [String: String] = [:]) {
+    /// - Parameters:
+    ///   - url: a proxy for every address, loopback too, in place of the environment's.
+    ///   - authorities: trusted for an https proxy, beside the host's CAs.
+    package init(_ environment: [String: String] = [:], url: String? = nil, authorities: [ParsedCertificate] = []) {
         func value(_ name: String) -> String? {
             [name, name.lowercased()].compactMap { environment[$0] }.first { !$0.isEmpty }
         }
         http = value("HTTP_PROXY").map { Proxy($0) }
         https = value("HTTPS_PROXY").map { Proxy($0) }
         exceptions = (value("NO_PROXY") ?? "").split(separator: ",").compactMap { ProxyException($0) }
+        forced = url.map { Proxy($0) }
+        let needsTLS = [http, https, forced].contains { $0?.kind == .https }
+        tls = needsTLS ? CertificatePlaces(environment).tls(adding: authorities) : nil
+    }
+
+    package static func isValid(_ url: String) -> Bool { Proxy(url).kind != .unusable }
+
+    /// Follows the reason why a request through a proxy failed.
+    var hint: String {
+        forced.map { "through the proxy \($0)" } ?? "through a proxy; NO_PROXY lists hosts that bypass it"
     }
 
     /// Nil: without one.
     func proxy(for address: WebAddress) -> Proxy? {
+        if let forced { return forced }
         guard !address.isLoopback, !exceptions.contains(where: { $0.covers(address) }) else { return nil }
         return address.scheme == .https ? https : http
     }
@@ -66,7 +87,8 @@ package struct ProxySettings: Sendable {
         guard let proxy = proxy(for: address) else { return nil }
         switch proxy.kind {
         case .http: return .http(host: proxy.host, port: proxy.port, authorization: proxy.authorization)
-        case .socks: return .socks(host: proxy.host, port: proxy.port)
+        case .https: return .http(host: proxy.host, port: proxy.port, authorization: proxy.authorization, tls: tls)
+        case .socks: return .socks(host: proxy.host, port: proxy.port, login: proxy.authorization)
         case .unusable:
             throw InvalidProxy(reason: "the proxy in \(address.scheme.rawValue.uppercased())_PROXY is invalid")
         }
@@ -82,8 +104,8 @@ package struct ProxySettings: Sendable {
 package struct InvalidProxy: Error {
     package let reason: String
 
-    package static let advice =
-        "It has to be http://[USER:PASSWORD@]HOST:PORT or socks5://HOST:PORT; NO_PROXY lists hosts that bypass it."
+    package static let form = "SCHEME://[USER:PASSWORD@]HOST[:PORT] with http, https or socks5"
+    package static let advice = "It has to be \(form); NO_PROXY lists hosts that bypass it."
 }
 
 /// One word of NO_PROXY.

@@ -44,12 +44,8 @@ package final class RegistryIdentity: Sendable {
 
 extension RegistryConfiguration {
     func tls(at address: WebAddress? = nil, adding authorities: [ParsedCertificate]) -> ClientTLS {
-        ClientTLS(
-            verifies: !skipsTLSVerification, system: certificates.file == nil ? ClientTLS.SystemCAs() : nil,
-            identity: identity?.client(at: address)
-        ) {
-            let named = certificates.ofFile(logger) + certificates.ofFolders()
-            return named + (identity?.authorities(at: address) ?? []) + authorities
-        }
+        certificates.tls(
+            verifies: !skipsTLSVerification, identity: identity?.client(at: address),
+            adding: (identity?.authorities(at: address) ?? []) + authorities, logger: logger)
     }
 }

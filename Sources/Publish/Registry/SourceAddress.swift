@@ -3,20 +3,22 @@
 /// `http://name:password@host/file`, taken apart: the address alone is what is compared, followed and shown.
 struct SourceAddress {
     let address: WebAddress
+    let login: (user: String, password: String)?
+
     /// Basic's value for the address's own host; nil when it names nobody.
-    let authorization: String?
+    var authorization: String? { login.map { BasicHeader.value(user: $0.user, password: $0.password) } }
 
     init?(_ text: String) {
         guard text.utf8.count <= WebAddress.bytesMax, let user = Self.userInfo(of: text) else {
             guard let address = WebAddress(text) else { return nil }
-            (self.address, authorization) = (address, nil)
+            (self.address, login) = (address, nil)
             return
         }
         let parts = text[user].split(separator: ":", maxSplits: 1, omittingEmptySubsequences: false)
         guard let address = WebAddress(Self.redacted(text)) else { return nil }
         let password = parts.count == 2 ? WebAddress.decoded(String(parts[1])) : ""
         self.address = address
-        authorization = BasicHeader.value(user: WebAddress.decoded(String(parts[0])), password: password)
+        login = (WebAddress.decoded(String(parts[0])), password)
     }
 
     /// The text without name and password, also where it is no address.

@@ -154,9 +154,9 @@ private struct WrittenToken: Decodable {
     }
 }
 
-enum BasicHeader {
+package enum BasicHeader {
     /// RFC 7617.
-    static func value(user: String, password: String) -> String {
+    package static func value(user: String, password: String) -> String {
         "Basic " + AuthConfig.encoded(user: user, password: password)
     }
 }

@@ -51,7 +51,7 @@ package struct CleanupSession {
             throw location.error("`keepImagesBuiltWithinLastNHours` must be 0 or more, not \(config.keepHours).")
         }
         if let scan = options.kubernetes, !config.disablesKubernetesPolicy, !meta.cleanupDisabled {
-            clusters = try KubernetesConfigs(options.repo, environment).scans(scan)
+            clusters = try KubernetesConfigs(options.repo, environment).scans(scan) { Failure.note("Warning: " + $0) }
         }
     }
 

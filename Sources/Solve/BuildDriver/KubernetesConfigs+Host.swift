@@ -1,7 +1,7 @@
 // The kubeconfigs that the flags name, read from this host.
-import CommandSupport
 import FoundationEssentials
 import Kubernetes
+import Linux
 import SystemPackage
 
 extension KubernetesConfigs {
@@ -12,17 +12,18 @@ extension KubernetesConfigs {
             isFile: Self.isFile)
     }
 
-    private static let fileBytesMax = 1 << 20
+    private static let fileBytesMax = 16 << 20
 
     @Sendable private static func isFile(_ path: String) -> Bool { FileManager.default.fileExists(atPath: path) }
 
     @Sendable private static func read(_ path: String) throws -> [UInt8] {
-        guard let file = try? FileDescriptor.open(FilePath(path), .readOnly, options: .closeOnExec) else {
-            throw KubernetesError("cannot read \(path)")
+        do {
+            return try Kernel.readAll(Handle.open(path: path), limit: fileBytesMax)
+        } catch let error as SystemError {
+            let reason = Errno(rawValue: error.code)
+            throw KubernetesError(
+                reason == .fileTooLarge
+                    ? "\(path) is larger than \(fileBytesMax) bytes" : "cannot read \(path): \(reason)")
         }
-        defer { try? file.close() }
-        let bytes = try file.read(upTo: fileBytesMax + 1)
-        guard bytes.count <= fileBytesMax else { throw KubernetesError("\(path) is larger than \(fileBytesMax) bytes") }
-        return bytes
     }
 }

@@ -12,8 +12,8 @@ package struct RepoOptions: Sendable {
     package var homeDir: String?
     package var backendStoragePath: String
     package var synchronization: String?
-    package var kubeConfig: String?
-    package var kubeConfigBase64: String?
+    package var kubeConfig: [String]
+    package var kubeConfigBase64: [String]
     package var kubeContext: String?
     package var mesh: String?
     package var requireMesh = false
@@ -21,7 +21,7 @@ package struct RepoOptions: Sendable {
     package init(
         repo: String, secondaryRepo: [String], cacheRepo: [String], insecureRegistry: Bool, skipTlsVerifyRegistry: Bool,
         containerRegistryMirror: [String], dockerConfig: String?, homeDir: String?, backendStoragePath: String,
-        synchronization: String?, kubeConfig: String?, kubeConfigBase64: String?, kubeContext: String?, mesh: String?,
+        synchronization: String?, kubeConfig: [String], kubeConfigBase64: [String], kubeContext: String?, mesh: String?,
         metaRepo: String? = nil
     ) {
         self.repo = repo

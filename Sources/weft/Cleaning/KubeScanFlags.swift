@@ -8,8 +8,9 @@ struct KubeScanFlags: ParsableArguments {
 
     @Option(
         help: ArgumentHelp(
-            "Scan only this kubeconfig context (default: all); --kube-context does the same.", valueName: "name"))
-    var scanContextOnly: String?
+            "Scan only this kubeconfig context (default: all); may be repeated. --kube-context does the same.",
+            valueName: "name"))
+    var scanContextOnly: [String] = []
 
     @Flag(help: "Scan only the namespace of each context that has one.")
     var scanContextNamespaceOnly = false
@@ -17,10 +18,13 @@ struct KubeScanFlags: ParsableArguments {
     @Option(help: ArgumentHelp("Scan only this namespace, in each context; may be repeated.", valueName: "name"))
     var kubeScanNamespaces: [String] = []
 
-    @Option(help: ArgumentHelp("Kubernetes API server to scan, beside those of the kubeconfig.", valueName: "url"))
-    var kubeApiServer: String?
+    @Option(
+        help: ArgumentHelp(
+            "Kubernetes API server to scan, beside those of the kubeconfig; may be repeated.", valueName: "url"))
+    var kubeApiServer: [String] = []
 
-    @Option(help: ArgumentHelp("Bearer token for Kubernetes.", valueName: "token"))
+    @Option(
+        help: ArgumentHelp("Bearer token for --kube-api-server, or for contexts without a login.", valueName: "token"))
     var kubeToken: String?
 
     @Option(help: ArgumentHelp("File with the bearer token for Kubernetes.", valueName: "path"), completion: .file())
@@ -49,12 +53,12 @@ struct KubeScanFlags: ParsableArguments {
     /// Nil with --without-kube.
     func options(_ repo: RepoFlags) throws -> ScanOptions? {
         guard !withoutKube else { return nil }
-        if let scanContextOnly, let context = repo.kubeContext, context != scanContextOnly {
+        if !scanContextOnly.isEmpty, !Set(repo.kubeContext).isSubset(of: scanContextOnly) {
             throw ValidationError(
                 "--scan-context-only (or WERF_SCAN_CONTEXT_ONLY) and --kube-context name different contexts: use one")
         }
         var options = ScanOptions()
-        options.scanContextOnly = scanContextOnly ?? repo.kubeContext
+        options.scanContextOnly = scanContextOnly.isEmpty ? repo.kubeContext : scanContextOnly
         options.scanContextNamespaceOnly = scanContextNamespaceOnly
         options.kubeScanNamespaces = kubeScanNamespaces
         options.kubeAPIServer = kubeApiServer

@@ -24,7 +24,7 @@ extension RepoFlags {
             skipTlsVerifyRegistry: skipTlsVerifyRegistry, containerRegistryMirror: containerRegistryMirror,
             dockerConfig: dockerConfig, homeDir: homeDir, backendStoragePath: backendStoragePath,
             synchronization: synchronization, kubeConfig: kubeConfig, kubeConfigBase64: kubeConfigBase64,
-            kubeContext: kubeContext, mesh: mesh, metaRepo: metaRepo)
+            kubeContext: kubeContext.last, mesh: mesh, metaRepo: metaRepo)
         options.requireMesh = requireMesh
         return options
     }

@@ -154,15 +154,16 @@ struct RepoFlags: ParsableArguments {
 
     @Option(
         help: ArgumentHelp(
-            "Kubeconfig for --synchronization=kubernetes://… (default: ~/.kube/config).", valueName: "path"),
+            "Kubeconfig (default: ~/.kube/config). If repeated, cleanup scans all and locks use the last.",
+            valueName: "path"),
         completion: .file())
-    var kubeConfig: String?
+    var kubeConfig: [String] = []
 
     @Option(help: ArgumentHelp("Kubeconfig contents, base64-encoded.", valueName: "text"))
-    var kubeConfigBase64: String?
+    var kubeConfigBase64: [String] = []
 
     @Option(help: ArgumentHelp("Kubeconfig context (default: the current context).", valueName: "name"))
-    var kubeContext: String?
+    var kubeContext: [String] = []
 
     @Option(
         help: ArgumentHelp(

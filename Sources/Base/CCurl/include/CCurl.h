@@ -39,8 +39,9 @@ enum { WEFT_UPLOAD_LATER = -1, WEFT_UPLOAD_FAILED = -2 };
 
 /// Each gets the transfer's context. False ends the transfer.
 typedef struct {
-    /// With the SSL_CTX of a new connection, which has no trusted certificate.
-    bool (*_Nullable handshake)(void *context, void *ssl_context);
+    /// With the SSL_CTX of a new connection, which has no trusted certificate. Through an https proxy a connection has two
+    /// handshakes, and the first is with the proxy.
+    bool (*_Nullable handshake)(void *context, void *ssl_context, bool is_first);
     /// Once, just before the request is sent.
     void (*_Nullable connected)(void *context);
     bool (*_Nullable header)(void *context, const uint8_t *line, size_t count);
@@ -59,10 +60,12 @@ void weft_pool_run(weft_pool *pool, int timeout_ms);
 void *_Nullable weft_pool_next_ended(weft_pool *pool);
 
 /// `target` goes into the request line as it is. `upload_bytes` is -1 without a body. `proxy` is a URL, or empty.
-/// `headers` and `proxy_headers` are lines in CURLOPT_HTTPHEADER's syntax, each ended by a line feed. NULL on failure.
+/// `headers` and `proxy_headers` are lines in CURLOPT_HTTPHEADER's syntax, each ended by a line feed.
+/// `connect_to` has such lines for CURLOPT_CONNECT_TO. NULL on failure.
 weft_transfer *_Nullable weft_transfer_start(
     weft_pool *pool, void *context, const char *method, const char *url, const char *target, const char *headers,
-    int64_t upload_bytes, const char *proxy, const char *proxy_headers, bool verifies_tls, long connect_timeout_ms);
+    int64_t upload_bytes, const char *proxy, const char *proxy_headers, const char *connect_to, bool verifies_tls,
+    long connect_timeout_ms);
 /// Pauses or resumes the download, and resumes the upload. May call `download`. Not from a callback.
 void weft_transfer_pause(weft_transfer *transfer, bool is_download_paused);
 weft_outcome weft_transfer_outcome(weft_transfer *transfer);

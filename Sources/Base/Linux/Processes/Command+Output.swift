@@ -1,4 +1,5 @@
 // Running a program for its output, within limits of time and size.
+import SystemPackage
 
 /// Why a program gave no output; a clause that follows its name.
 package enum CommandError: Error, Equatable, CustomStringConvertible {
@@ -18,16 +19,22 @@ package enum CommandError: Error, Equatable, CustomStringConvertible {
 }
 
 extension Command {
-    /// Runs the program on a thread of its own and discards its standard error. Throws `CommandError` or
+    /// Which standard streams of this process a program gets.
+    package enum SharedStreams: Sendable { case nothing, errors, inputAndErrors }
+
+    /// Runs the program on a thread of its own; a standard error that is not shared is discarded. Throws `CommandError` or
     /// `CancellationError`, and the program is then killed and reaped.
     package func output(
-        input: [UInt8] = [], bytesMax: Int, timeout: Duration
+        input: [UInt8] = [], sharing shared: SharedStreams = .nothing, bytesMax: Int, timeout: Duration
     ) async throws -> (status: ExitStatus, bytes: [UInt8]) {
         try Task.checkCancellation()
         do {
             return try await onOwnThread { stop in
                 let child = try ChildProcess(
-                    self, input: Kernel.memoryFile(holding: input), output: .pipe, errors: .null)
+                    self,
+                    input: shared == .inputAndErrors
+                        ? Handle.duplicate(of: .standardInput) : Kernel.memoryFile(holding: input),
+                    output: .pipe, errors: shared == .nothing ? .null : .handle(Handle.duplicate(of: .standardError)))
                 var bytes: [UInt8] = []
                 let end = try child.watch(stop: stop, timeout: timeout) { _, piece in
                     guard bytes.count + piece.count <= bytesMax else {

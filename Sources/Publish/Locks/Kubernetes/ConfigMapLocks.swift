@@ -24,7 +24,7 @@ package struct ConfigMapLocks: PublishLock, LeasedLocks {
         now: @escaping @Sendable () -> Int64, uuid: @escaping @Sendable () -> String,
         report: @escaping @Sendable (LockNews) -> Void
     ) throws {
-        maps = ConfigMaps(try configs.access(address), namespace: address.namespace, environment: configs.environment)
+        maps = ConfigMaps(try configs.access(address), namespace: address.namespace)
         self.times = times
         self.now = now
         self.uuid = uuid

@@ -8,9 +8,9 @@ struct ConfigMaps: Sendable {
     private let namespace: String
     private let client: KubernetesClient
 
-    init(_ access: KubernetesAccess, namespace: String, environment: [String: String]) {
+    init(_ access: KubernetesAccess, namespace: String) {
         self.namespace = namespace
-        client = KubernetesClient(access, limits: .locks, environment: environment)
+        client = KubernetesClient(access, limits: .locks)
     }
 
     var server: String { client.server }
