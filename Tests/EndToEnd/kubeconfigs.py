@@ -9,6 +9,7 @@ from urllib.parse import parse_qs
 
 from kubernetes_locks import Cluster
 from repo_cleanup_kubernetes import FaultyCluster, page, pod, workload
+from tiers import long
 from tunnels import LOGIN, ConnectProxy, SocksProxy
 from vendor_apis import Server, old_stage, project_without_history, reply
 
@@ -176,6 +177,7 @@ class Issuer(Server):
         return reply(200, {'access_token': 'unused', 'id_token': id_token(1 << 34), 'refresh_token': f'r/+{self.refreshes}'})
 
 
+@long
 def test_an_oidc_token_is_refreshed_when_it_has_expired(world):
     scans = Scans(world)
     cluster, issuer = scans.mock('live'), Issuer(world, scans.registry)

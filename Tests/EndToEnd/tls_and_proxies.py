@@ -6,6 +6,7 @@ from pathlib import Path
 
 from repo_cleanup_kubernetes import FaultyCluster, kubeconfig, page
 from synchronization import LockServer
+from tiers import long
 from tunnels import LOGIN, ConnectProxy, Front, SocksProxy, certificate
 from vendor_apis import project_without_history
 
@@ -59,6 +60,7 @@ def test_the_places_of_cas(world):
     world.fails(*listing, env={'SSL_CERT_FILE': other, 'SSL_CERT_DIR': empty}, says="isn't trusted")
 
 
+@long
 def test_https_and_socks_proxies_with_passwords(world):
     services, data = Services(world), world.random.randbytes(6 << 20).hex()
     world.variables['SSL_CERT_FILE'] = services.ca
