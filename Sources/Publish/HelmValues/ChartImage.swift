@@ -2,6 +2,7 @@
 package import CommandSupport
 package import Digests
 import Images
+package import Publishing
 package import Reports
 
 package struct ChartImage: Equatable, Sendable {
@@ -14,6 +15,12 @@ package struct ChartImage: Equatable, Sendable {
     var tag: String
     /// Of the manifest, or of the index of several platforms.
     let digest: BlobDigest
+    /// The build's `--repo`, if a report names the image's stages.
+    var stagesRepository: RepositoryName?
+
+    package var reported: ReportedImage? {
+        ReportedImage(name: name, tag: tag, manifest: digest, repository: stagesRepository ?? repository)
+    }
 
     var displayName: String { name.isEmpty ? "~" : name }
 

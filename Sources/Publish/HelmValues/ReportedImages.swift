@@ -20,12 +20,27 @@ package enum ReportedImages {
         let reference: String
         let digest: String
         let isFinal: Bool?
+        var stages: Stages?
 
         enum CodingKeys: String, CodingKey {
             case name = "WerfImageName"
             case reference = "DockerImageName"
             case digest = "DockerImageDigest"
             case isFinal = "Final"
+            case stages = "Stages"
+        }
+    }
+
+    /// The values do not depend on it, so no shape of it is an error.
+    private struct Stages: Decodable {
+        let repository: RepositoryName?
+
+        private enum Key: String, CodingKey { case reference = "DockerImageName" }
+
+        init(from decoder: any Decoder) {
+            var list = try? decoder.unkeyedContainer()
+            let first = try? list?.nestedContainer(keyedBy: Key.self).decode(String.self, forKey: .reference)
+            repository = first.flatMap { try? ImageReference($0).repository }
         }
     }
 
@@ -58,8 +73,15 @@ package enum ReportedImages {
             guard digest != nil || entry.digest.isEmpty else {
                 throw UsageError("\(PrintableText.quoted(entry.digest)) is not a sha256 digest")
             }
-            return try ChartImage(
+            var image = try ChartImage(
                 name: entry.name, isFinal: entry.isFinal ?? true, reference: entry.reference, digest: digest)
+            // Stages of `:local` have the project's bare name, which would be read as an official image of Docker Hub.
+            if let stages = entry.stages?.repository,
+                stages.registry != RepositoryName.dockerHub || !stages.path.hasPrefix("library/")
+            {
+                image.stagesRepository = stages
+            }
+            return image
         }
     }
 

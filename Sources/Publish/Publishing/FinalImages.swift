@@ -29,14 +29,22 @@ package struct FinalImages: Sendable {
     }
 
     /// The records as reports have them: of images that were copied, with their names in the final repo.
-    package func deliver(_ records: [ImageRecord]) async throws -> [ImageRecord] {
+    ///
+    /// - Parameter sourceTags: those of the build's own repo that name no stage.
+    package func deliver(_ records: [ImageRecord], sourceTags: Set<String>) async throws -> [ImageRecord] {
         let copied = try await repo?.tags() ?? []
-        return try await mapBounded(records, atOnce: Self.imagesAtOnce) { [self] record in
-            guard record.isFinal else { return record }
-            let placed = try await place(record, copied)
-            for tag in tagger?.tags(of: placed) ?? [] { try await put(tag, placed) }
-            return placed
+        let placed = try await mapBounded(records, atOnce: Self.imagesAtOnce) { [self] record in
+            record.isFinal ? try await place(record, copied) : record
         }
+        // First, so that no custom tag moves to an image whose signatures are yet to come.
+        if !isCheck {
+            let finals = zip(records, placed).filter { $0.0.isFinal }
+            try await repo?.copyReferrers(of: finals, sourceTags: sourceTags, report: report)
+        }
+        _ = try await mapBounded(placed.filter(\.isFinal), atOnce: Self.imagesAtOnce) { [self] record in
+            for tag in tagger?.tags(of: record) ?? [] { try await put(tag, record) }
+        }
+        return placed
     }
 
     private func place(_ record: ImageRecord, _ copied: Set<String>) async throws -> ImageRecord {
@@ -72,7 +80,8 @@ package struct FinalImages: Sendable {
             return ImageRecord(index: facts, repo: repo.name, of: platforms)
         }
         guard !isCheck else { throw Self.missing(record, in: repo) }
-        let facts = try await timed(Self.title(record)) { try await index.write().facts }
+        let original = repo.source.map { ($0.repository, record.facts.imageID) }
+        let facts = try await timed(Self.title(record)) { try await index.write(copying: original).facts }
         return ImageRecord(index: facts, repo: repo.name, of: platforms)
     }
 

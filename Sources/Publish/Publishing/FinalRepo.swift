@@ -25,6 +25,17 @@ package struct FinalRepo: Sendable {
 
     func tags() async throws -> Set<String> { Set(try await images.client.tagsOrNone(of: images.repository)) }
 
+    /// - Parameter records: each image in the build's own repo, and its copy here.
+    func copyReferrers(
+        of records: [(ImageRecord, ImageRecord)], sourceTags: Set<String>,
+        report: @escaping @Sendable (BuildEvent) -> Void
+    ) async throws {
+        guard let source, source.repository != images.repository else { return }
+        let pairs = records.flatMap { zip([$0] + $0.platforms, [$1] + $1.platforms) }
+        try await ReferrerCopier(from: source, tags: sourceTags, to: images, store: export.store, report: report)
+            .copy(for: pairs.map { (original: $0.facts, copy: $1.facts) })
+    }
+
     /// What it has under the tag of `stage`; nil when that can't be used: it is copied anew. Throws when it is another
     /// variant: several repos may share a final repo, and give one tag to different stages.
     func facts(of stage: StageFacts) async throws -> StageFacts? {

@@ -65,7 +65,7 @@ extension RegistryRepo: ImportTags {
         let tag = ServiceTags.importPrefix + id
         do {
             return try await markers.put(tag, labels: metadata.labels(id: id))
-        } catch let error as RegistryError where error.isForbidden {
+        } catch let error as RegistryError where error.isWriteDenied {
             report(.warning("the tag \(tag) was not written, so other hosts compute this checksum again: \(error)"))
             return false
         }

@@ -36,6 +36,7 @@ package struct LocalRepo: AdoptingRepo {
     }
 
     package var importTags: (any ImportTags)? { nil }
+    package func otherTags() async -> Set<String> { [] }
 
     /// A build that starts over lists again, perhaps because a layer is gone.
     package func tags() async throws -> [String] {

@@ -12,7 +12,8 @@ final class MarkerBatch: Sendable {
     }
 
     private let markers: MarkerImages
-    private let blobs = Mutex<MarkerImages.Blobs?>(nil)
+    /// A denial is kept, so that a read-only registry is asked once.
+    private let blobs = Mutex<Result<MarkerImages.Blobs, RegistryError>?>(nil)
     private let blobPushes = KeyedFlights<Int>()
     private let firstForm = Atomic(Form.docker.rawValue)
 
@@ -36,12 +37,17 @@ final class MarkerBatch: Sendable {
     }
 
     private func pushedBlobs() async throws -> MarkerImages.Blobs {
-        if let pushed = blobs.withLock({ $0 }) { return pushed }
+        if let pushed = blobs.withLock({ $0 }) { return try pushed.get() }
         return try await blobPushes.run(0) {
-            if let pushed = blobs.withLock({ $0 }) { return pushed }
-            let pushed = try await markers.pushBlobs(labels: [:])
-            blobs.withLock { $0 = pushed }
-            return pushed
+            if let pushed = blobs.withLock({ $0 }) { return try pushed.get() }
+            do {
+                let pushed = try await markers.pushBlobs(labels: [:])
+                blobs.withLock { $0 = .success(pushed) }
+                return pushed
+            } catch let error as RegistryError where error.isWriteDenied {
+                blobs.withLock { $0 = .failure(error) }
+                throw error
+            }
         }
     }
 

@@ -33,7 +33,9 @@ struct RegistryIndex: Sendable {
     }
 
     /// Writes the index unless the tag has it. Throws `StageGone`.
-    func write() async throws -> IndexOutcome {
+    ///
+    /// - Parameter original: the same index in another repo.
+    func write(copying original: (repository: RepositoryName, digest: BlobDigest)? = nil) async throws -> IndexOutcome {
         // Not every registry checks the entries of an index, and what this host has cached of a stage may be out of date.
         for entry in stages.entries {
             guard let held = try await images.client.digest(at: entry.stage.description, of: images.repository) else {
@@ -44,6 +46,9 @@ struct RegistryIndex: Sendable {
         let index = try await expected()
         if let facts = try await find(index) { return IndexOutcome(facts: facts, isWritten: false) }
         do {
+            if let original, try await copy(original.digest, from: original.repository, as: index) {
+                return IndexOutcome(facts: facts(original.digest), isWritten: true)
+            }
             let digest = try await images.client.putIndex(index, at: .tag(tag), of: images.repository)
             return IndexOutcome(facts: facts(digest), isWritten: true)
         } catch let error as RegistryError where error.existingManifest != nil {
@@ -51,6 +56,20 @@ struct RegistryIndex: Sendable {
             throw PublishingError(
                 "\(repo):\(tag) does not list the images of its platforms, and the registry does not allow overwriting "
                     + "it: delete the tag, or build with --no-cache to get a new one")
+        }
+    }
+
+    /// Keeps the bytes of an index that werf wrote, since signatures name their digest. False when `index` is to be written.
+    private func copy(_ digest: BlobDigest, from source: RepositoryName, as index: ManifestIndex) async throws -> Bool {
+        guard digest != index.encoded().digest else { return false }
+        do {
+            let fetched = try await images.client.manifest(.digest(digest), of: source)
+            guard case .index(let other) = try fetched.decoded(), other.listsSameImages(as: index) else { return false }
+            let document = EncodedDocument(bytes: fetched.bytes, mediaType: other.mediaType)
+            try await images.client.putManifest(document, at: .tag(tag), of: images.repository)
+            return true
+        } catch let error as RegistryError where error.isNotFound || error.isBroken || error.isForMediaType {
+            return false
         }
     }
 

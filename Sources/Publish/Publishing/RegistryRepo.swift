@@ -31,12 +31,8 @@ package final class RegistryRepo: RejectingRepo {
     let nonce: @Sendable () -> String
     let supply: LayerSupply
     let platform: Platform
-    let cleanup: CleanupTags?
     let markers: MarkerImages
-    let meta: MetaRepo
-    let pins: StagePins
-    /// Service tags that `keep` has made sure of.
-    let keptTags = Mutex<Set<String>>([])
+    let protection: ImageProtection
     /// The digests of stages that a cleanup has marked. A replacement must have another manifest.
     let markedDigests = Mutex<Set<StageDigest>>([])
     /// A cleanup took stages of this build, which starts over.
@@ -100,10 +96,8 @@ package final class RegistryRepo: RejectingRepo {
         self.nonce = nonce
         self.supply = supply
         self.platform = platform
-        self.cleanup = cleanup
-        self.meta = meta
-        markers = MarkerImages(client: client, repository: repository, project: project, platform: platform, now: now)
-        pins = StagePins(markers, now: now, nonce: nonce, clock: ContinuousClock())
+        markers = meta.primary
+        protection = ImageProtection(meta, cleanup: cleanup, nonce: nonce) { report(.warning($0)) }
         self.now = now
         self.nodesClockOffsets = nodesClockOffsets
         self.report = report
@@ -113,10 +107,12 @@ package final class RegistryRepo: RejectingRepo {
         // A build that starts over may have met a lost blob.
         uploadedLayers.forget()
         let (names, listing) = try await list()
-        try await verifyMetaRepo(among: names)
+        try await protection.verifyMetaRepo(among: names)
         if hasStrangers(listing) { noteOtherLocks() }
         return names
     }
+
+    package func otherTags() async -> Set<String> { await seen.listing?.others ?? [] }
 
     /// Without their locks this build may publish what somebody else is publishing.
     private func noteOtherLocks() {

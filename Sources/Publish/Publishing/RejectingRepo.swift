@@ -7,6 +7,9 @@ package protocol RejectingRepo: StageRepo {
     /// Nil for `:local`, which has no service tags.
     var importTags: (any ImportTags)? { get }
 
+    /// The tags that name no stage, by the last listing and without a request. None for `:local`.
+    func otherTags() async -> Set<String>
+
     /// Marks the stage, so that nobody chooses it any more; `reason` is a sentence for people. One that was cleaned away may
     /// come back.
     func reject(_ id: StageID, reason: String) async throws

@@ -10,9 +10,25 @@ extension RegistryClient {
     package func referrers(of subject: BlobDigest, in repository: RepositoryName) async throws -> [Referrer] {
         let asked = Asked(what: "list the referrers of \(subject) in \(repository)", host: repository.registry)
         do {
-            return try await listedReferrers(of: subject, repository, asked)
+            return try await listedReferrers(of: subject, repository, asked).filter(\.isWellFormed)
         } catch let error as RegistryError where error.status == 404 {
-            return try await taggedReferrers(of: subject, repository, asked)
+            return try await taggedReferrers(of: subject, repository, asked).filter(\.isWellFormed)
+        }
+    }
+
+    /// The specification asks for 404. A gateway may reject the unknown path, or serve a web page there.
+    private static let noAPIStatuses: Set<Int> = [200, 400, 401, 403, 404, 405, 406, 501]
+
+    /// By the referrers API alone; nil when the registry has none. Entries need not be well-formed: an `artifactType` with
+    /// parameters or capitals is in use.
+    package func referrersByAPI(of subject: BlobDigest, in repository: RepositoryName) async throws -> [Referrer]? {
+        let asked = Asked(what: "list the referrers of \(subject) in \(repository)", host: repository.registry)
+        do {
+            return try await listedReferrers(of: subject, repository, asked)
+        } catch let error as RegistryError
+            where error.kind != .tooLarge && Self.noAPIStatuses.contains(error.status ?? 0)
+        {
+            return nil
         }
     }
 
@@ -67,7 +83,7 @@ extension RegistryClient {
         guard let index = try? JSONDecoder().decode(WrittenIndex.self, from: Data(bytes)),
             index.mediaType == nil || index.mediaType == MediaType.ociIndex.name
         else { return nil }
-        return index.manifests.compactMap(\.referrer).filter(\.isWellFormed)
+        return index.manifests.compactMap(\.referrer)
     }
 }
 
@@ -81,4 +97,13 @@ private struct WrittenIndex: Decodable {
 
     let mediaType: String?
     let manifests: [Entry]
+
+    private enum Key: CodingKey { case mediaType, manifests }
+
+    /// Go writes an empty list as `null`.
+    init(from decoder: any Decoder) throws {
+        let members = try decoder.container(keyedBy: Key.self)
+        mediaType = try members.decodeIfPresent(String.self, forKey: .mediaType)
+        manifests = try members.decode([Entry]?.self, forKey: .manifests) ?? []
+    }
 }

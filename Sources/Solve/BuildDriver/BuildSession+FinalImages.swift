@@ -42,9 +42,10 @@ extension BuildSession {
         _ = try finalImages(patterns, finalRepo, customTags, parts.supply(opened.project))
         let delivered = Mutex<(value: Value, records: [ImageRecord])?>(nil)
         let outcome = try await build(patterns) { records, supply, repo in
-            let copied = try await finalImages(patterns, finalRepo, customTags, supply)?.deliver(records)
-            // Copying takes long enough for a cleanup to begin.
-            if finalRepo != nil, !flags.checkBuiltImages {
+            let copied = try await finalImages(patterns, finalRepo, customTags, supply)?
+                .deliver(records, sourceTags: repo.otherTags())
+            // Copying takes long enough for a cleanup to begin. A check protects its images only here, once it has passed.
+            if finalRepo != nil || flags.checkBuiltImages {
                 try await repo.keep(records.map { KeptImage($0, isNew: false) })
             }
             let value = try await use(records, supply)

@@ -13,7 +13,7 @@ import Projects
 import Publishing
 import Reports
 import Scheduling
-package import Solver
+import Solver
 import Stages
 import Tasks
 
@@ -27,7 +27,7 @@ package struct BuildSession {
     private let onlyPlatform: Platform?
 
     /// Uses the images of a build that succeeded; `supply` reads their layers.
-    typealias Delivery = @Sendable ([ImageRecord], _ supply: LayerSupply, any StageRepo) async throws -> Void
+    typealias Delivery = @Sendable ([ImageRecord], _ supply: LayerSupply, any RejectingRepo) async throws -> Void
 
     /// What a build was asked for, read and not yet acted on.
     struct Reading: Sendable {
@@ -49,8 +49,6 @@ package struct BuildSession {
     }
 
     /// Builds the images that `patterns` select and everything that they need.
-    package func build(_ patterns: [String]) async throws -> BuildOutcome { try await build(patterns) { _, _, _ in } }
-
     func build(_ patterns: [String], delivering deliver: @escaping Delivery) async throws -> BuildOutcome {
         let reading = try read(patterns)
         try refuseDigestsOfLocalImages(reading.images.map(\.image))

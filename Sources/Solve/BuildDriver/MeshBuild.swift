@@ -217,6 +217,7 @@ struct MeshRepo: RejectingRepo {
     let summaries: MeshSummaries?
 
     var importTags: (any ImportTags)? { repo.importTags }
+    func otherTags() async -> Set<String> { await repo.otherTags() }
     func tags() async throws -> [String] {
         let tags = try await repo.tags()
         summaries?.note(tags: tags)

@@ -108,13 +108,7 @@ package struct NodeParts {
     /// The repo's name as reports and dependencies have it.
     package func repoName(_ project: Project) -> String { isLocal ? project.name : flags.repo }
 
-    func repository() throws -> RepositoryName {
-        do {
-            return try RepositoryName(flags.repo)
-        } catch {
-            throw UsageError("--repo=\(flags.repo): \(error)")
-        }
-    }
+    func repository() throws -> RepositoryName { try flags.repository() }
 
     func markers(of project: Project) throws -> MarkerImages {
         MarkerImages(
@@ -198,15 +192,12 @@ package struct NodeParts {
             client: client, repository: repository, name: flags.repo, project: opened.project.name, store: store,
             isSharedUnknown: !lockPlace.isNamed && ledger == nil, isLockNamed: lockPlace.isNamed,
             isOfThisHost: Endpoint(registry: repository.registry)?.isLoopback == true)
-        let meta = opened.project.meta
-        let commits = [opened.commit, try opened.mappingCommit().merge?.from].compactMap { $0 }
-        let keepsCommits = !opened.isDevelopment && !meta.gitHistoryBasedCleanupDisabled && !opened.commit.isEmpty
         let markers = try markers(of: opened.project)
         return RegistryRepo(
             place, locks: try lockPlace.locks(markers, voters: lockServers, ledger: ledger, report: report),
             ledger: try ledger ?? FileLedger(root: store.root, repo: RepoID(name: place.repository.description)),
             supply: supply, platform: Self.platform,
-            cleanup: meta.cleanupDisabled ? nil : CleanupTags(commits: keepsCommits ? commits : []),
+            cleanup: try opened.cleanupTags(),
             meta: MetaRepo(others.meta, of: markers),
             now: Clock.milliseconds, nodesClockOffsets: clockOffsets, nonce: { UUID().uuidString.lowercased() },
             report: report)

@@ -34,6 +34,7 @@ extension BuildMachine {
             }
             return endOrRetry()
         }
+        // A check can still fail on its final repo or custom tags, so its delivery protects the images.
         guard request.mode == .build else { return deliver() }
         // All images are done: what werf's cleanup must know is written last. As in werf the names of all images are
         // made sure of as soon as anything was built.

@@ -10,8 +10,9 @@ enum BuiltImage {
     static func find(_ name: String, _ opened: OpenedProject, _ repo: RepoFlags) async throws -> ImageRecord {
         var flags = try BuildFlags.parse([])
         flags.checkBuiltImages = true
-        let outcome = try await withParts(repo) { parts in
-            try await BuildSession(opened: opened, parts: parts, flags: flags.options).build([name])
+        let outcome = try await withParts(repo, isReadOnly: false) { parts in
+            try await BuildSession(opened: opened, parts: parts, flags: flags.options)
+                .build([name], copyingTo: nil) { _, _ in }.outcome
         }
         if let failure = outcome.failure { throw UsageError(failure) }
         guard let record = outcome.records.first(where: { $0.name == name }) else {

@@ -88,12 +88,15 @@ struct HelmCommand: AsyncParsableCommand {
                 for name in Set(names).subtracting(found.map(\.name)).sorted() {
                     warn("the image \(name.isEmpty ? "~" : name) is not in the build report \(report.path)")
                 }
-                try await tags?.verify(
-                    found,
-                    .ofCommand(
-                        dockerConfig: repo.dockerConfig, allowsPlainHTTP: repo.insecureRegistry,
-                        skipsTLSVerification: repo.skipTlsVerifyRegistry
-                    ) { Failure.note("Warning: " + $0) }.withIdentity(ofMesh: repo.mesh))
+                let configuration = RegistryConfiguration.ofCommand(
+                    dockerConfig: repo.dockerConfig, allowsPlainHTTP: repo.insecureRegistry,
+                    skipsTLSVerification: repo.skipTlsVerifyRegistry
+                ) { Failure.note("Warning: " + $0) }.withIdentity(ofMesh: repo.mesh)
+                try await tags?.verify(found, configuration)
+                try await opened.protect(found.compactMap(\.reported), repo.options, configuration) {
+                    [isQuiet = log.logQuiet] in
+                    if !isQuiet { Failure.note("Warning: " + $0) }
+                }
             } else {
                 let records = try await built(opened)
                 if let report { try ReportFile.write(records, to: report) }

@@ -43,11 +43,13 @@ struct ExplainFlags: ParsableArguments {
 }
 
 /// Runs `body` with this node's parts, for commands that only look; warnings go to standard error.
-func withParts<Value>(_ flags: RepoFlags, _ body: (NodeParts) async throws -> Value) async throws -> Value {
-    let parts = try NodeParts(flags.options, isReadOnly: true) { event in
+func withParts<Value>(_ flags: RepoFlags, isReadOnly: Bool = true, _ body: (NodeParts) async throws -> Value)
+    async throws -> Value
+{
+    let parts = try NodeParts(flags.options, isReadOnly: isReadOnly) { event in
         if case .warning(let text) = event { Failure.note("Warning: " + text) }
     }
-    // Nothing is left half done by a command that only looks.
+    // Nothing is left half done by a command that builds nothing.
     parts.signals.call { exit(130) }
     do {
         let value = try await body(parts)

@@ -1,5 +1,5 @@
 // Names of the small tags that werf keeps beside stages, so that its cleanup knows our images (Tags.md#service-tags).
-package import Digests
+import Digests
 
 package enum ServiceTags {
     package static let managedImagePrefix = "managed-image-"
@@ -13,7 +13,8 @@ package enum ServiceTags {
     }
 
     /// The tag that ties an image at a commit to its last stage.
-    package static func metadata(image name: String, commit: String, stage: StageID) -> String {
+    /// - Parameter stage: a stage ID, or its tag.
+    package static func metadata(image name: String, commit: String, stage: some CustomStringConvertible) -> String {
         metadataPrefix + metadataID(name) + "_" + commit + "_" + stage.description
     }
 

@@ -1,8 +1,12 @@
-// The repository that --meta-repo names.
+// The repositories that --repo and --meta-repo name.
 import CommandSupport
 package import Images
 
 extension RepoOptions {
+    func repository() throws -> RepositoryName {
+        do { return try RepositoryName(repo) } catch { throw UsageError("--repo=\(repo): \(error)") }
+    }
+
     /// Nil without the flag, and for `:local`, which has no service tags.
     package func metaRepository(warn: (String) -> Void) throws -> RepositoryName? {
         guard let metaRepo, !metaRepo.isEmpty else { return nil }
