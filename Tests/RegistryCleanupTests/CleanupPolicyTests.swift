@@ -107,7 +107,7 @@ import Testing
     }
 
     @Test(arguments: [true, false])
-    func `deletes an index at a custom tag only if it is one of stages`(isOfStages: Bool) throws {
+    func `deletes an index at a custom tag only if it lists the same images`(isOfStages: Bool) throws {
         var repo = try SampleRepo()
         let platform = repo.stage("amd64")
         repo.customTag("v1", of: repo.index(of: [platform]))
@@ -139,19 +139,50 @@ import Testing
         let marker = repo.tag(stage + "-rejected")
         repo.inventory[repo.primary].tags[stage] = nil
         #expect(try repo.deletedTags() == [marker])
-        repo.inventory[repo.primary].dangling = [stage]
+        repo.inventory[repo.primary].addDangling(stage)
         #expect(try repo.deletedTags() == [])
     }
 
-    @Test func `deletes a custom tag without a stage only if werf or weft built its image`() throws {
+    @Test func `keeps a custom tag whose stage is gone, as it may have been moved`() throws {
         var repo = try SampleRepo()
         let stage = repo.stage("gone")
-        let marker = repo.customTag("ours", of: stage)
-        repo.customTag("theirs", of: stage)
+        repo.customTag("v1", of: stage)
         repo.inventory[repo.primary].tags[stage] = nil
-        repo.tag("ours", labels: [StageLabel.contentDigestName: "1"])
-        repo.tag("theirs")
-        #expect(try repo.deletedTags() == ["ours", marker])
+        #expect(try repo.deletedTags() == [])
+    }
+
+    @Test func `keeps a custom tag that was moved to another index, with its platforms`() throws {
+        var repo = try SampleRepo()
+        let (old, new) = (repo.stage("old"), repo.stage("new"))
+        let (earlier, later) = (repo.index(of: [old]), repo.index(of: [new]))
+        repo.customTag("prod", of: later)
+        repo.tag("prod", like: earlier)
+        #expect(try repo.deletedTags() == [later, new])
+    }
+
+    @Test func `ties a custom tag in another manifest to its stage`() throws {
+        var repo = try SampleRepo()
+        let stage = repo.stage("app")
+        let marker = repo.customTag("prod", of: stage)
+        repo.tag("prod")
+        repo.inventory[repo.primary].tags["prod"]?.imageID = SampleRepo.digest("config " + stage)
+        #expect(try repo.plan().batches.map { Set($0.flatMap(\.tags)) } == [["prod"], [stage, marker]])
+        for listed in ["prod", stage] {
+            repo.policy.keepList = [listed]
+            #expect(try repo.deletedTags() == [])
+        }
+    }
+
+    @Test(arguments: [Int64(1), 3])
+    func `takes the newer of a custom tag's markers in two repos`(timeInMeta: Int64) throws {
+        let (primary, meta) = (try RepositoryName("r.example.com/shop"), try RepositoryName("r.example.com/meta"))
+        var inventory = Inventory(CleanupRepos(primary: primary, service: meta))
+        for (repository, time) in [(primary, 2), (meta, timeInMeta)] {
+            inventory[repository].tags["custom-tag-meta-prod"] = TaggedManifest(
+                tag: "custom-tag-meta-prod", digest: SampleRepo.digest("\(time)"), created: time,
+                labels: ["tag": "prod", "stage-id": "\(time)"])
+        }
+        #expect(inventory.customTags == ["prod": "\(max(2, timeInMeta))"])
     }
 
     @Test func `keeps the import metadata that a kept stage's digest depends on`() throws {

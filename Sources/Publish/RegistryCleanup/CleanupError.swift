@@ -1,4 +1,5 @@
 // Why a cleanup did not start, or did not finish.
+import Images
 
 package struct CleanupError: Error, CustomStringConvertible {
     package let description: String
@@ -8,4 +9,9 @@ package struct CleanupError: Error, CustomStringConvertible {
     package init(_ description: String) { self.description = description }
 
     init(unanswered description: String) { (self.description, isUnanswered) = (description, true) }
+
+    init(unreadable tag: String, of repository: RepositoryName, _ reason: String) {
+        description =
+            "\(repository):\(tag) cannot be read, so what it needs is unknown: \(reason) Try again, or delete the tag."
+    }
 }

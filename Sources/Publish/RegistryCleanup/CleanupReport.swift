@@ -7,7 +7,7 @@ package struct CleanupReport: Sendable {
     package struct Item: Hashable, Sendable {
         package enum Kind: String, CaseIterable, Sendable {
             case stage, finalStage, customTag, rejectedStage, rejectedStageMarker, imageMetadata, managedImage,
-                importMetadata
+                importMetadata, referrer
         }
 
         package let kind: Kind
@@ -69,8 +69,12 @@ package struct CleanupReport: Sendable {
                 tags.compactMap { item($0.key, of: repository, reason: $0.value) }
             })
         deleted = ordered(
-            outcome.deleted.flatMap { deletion in
-                deletion.tags.compactMap { item($0, of: deletion.repository, reason: nil) }
+            outcome.deleted.flatMap { deletion -> [Item] in
+                guard deletion.isReferrer else {
+                    return deletion.tags.compactMap { item($0, of: deletion.repository, reason: nil) }
+                }
+                let id = "\(deletion.repository)@\(deletion.digest)"
+                return (deletion.tags.isEmpty ? [""] : deletion.tags).map { Item(kind: .referrer, tag: $0, id: id) }
             })
     }
 

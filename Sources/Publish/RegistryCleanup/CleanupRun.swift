@@ -1,4 +1,5 @@
 // One cleanup or purge: inventory, policy, guard, deletions.
+import Digests
 import Images
 package import Publishing
 import Registry
@@ -21,6 +22,8 @@ package struct CleanupRun: Sendable {
         package let deleted: [Deletion]
         /// Of deletions. The next run tries them again.
         package let failures: [any Error]
+
+        package var hasRejections: Bool { failures.contains(where: PlanExecutor.isRejection) }
     }
 
     /// - Parameters:
@@ -41,7 +44,8 @@ package struct CleanupRun: Sendable {
         try await meta.verify(among: names)
         // A run's tag would create a repo that does not exist.
         if isDryRun || names.isEmpty {
-            let plan = try await firstPlan(makePolicy).plan
+            let first = try await firstPlan(makePolicy)
+            let plan = try await addingReferrers(to: first.plan, first.policy, tags: names)
             let deleted = Array(plan.batches.joined())
             if isDryRun || deleted.isEmpty { return Outcome(plan: plan, deleted: deleted, failures: []) }
         }
@@ -62,11 +66,14 @@ package struct CleanupRun: Sendable {
             if !isPurge, !first.plan.batches.isEmpty, !first.plan.inventory[meta.repository].tags.isEmpty {
                 try await metaMarks?.begin()
             }
-            plan = try await deletionGuard.narrow(first.plan) { earlier, pinned in
+            let narrowed = try await deletionGuard.narrow(first.plan) { earlier, pinned in
                 var policy = first.policy
                 policy.pinned = pinned
-                return policy.plan(try await inventory(reusing: earlier.inventory), within: earlier)
+                let plan = policy.plan(try await inventory(reusing: earlier.inventory), within: earlier)
+                try policy.checkDangling(plan)
+                return plan
             }
+            plan = try await addingReferrers(to: narrowed, first.policy, tags: names)
         } catch {
             await end(metaMarks, in: meta.repository, lockFile)
             await end(marks, in: reader.repos.primary, lockFile).forEach(lockFile.remove)
@@ -75,7 +82,9 @@ package struct CleanupRun: Sendable {
         await end(metaMarks, in: meta.repository, lockFile)
         let (deleted, failures) = await PlanExecutor(deletionGuard.limiting(deleter), concurrency: reader.concurrency)
             .run(plan, onDeleted: onDeleted)
-        if !failures.contains(where: DeletionGuard.isInDoubt) {
+        // The marks tell the next run whose referrers are left.
+        let isUnfinished = !failures.allSatisfy(PlanExecutor.isRejection) && plan.leavesReferrers(after: deleted)
+        if !isUnfinished, !failures.contains(where: DeletionGuard.isInDoubt) {
             await end(marks, in: reader.repos.primary, lockFile).forEach(lockFile.remove)
         }
         return Outcome(plan: plan, deleted: deleted, failures: failures)
@@ -88,7 +97,35 @@ package struct CleanupRun: Sendable {
         let policy = try await makePolicy()
         if !isPurge { try policy.check(inventory, project: meta.primary.project, markerTag: meta.markerTag) }
         try await reader.resolve(policy.inUse, in: &inventory)
-        return (policy, policy.plan(inventory))
+        let plan = policy.plan(inventory)
+        try policy.checkDangling(plan)
+        policy.warnings(inventory).forEach(onWarning)
+        return (policy, plan)
+    }
+
+    /// A referrer that stays harms no image, so a failure to read them does not stop the run.
+    ///
+    /// - Parameter tags: of the primary repo before this run.
+    private func addingReferrers(to plan: CleanupPlan, _ policy: CleanupPolicy, tags: [String]) async throws
+        -> CleanupPlan
+    {
+        guard !policy.keepsAllImages else { return plan }
+        var marked: Set<BlobDigest> = []
+        for tag in tags.compactMap(CleanupTag.init) {
+            guard let names = try? await meta.primary.stages(at: tag) else { continue }
+            marked.formUnion(names.compactMap { BlobDigest($0) })
+        }
+        let referrers = ReferrerReader(client: reader.client, concurrency: reader.concurrency)
+        var extended = plan
+        for repository in reader.repos.all {
+            do {
+                let graph = try await referrers.graph(of: repository, plan, marked: marked)
+                extended.add(referrers: graph.deletions(in: plan.inventory[repository], policy))
+            } catch let error as RegistryError {
+                onWarning("the signatures and other referrers in \(repository) stay: \(error)")
+            }
+        }
+        return extended
     }
 
     /// The first build with --meta-repo may write its marker at any time.

@@ -48,7 +48,8 @@ struct CleanupOutput: Sendable {
     @Sendable func show(_ deletion: Deletion) { print(lines(deletion)) }
 
     private func lines(_ deletion: Deletion) -> [String] {
-        deletion.tags.map { "\(isDryRun ? "Would delete" : "Deleted") \(deletion.repository):\($0)" }
+        let names = deletion.tags.isEmpty ? ["@\(deletion.digest)"] : deletion.tags.map { ":" + $0 }
+        return names.map { "\(isDryRun ? "Would delete" : "Deleted") \(deletion.repository)\($0)" }
     }
 
     /// Throws if a deletion failed.
@@ -78,8 +79,10 @@ struct CleanupOutput: Sendable {
         }
         guard !outcome.failures.isEmpty else { return }
         let planned = outcome.plan.batches.joined().count
+        let advice =
+            command == "cleanup" && outcome.hasRejections ? ". Put tags that the registry protects in --keep-list" : ""
         throw UsageError(
             "\(command) is incomplete: \(planned - outcome.deleted.count) of \(planned) manifests were not deleted; the "
-                + "next run tries them again")
+                + "next run tries them again\(advice)")
     }
 }

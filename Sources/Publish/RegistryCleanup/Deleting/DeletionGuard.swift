@@ -39,18 +39,10 @@ package struct DeletionGuard: Sendable {
         }
     }
 
-    /// The tags of the stages, and the digests of their manifests: a build may publish the same bytes under a new tag. Also
-    /// a stage that is gone and has a custom tag left: a build may copy that manifest back from a secondary repo.
+    /// The tags of the stages, and the digests of their manifests: a build may publish the same bytes under a new tag.
     private static func stages(of plan: CleanupPlan) -> Set<String> {
-        let (inventory, customTags) = (plan.inventory, plan.inventory.customTags)
-        return Set(
-            plan.batches.joined().flatMap { deletion in
-                let stages = deletion.tags.filter(TagKind.isStageOrIndex)
-                guard stages.isEmpty else { return stages + [deletion.digest.description] }
-                let named = deletion.tags.compactMap { customTags[$0] }
-                let gone = named.filter { inventory.primary.tags[$0] == nil }
-                return gone + (named.isEmpty ? [] : [deletion.digest.description])
-            })
+        Set(plan.batches.joined().flatMap(\.tags).filter(TagKind.isStageOrIndex))
+            .union(plan.inventory.repos.all.flatMap(plan.deletedImages).map(\.description))
     }
 }
 

@@ -7,11 +7,15 @@ package struct PlanExecutor: Sendable {
     private let deleter: any ManifestDeleter
     private let concurrency: Int
 
-    /// Deletions that a registry may reject, as it does for an immutable tag, before the run stops.
-    private static let rejectionsMax = 20
-
     package init(_ deleter: any ManifestDeleter, concurrency: Int) {
         (self.deleter, self.concurrency) = (deleter, max(1, concurrency))
+    }
+
+    /// The registry protects this manifest, as it does for an immutable tag. Their number has no limit: each run meets the
+    /// same ones first.
+    static func isRejection(_ error: any Error) -> Bool {
+        error is DeletionRejected
+            || (error as? RegistryError).map { [.refused, .forbidden, .broken].contains($0.kind) } == true
     }
 
     private struct Progress {
@@ -42,13 +46,10 @@ package struct PlanExecutor: Sendable {
                     progress.withLock { $0.deleted.append(deletion) }
                     onDeleted(deletion)
                 } catch {
-                    let isRejection =
-                        error is DeletionRejected
-                        || (error as? RegistryError).map { [.refused, .forbidden, .broken].contains($0.kind) } == true
                     progress.withLock {
                         $0.remaining.insert(deletion.id)
                         $0.failures.append(error)
-                        if !isRejection || $0.failures.count >= Self.rejectionsMax { $0.isStopped = true }
+                        if !Self.isRejection(error) { $0.isStopped = true }
                     }
                 }
             }

@@ -33,6 +33,8 @@ package struct TaggedManifest: Hashable, Sendable {
     package let digest: BlobDigest
     /// The config's digest, where the config was read.
     package var imageID: BlobDigest?
+    /// The image ID that the config names as its parent, outside its labels.
+    package var parentImageID: BlobDigest?
     /// The config's `created`, in unix milliseconds.
     package var created: Int64?
     /// Only those of `CleanupLabel`.
@@ -51,10 +53,23 @@ package struct RepoInventory: Sendable {
     package var tags: [String: TaggedManifest] = [:]
     /// The entries of each index that is tagged, in use, or an entry of such an index.
     package var indexes: [BlobDigest: [BlobDigest]] = [:]
-    /// Rejected stages that are listed and have no manifest to delete.
-    package var dangling: Set<String> = []
+    /// Tags that are listed and have no manifest to delete.
+    private(set) var dangling: Set<String> = []
 
     package init() {}
+
+    /// Its name still counts for the policy, so it is among `tags`, with a digest that no manifest has.
+    mutating func addDangling(_ tag: String) {
+        dangling.insert(tag)
+        tags[tag] = TaggedManifest(tag: tag, digest: BlobDigest(of: Array(tag.utf8)))
+    }
+
+    /// In whatever manifests: werf pushes an index again with other bytes, which leaves its custom tag on the earlier ones.
+    func haveSameImage(_ tag: String, _ other: String) -> Bool {
+        guard let one = tags[tag], let other = tags[other] else { return false }
+        if let entries = indexes[one.digest] { return Set(entries) == indexes[other.digest].map(Set.init) }
+        return one.digest == other.digest || (one.imageID != nil && one.imageID == other.imageID)
+    }
 }
 
 package struct Inventory: Sendable {
@@ -82,13 +97,25 @@ package struct Inventory: Sendable {
         Set(serviceTags.compactMap { if case .managedImage(let name) = $0.manifest.kind { name } else { nil } })
     }
 
-    /// The tags that a `custom-tag-meta-` tag names, each with its stage.
+    /// The tags that a `custom-tag-meta-` tag names, each with its stage. Of a marker in both repos the newer counts, and
+    /// without times that of the meta repo.
     var customTags: [String: String] {
-        var stages: [String: String] = [:]
+        var markers: [String: TaggedManifest] = [:]
         for (_, _, marker) in serviceTags where marker.kind == .customTagMarker {
-            if let tag = marker.labels[CleanupLabel.customTag] { stages[tag] = marker.labels[CleanupLabel.stage] }
+            guard let tag = marker.labels[CleanupLabel.customTag] else { continue }
+            if let known = markers[tag], known.created ?? 0 >= marker.created ?? 0 { continue }
+            markers[tag] = marker
         }
-        return stages
+        return markers.compactMapValues { $0.labels[CleanupLabel.stage] }
+    }
+
+    /// The custom tags that still have their stage's image. Labels cannot tell: an image built on a stage inherits them.
+    func unmovedCustomTags(of repository: RepositoryName) -> [String: String] {
+        guard repository == repos.primary || repository == repos.final else { return [:] }
+        let repo = self[repository]
+        return customTags.filter { tag, stage in
+            repo.tags[tag]?.kind == .other && TagKind.isStageOrIndex(stage) && repo.haveSameImage(tag, stage)
+        }
     }
 
     var rejectedStages: Set<String> {
@@ -107,8 +134,8 @@ enum CleanupLabel {
     static let checksum = "checksum"
 
     private static let names: Set = [
-        parentImageID, customTag, stage, sourceStage, checksum, StageLabel.parentName, StageLabel.contentDigestName,
-        StageLabel.projectName, InputRecord.label,
+        parentImageID, customTag, stage, sourceStage, checksum, StageLabel.parentName, StageLabel.projectName,
+        InputRecord.label,
     ]
     private static let prefixes = [importSourcePrefix, importChecksumPrefix, StageLabel.dependencyPrefix]
 

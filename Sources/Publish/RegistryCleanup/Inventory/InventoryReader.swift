@@ -63,27 +63,29 @@ package struct InventoryReader: Sendable {
     {
         var contents = RepoInventory()
         contents.indexes = earlier.indexes
-        contents.tags = earlier.tags.filter { listed.contains($0.key) && !Self.mayMove($0.value.kind) }
+        contents.tags = earlier.tags.filter {
+            listed.contains($0.key) && !Self.mayMove($0.value.kind) && !earlier.dangling.contains($0.key)
+        }
         var (listed, nested) = (listed, [BlobDigest]())
         var unread = listed.filter { contents.tags[$0] == nil }.sorted()
         for attempt in 1...Self.attemptsMax {
             let results = try await mapBounded(unread, atOnce: concurrency) { [listed] tag in
                 try await read(tag, of: repository, isRejected: listed.contains(tag + TagListing.rejectedSuffix))
             }
-            for case (let tag, let (manifest, entries)?) in zip(unread, results) {
-                contents.tags[tag] = manifest
-                contents.indexes[manifest.digest] = entries?.map(\.digest)
-                nested += entries?.filter(\.mediaType.isIndex).map(\.digest) ?? []
+            for case (let tag, let result?) in zip(unread, results) {
+                contents.tags[tag] = result.manifest
+                contents.indexes[result.manifest.digest] = result.entries
+                nested += result.nested
             }
             unread.removeAll { contents.tags[$0] != nil }
-            contents.dangling.formUnion(unread.filter { listed.contains($0 + TagListing.rejectedSuffix) })
-            unread.removeAll(where: contents.dangling.contains)
-            if unread.isEmpty { break }
+            if unread.allSatisfy({ earlier.dangling.contains($0) || listed.contains($0 + TagListing.rejectedSuffix) }) {
+                break
+            }
             if attempt > 1 { try await Task.sleep(for: .seconds(1)) }
             listed = Set(try await client.tagsOrNone(of: repository))
             unread.removeAll { !listed.contains($0) }
         }
-        if let tag = unread.first { throw Self.unreadable(tag, repository, "it is listed and has no manifest.") }
+        for tag in unread { contents.addDangling(tag) }
         try await readIndexes(nested, of: repository, into: &contents)
         return contents
     }
@@ -96,18 +98,25 @@ package struct InventoryReader: Sendable {
         }
     }
 
+    private struct TagContents {
+        let manifest: TaggedManifest
+        /// Nil unless it is an index.
+        var entries: [BlobDigest]?
+        /// The entries that may be indexes.
+        var nested: [BlobDigest] = []
+    }
+
     /// Nil when the tag has no manifest. Even a marker's digest counts: two that were written in one millisecond share it.
     private func read(_ tag: String, of repository: RepositoryName, isRejected: Bool) async throws
-        -> (TaggedManifest, entries: [Descriptor]?)?
+        -> TagContents?
     {
         let kind = TagKind(tag)
         let fetched: FetchedManifest
         do {
             switch kind {
             case .rejectedMarker, .imageMetadata, .managedImage:
-                return (
-                    TaggedManifest(tag: tag, digest: try await client.manifestDigest(.tag(tag), of: repository)), nil
-                )
+                let digest = try await client.manifestDigest(.tag(tag), of: repository)
+                return TagContents(manifest: TaggedManifest(tag: tag, digest: digest))
             default: fetched = try await client.manifest(.tag(tag), of: repository)
             }
         } catch let error as RegistryError where error.isNotFound || (isRejected && error.isBroken) {
@@ -116,24 +125,33 @@ package struct InventoryReader: Sendable {
         let bare = TaggedManifest(tag: tag, digest: fetched.digest)
         do {
             switch try fetched.decoded() {
-            case .index(let index): return (bare, index.manifests)
-            case .image where kind == .other: return (bare, nil)
-            case .image(let image): return (try await withConfig(tag, fetched.digest, image, repository), nil)
+            case .index(let index):
+                let nested = index.manifests.filter(\.mediaType.isIndex)
+                return TagContents(manifest: bare, entries: index.manifests.map(\.digest), nested: nested.map(\.digest))
+            case .image where kind == .other: return TagContents(manifest: bare)
+            case .image(let image):
+                return TagContents(manifest: try await withConfig(tag, fetched.digest, image, repository))
             }
-        } catch  where error is ImageError || (error as? RegistryError).map({ $0.isBroken || $0.isNotFound }) == true {
-            // A foreign artifact that is no index refers to no other manifest.
-            if isRejected || (kind == .other && fetched.mediaType?.isManifest == true) { return (bare, nil) }
-            throw Self.unreadable(tag, repository, "\(error)")
+        } catch  where Self.isUnreadable(error) {
+            if isRejected { return TagContents(manifest: bare) }
+            // Only a stage needs more than the manifests that it lists.
+            guard !kind.isStageOrIndex, let links = ManifestLinks(fetched.bytes) else {
+                throw CleanupError(unreadable: tag, of: repository, "\(error)")
+            }
+            return TagContents(manifest: bare, entries: links.entries, nested: links.entries ?? [])
         }
     }
 
     private func withConfig(_ tag: String, _ digest: BlobDigest, _ image: Manifest, _ repository: RepositoryName)
         async throws -> TaggedManifest
     {
-        let config = try ImageConfig(try await client.document(image.config, of: repository))
-        return TaggedManifest(
+        let bytes = try await client.document(image.config, of: repository)
+        let config = try ImageConfig(bytes)
+        var manifest = TaggedManifest(
             tag: tag, digest: digest, imageID: image.config.digest,
             created: Timestamp.nanoseconds(config.created).map { $0 / 1_000_000 }, labels: config.config.labels)
+        manifest.parentImageID = ConfigLinks.parent(bytes)
+        return manifest
     }
 
     private func readIndexes(_ digests: [BlobDigest], of repository: RepositoryName, into contents: inout RepoInventory)
@@ -154,7 +172,7 @@ package struct InventoryReader: Sendable {
         }
     }
 
-    /// Their labels tell a stage's image from one that a user pushed over the tag.
+    /// The image ID tells a stage's image in another manifest from one that a user pushed over the tag.
     private func readCustomTagsWithoutStage(_ inventory: inout Inventory) async throws {
         let customTags = inventory.customTags.keys
         for repository in [repos.primary, repos.final].compactMap(\.self) {
@@ -170,14 +188,13 @@ package struct InventoryReader: Sendable {
                             .decoded()
                     else { continue }
                     contents.tags[tag] = try await withConfig(tag, held.digest, image, repository)
-                } catch is ImageError { continue }
+                } catch  where Self.isUnreadable(error) { continue }
             }
             inventory[repository] = contents
         }
     }
 
-    private static func unreadable(_ tag: String, _ repository: RepositoryName, _ reason: String) -> CleanupError {
-        CleanupError(
-            "\(repository):\(tag) cannot be read, so what it needs is unknown: \(reason) Try again, or delete the tag.")
+    private static func isUnreadable(_ error: any Error) -> Bool {
+        error is ImageError || (error as? RegistryError).map { $0.isBroken || $0.isNotFound } == true
     }
 }

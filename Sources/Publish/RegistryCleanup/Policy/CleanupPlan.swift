@@ -10,21 +10,23 @@ package struct Deletion: Hashable, Sendable {
     }
 
     package let id: ID
-    /// Custom tags before their stage's.
+    /// Custom tags before their stage's. A referrer may have none.
     package let tags: [String]
     /// These must be gone first.
     var prerequisites: Set<ID> = []
+    var isReferrer = false
 
     package var repository: RepositoryName { id.repository }
     package var digest: BlobDigest { id.digest }
+    fileprivate var sortKey: String { tags.first ?? "\(digest)" }
 }
 
 package struct CleanupPlan: Sendable {
     package let inventory: Inventory
-    /// By repository and tag. Every other tag goes.
-    package let kept: [RepositoryName: [String: KeepReason]]
+    /// By repository and tag. Every other tag goes, unless it is dangling.
+    package private(set) var kept: [RepositoryName: [String: KeepReason]]
     /// One batch after the other; the deletions of a batch in any order.
-    package let batches: [[Deletion]]
+    package private(set) var batches: [[Deletion]]
     /// Those of werf.yaml.
     let imageNames: [String]
 
@@ -32,7 +34,8 @@ package struct CleanupPlan: Sendable {
         (self.inventory, self.imageNames, kept) = (inventory, imageNames, retentions.mapValues(\.reasons))
         var deletions: [Deletion.ID: Deletion] = [:]
         for (repository, retention) in retentions {
-            for (tag, manifest) in retention.repo.tags where !retention.keeps(tag) {
+            for (tag, manifest) in retention.repo.tags
+            where !retention.keeps(tag) && !retention.repo.dangling.contains(tag) {
                 let id = Deletion.ID(repository: repository, digest: manifest.digest)
                 guard deletions[id] == nil else { continue }
                 let tags = retention.tags(of: manifest.digest)
@@ -40,11 +43,39 @@ package struct CleanupPlan: Sendable {
                     id: id, tags: tags.filter { !TagKind.isStageOrIndex($0) } + tags.filter(TagKind.isStageOrIndex))
             }
         }
-        for (first, then) in Self.constraints(inventory, Array(deletions.values))
+        for (first, then) in Self.constraints(inventory, Array(deletions.values), retentions.mapValues(\.customTags))
         where first != then && deletions[first] != nil {
             deletions[then]?.prerequisites.insert(first)
         }
         batches = Self.batches(deletions)
+    }
+
+    /// A prerequisite that the plan lacks was deleted by an earlier run.
+    mutating func add(referrers: [Deletion]) {
+        guard !referrers.isEmpty else { return }
+        var deletions = Dictionary((batches.joined() + referrers).map { ($0.id, $0) }) { first, _ in first }
+        for referrer in referrers {
+            let prerequisites = referrer.prerequisites.filter { deletions[$0] != nil }
+            deletions[referrer.id]?.prerequisites = prerequisites
+            for tag in referrer.tags { kept[referrer.repository]?[tag] = nil }
+        }
+        batches = Self.batches(deletions)
+    }
+
+    /// The manifests of the stages, indexes and custom tags that go.
+    func deletedImages(of repository: RepositoryName) -> [BlobDigest] {
+        batches.joined().filter { deletion in
+            deletion.repository == repository
+                && deletion.tags.contains { [.stage, .index, .other].contains(TagKind($0)) }
+        }.map(\.digest)
+    }
+
+    /// Whether a referrer is left whose subject is gone.
+    func leavesReferrers(after deleted: [Deletion]) -> Bool {
+        let gone = Set(deleted.map(\.id))
+        return batches.joined().contains {
+            $0.isReferrer && !gone.contains($0.id) && $0.prerequisites.isSubset(of: gone)
+        }
     }
 
     /// The stages of the primary repo that go, without indexes.
@@ -68,9 +99,9 @@ package struct CleanupPlan: Sendable {
 
     /// What refers to a stage goes before it. A marker goes after what it marks: without it, a custom tag would be foreign
     /// and a rejected stage usable.
-    private static func constraints(_ inventory: Inventory, _ deletions: [Deletion]) -> [(
-        first: Deletion.ID, then: Deletion.ID
-    )] {
+    private static func constraints(
+        _ inventory: Inventory, _ deletions: [Deletion], _ customTags: [RepositoryName: [String: String]]
+    ) -> [(first: Deletion.ID, then: Deletion.ID)] {
         let (repos, links) = (inventory.repos, StageLinks(inventory.primary))
         func ids(_ tag: String?, in repositories: [RepositoryName?]) -> [Deletion.ID] {
             repositories.compactMap { repository in
@@ -96,7 +127,9 @@ package struct CleanupPlan: Sendable {
                 case .rejectedMarker(let stage): after = ids(stage, in: [repos.primary])
                 case .customTagMarker:
                     after = ids(manifest.labels[CleanupLabel.customTag], in: [repos.primary, repos.final])
-                case .managedImage, .other: break
+                // Without its stage, a custom tag could not be told from one that was moved.
+                case .other: pairs += ids(customTags[id.repository]?[tag], in: [id.repository]).map { (id, $0) }
+                case .managedImage: break
                 }
                 pairs += before.flatMap { ids($0, in: [repos.primary]) }.map { (id, $0) } + after.map { ($0, id) }
             }
@@ -121,6 +154,6 @@ package struct CleanupPlan: Sendable {
             }
         }
         batches.append(waiting.filter { $0.value > 0 }.map(\.key))
-        return batches.filter { !$0.isEmpty }.map { $0.compactMap { deletions[$0] }.sorted { $0.tags[0] < $1.tags[0] } }
+        return batches.filter { !$0.isEmpty }.map { $0.compactMap { deletions[$0] }.sorted { $0.sortKey < $1.sortKey } }
     }
 }

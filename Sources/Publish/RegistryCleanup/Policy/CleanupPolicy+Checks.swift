@@ -32,6 +32,37 @@ extension CleanupPolicy {
         }
     }
 
+    /// Throws if a stage or index stays whose manifest is missing: what it needs might be deleted.
+    func checkDangling(_ plan: CleanupPlan) throws(CleanupError) {
+        let (repos, rejected) = (plan.inventory.repos, plan.inventory.rejectedStages)
+        for repository in repos.all where !keepsAllImages {
+            for tag in plan.inventory[repository].dangling.subtracting(rejected).sorted() {
+                guard let reason = plan.kept[repository]?[tag], reason != .needed,
+                    TagKind(tag) == .index || (TagKind(tag) == .stage && repository == repos.primary)
+                else { continue }
+                throw CleanupError(
+                    unreadable: tag, of: repository, "it stays (\(reason.rule)), but it is listed and has no manifest.")
+            }
+        }
+    }
+
+    /// What may be a mistake, and does not stop the run.
+    func warnings(_ inventory: Inventory) -> [String] {
+        func listed(_ tags: Set<String>) -> String {
+            let shown = tags.sorted().prefix(Self.tagsPerWarningMax)
+            return shown.joined(separator: ", ")
+                + (tags.count > shown.count ? " and \(tags.count - shown.count) more" : "")
+        }
+        let repos = inventory.repos.all
+        let unmatched = keepList.filter { tag in repos.allSatisfy { inventory[$0].tags[tag] == nil } }
+        return (unmatched.isEmpty ? [] : ["these entries of the keep list match no tag: \(listed(unmatched))"])
+            + repos.filter { !inventory[$0].dangling.isEmpty }.map {
+                "\($0) lists tags that have no manifest to delete: \(listed(inventory[$0].dangling))"
+            }
+    }
+
+    private static let tagsPerWarningMax = 20
+
     /// Stages keep their label when a project is renamed or copies them from another, so a commit of this history counts too.
     private func otherOwner(of repository: RepositoryName, in inventory: Inventory, than project: String) -> String? {
         let tags = inventory[repository].tags

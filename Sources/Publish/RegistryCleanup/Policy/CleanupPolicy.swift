@@ -28,9 +28,9 @@ package struct CleanupPolicy: Sendable {
     /// - Parameter earlier: the plan for an earlier inventory of this run. Nothing goes that it does not delete, and the
     ///   stage of each `meta-` tag that was written since then stays.
     package func plan(_ inventory: Inventory, within earlier: CleanupPlan? = nil) -> CleanupPlan {
-        let (repos, rejected, customTags) = (inventory.repos, inventory.rejectedStages, inventory.customTags)
+        let (repos, rejected) = (inventory.repos, inventory.rejectedStages)
         let records = keptRecords(inventory, rejected: rejected)
-        var primary = Retention(inventory.primary, links: StageLinks(inventory.primary), rejected: rejected)
+        var primary = Retention(repos.primary, of: inventory, links: StageLinks(inventory.primary), rejected: rejected)
         let byGit = records.map { (stage: $0.key.stage, reference: $0.value) }.sorted { $0 < $1 }
         for (stage, reference) in byGit { primary.keepUnlessRejected(stage, .gitPolicy(reference)) }
         let recent = recentStages(inventory.primary)
@@ -41,11 +41,11 @@ package struct CleanupPolicy: Sendable {
                 primary.keepUnlessRejected(stage, .concurrentBuild)
             }
         }
-        keepForeignTags(&primary, repos.primary, customTags: customTags, earlier)
+        keepForeignTags(&primary, repos.primary, earlier)
 
         var retentions = [repos.primary: primary]
         for repository in repos.all.dropLast() {
-            var copies = Retention(inventory[repository], links: nil, rejected: [])
+            var copies = Retention(repository, of: inventory)
             let isFinal = repository == repos.final
             keepRoots(&copies, repository, recent: isFinal ? recentStages(copies.repo).subtracting(rejected) : [])
             for (stage, reference) in byGit where isFinal && !primary.keeps(stage) {
@@ -60,10 +60,25 @@ package struct CleanupPolicy: Sendable {
                     copies.keep(tag, .needed)
                 }
             }
-            keepForeignTags(&copies, repository, customTags: isFinal ? customTags : [:], earlier)
+            keepForeignTags(&copies, repository, earlier)
             retentions[repository] = copies
         }
 
+        // The commit of a recent or pinned stage may not have been pushed yet.
+        keepServiceTags(&retentions, inventory) {
+            records[$0] != nil || recent.contains($0.stage) || pinned.contains($0.stage)
+        }
+        for repository in repos.all { retentions[repository]?.close() }
+        return CleanupPlan(inventory, retentions, imageNames: imageNames)
+    }
+
+    /// - Parameter isNeeded: whether a `meta-` tag stays if its stage does.
+    private func keepServiceTags(
+        _ retentions: inout [RepositoryName: Retention], _ inventory: Inventory,
+        isNeeded: (TagKind.ImageMetadata) -> Bool
+    ) {
+        let repos = inventory.repos
+        guard let primary = retentions[repos.primary] else { return }
         let checksums = importChecksums(primary)
         let digests = Set(primary.reasons.keys.compactMap { StageID(tag: $0)?.digest })
         let final = repos.final.flatMap { retentions[$0] }
@@ -71,10 +86,9 @@ package struct CleanupPolicy: Sendable {
             let stays: Bool
             switch manifest.kind {
             case .imageMetadata(let record):
-                // The commit of a recent or pinned stage may not have been pushed yet.
                 stays =
                     git != nil && (primary.keeps(record.stage) || final?.keeps(record.stage) == true)
-                    && (records[record] != nil || recent.contains(record.stage) || pinned.contains(record.stage))
+                    && isNeeded(record)
             case .managedImage: stays = keepsManagedImages
             case .rejectedMarker(let stage):
                 stays = repository != repos.primary || primary.keeps(stage) || primary.repo.dangling.contains(stage)
@@ -91,8 +105,6 @@ package struct CleanupPolicy: Sendable {
             }
             if stays { retentions[repository]?.keep(tag, .needed) }
         }
-        for repository in repos.all { retentions[repository]?.close() }
-        return CleanupPlan(inventory, retentions, imageNames: imageNames)
     }
 
     /// A record of an unknown image, or of a stage that is rejected or missing in the primary repo, takes no place among the
@@ -120,12 +132,13 @@ package struct CleanupPolicy: Sendable {
         -> [(key: String, value: KeepReason)]
     {
         let links = StageLinks(inventory.primary, followsChecksums: true)
-        var primary = Retention(inventory.primary, links: links, rejected: rejected)
+        var primary = Retention(inventory.repos.primary, of: inventory, links: links, rejected: rejected)
         keepRoots(&primary, inventory.repos.primary, recent: recent)
         for repository in inventory.repos.all.dropLast() {
-            // A copy that is in use keeps its stage: a redeployment looks for it there.
-            var used = Retention(inventory[repository], links: nil, rejected: [])
+            // A copy that is in use or in the keep list keeps its stage: a redeployment looks for it there.
+            var used = Retention(repository, of: inventory)
             keepUsed(&used, repository)
+            for tag in keepList.sorted() { used.keepWithAliases(tag, .keepList) }
             used.close()
             for (tag, reason) in used.reasons.sorted(by: { $0.key < $1.key }) where TagKind.isStageOrIndex(tag) {
                 primary.keepUnlessRejected(tag, reason)
@@ -175,8 +188,7 @@ package struct CleanupPolicy: Sendable {
 
     /// After the other rules, whose reasons say more. Also keeps what `earlier` does not delete.
     private func keepForeignTags(
-        _ retention: inout Retention, _ repository: RepositoryName, customTags: [String: String],
-        _ earlier: CleanupPlan?
+        _ retention: inout Retention, _ repository: RepositoryName, _ earlier: CleanupPlan?
     ) {
         retention.close()
         let repo = retention.repo
@@ -184,18 +196,7 @@ package struct CleanupPolicy: Sendable {
             if let earlier, !earlier.deletes(tag, manifest.digest, of: repository) {
                 retention.keep(tag, earlier.kept[repository]?[tag] ?? .concurrentBuild)
             }
-            guard manifest.kind == .other else { continue }
-            if let stage = customTags[tag] {
-                // A custom tag follows the stage whose manifest it has; it goes by itself only if its stage is gone.
-                if retention.isStage(manifest.digest) { continue }
-                // An index of other images is a user's.
-                let isIndex =
-                    TagKind(stage) == .index && repo.indexes[manifest.digest]?.allSatisfy(retention.isStage) == true
-                let isOurs = isIndex || manifest.labels[StageLabel.contentDigestName] != nil
-                // werf pushes an index again with other bytes, which leaves its custom tag on the earlier ones.
-                if isOurs, repo.tags[stage] == nil || (isIndex && !retention.keeps(stage)) { continue }
-            }
-            retention.keep(tag, .needed)
+            if manifest.kind == .other, retention.customTags[tag] == nil { retention.keep(tag, .needed) }
         }
         retention.closeOverVariants()
     }

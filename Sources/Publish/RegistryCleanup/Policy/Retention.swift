@@ -1,11 +1,16 @@
 // The tags of one repo that stay, closed under what each of them needs.
 import Digests
+import Images
 
 struct Retention {
     let repo: RepoInventory
     /// The first reason that was given for each tag.
     private(set) var reasons: [String: KeepReason] = [:]
     private let tagsByDigest: [BlobDigest: [String]]
+    /// The custom tags that go with their stage, each with that stage.
+    let customTags: [String: String]
+    /// From a stage to its custom tags, and back.
+    private var aliases: [String: [String]] = [:]
     private let links: StageLinks?
     private let rejected: Set<String>
     private var pending: [String] = []
@@ -13,18 +18,21 @@ struct Retention {
     private var manifests: Set<BlobDigest> = []
 
     /// - Parameter links: nil for a repo that holds copies, without their relatives.
-    init(_ repo: RepoInventory, links: StageLinks?, rejected: Set<String>) {
+    init(_ repository: RepositoryName, of inventory: Inventory, links: StageLinks? = nil, rejected: Set<String> = []) {
+        let repo = inventory[repository]
         (self.repo, self.links, self.rejected) = (repo, links, rejected)
         tagsByDigest = Dictionary(grouping: repo.tags.keys.sorted()) { repo.tags[$0]?.digest }
             .reduce(into: [:]) { if let digest = $1.key { $0[digest] = $1.value } }
+        customTags = inventory.unmovedCustomTags(of: repository)
+        for (tag, stage) in customTags.sorted(by: <) {
+            aliases[tag] = [stage]
+            aliases[stage, default: []].append(tag)
+        }
     }
 
     func keeps(_ tag: String) -> Bool { reasons[tag] != nil }
 
     func tags(of digest: BlobDigest) -> [String] { tagsByDigest[digest] ?? [] }
-
-    /// Whether the manifest has the tag of a stage or an index.
-    func isStage(_ digest: BlobDigest) -> Bool { tags(of: digest).contains(where: TagKind.isStageOrIndex) }
 
     /// Does nothing for a tag that the repo lacks. What the tag needs is kept by `close`.
     mutating func keep(_ tag: String, _ reason: KeepReason) {
@@ -58,8 +66,9 @@ struct Retention {
         while next < pending.count {
             let tag = pending[next]
             next += 1
-            if keeps(tag), let digest = repo.tags[tag]?.digest {
+            if let reason = reasons[tag], let digest = repo.tags[tag]?.digest {
                 keep(manifest: digest, .sharedManifest(with: tag), name: tag)
+                for alias in aliases[tag] ?? [] { keep(alias, reason) }
             }
             guard followed.insert(tag).inserted else { continue }
             for relative in links?.relatives(of: tag) ?? [] { keepUnlessRejected(relative.tag, relative.reason) }

@@ -1,4 +1,4 @@
-// The stages that a stage of the primary repo was built from, by its labels.
+// The stages that a stage of the primary repo was built from, by its config.
 import Digests
 import Stages
 
@@ -25,6 +25,9 @@ struct StageLinks {
     func relatives(of tag: String) -> [(tag: String, reason: KeepReason)] {
         guard let manifest = repo.tags[tag], manifest.kind == .stage else { return [] }
         var found: [(tag: String, reason: KeepReason)] = []
+        if let id = manifest.parentImageID {
+            found += tagsByImageID["\(id)", default: []].map { ($0, .ancestor(of: tag)) }
+        }
         for (name, value) in manifest.labels.sorted(by: { $0.key < $1.key }) {
             if name == StageLabel.parentName {
                 found.append((value, .ancestor(of: tag)))
