@@ -12,14 +12,14 @@ def test_dry_run_variable_of_host_cleanup(world):
     project = world.project({**FILES, 'werf.yaml': config()})
     world.build(project)
 
-    def clean(*flags, **variables):
+    def clean(*flags):
         age(world.store)
         subprocess.run([world.program, 'host', 'cleanup', *flags], check=True, capture_output=True, timeout=60,
-                       env=world.environment(WERF_BACKEND_STORAGE_PATH=world.store, WERF_DRY_RUN='1', **variables))
+                       env=world.environment(WERF_BACKEND_STORAGE_PATH=world.store, WERF_DRY_RUN='1'))
 
     clean('--budget=0B', '--images')
     world.weft(project, 'build', '--check-built-images')
-    clean('--dry-run=false', WERF_BUDGET='0B', WERF_IMAGES='1', WERF_RESERVE='0B')
+    clean('--dry-run=false', '--budget=0B', '--images')
     world.fails(project, 'build', '--check-built-images')
 
 

@@ -54,10 +54,9 @@ struct HostCleanupCommand: AsyncParsableCommand, EnvironmentCommand {
     @Flag(help: "Print JSON.")
     var json = false
 
+    /// Only werf's: a pipeline's own WERF_IMAGES must not delete images.
     static let environment: [EnvironmentFlag] = [
         EnvironmentFlag("--backend-storage-path", .text), EnvironmentFlag("--dry-run", .isSet),
-        EnvironmentFlag("--budget", .text), EnvironmentFlag("--reserve", .text), EnvironmentFlag("--older-than", .text),
-        EnvironmentFlag("--caches", .isSet), EnvironmentFlag("--images", .isSet),
     ]
 
     func run() async throws {
