@@ -1,21 +1,15 @@
 """Signatures and other referrers follow their image to --final-repo."""
 import json
 
+from artifacts import OCI_INDEX, OCI_MANIFEST, descriptor, push_blob, referrer_tag
 from images import sha256
 from registry_access import small
 from registry_proxy import error, respond, start_proxy
 from registry_pushes import oci_only
 from repo_cleanup_world import check_whole
-from services import MANIFEST_TYPES
 
-MANIFEST = 'application/vnd.oci.image.manifest.v1+json'
-INDEX = 'application/vnd.oci.image.index.v1+json'
 BUNDLE = 'application/vnd.dev.sigstore.bundle+json;version=0.3'
 SIGNATURE = 'dev.cosignproject.cosign/signature'
-
-
-def tag_for(digest, suffix=''):
-    return digest.replace(':', '-') + suffix
 
 
 class Repo:
@@ -28,7 +22,7 @@ class Repo:
 
     def handle(self, request):
         if self.has_api and request.kind == 'referrers':
-            return respond(200, {'schemaVersion': 2, 'mediaType': INDEX, 'manifests': self.lists.get(request.reference)})
+            return respond(200, {'schemaVersion': 2, 'mediaType': OCI_INDEX, 'manifests': self.lists.get(request.reference)})
         if (request.method, request.kind) == ('PUT', 'manifests') and b'"subject"' in request.body:
             self.note(request.body)
         return None
@@ -39,8 +33,7 @@ class Repo:
         self.lists.setdefault(manifest['subject']['digest'], []).append({**entry, 'digest': sha256(data), 'size': len(data)})
 
     def blob(self, data, media_type='application/octet-stream'):
-        self.registry.push_blob(self.name, data, sha256(data))
-        return {'mediaType': media_type, 'digest': sha256(data), 'size': len(data)}
+        return push_blob(self.registry, self.name, data, media_type)
 
     def put(self, tag, media_type, **members):
         data = json.dumps({'schemaVersion': 2, 'mediaType': media_type, **members}, indent=1).encode()
@@ -48,19 +41,18 @@ class Repo:
         return data
 
     def attach(self, subject, text):
-        _, headers, body = self.registry.request('GET', f'/v2/{self.name}/manifests/{subject}', Accept=MANIFEST_TYPES)
         data = self.put(
-            None, MANIFEST, artifactType=BUNDLE, annotations={'text': text}, layers=[self.blob(text.encode())],
+            None, OCI_MANIFEST, artifactType=BUNDLE, annotations={'text': text}, layers=[self.blob(text.encode())],
             config=self.blob(b'{}', 'application/vnd.oci.empty.v1+json'),
-            subject={'mediaType': headers['Content-Type'], 'digest': subject, 'size': len(body)})
+            subject=descriptor(self.registry, self.name, subject))
         self.note(data)
         if not self.has_api:
-            self.put(tag_for(subject), INDEX, manifests=self.lists[subject])
+            self.put(referrer_tag(subject), OCI_INDEX, manifests=self.lists[subject])
         return sha256(data)
 
     def referrers(self, subject):
         """Digest → the text, which must be in the list's entry and in the blob."""
-        entries = self.lists[subject] if self.has_api else self.manifest(tag_for(subject))['manifests']
+        entries = self.lists[subject] if self.has_api else self.manifest(referrer_tag(subject))['manifests']
         for entry in entries:
             blob = self.registry.blob(self.name, self.manifest(entry['digest'])['layers'][0]['digest'])
             assert (entry['artifactType'], entry['annotations']) == (BUNDLE, {'text': blob.decode()}), entry
@@ -72,7 +64,8 @@ class Repo:
     def sign(self, tag, *signatures):
         """As cosign does: one payload, and a layer for each signature."""
         layers = [{**self.blob(tag.encode()), 'annotations': {SIGNATURE: text}} for text in signatures]
-        return sha256(self.put(tag, MANIFEST, config=self.blob(b'{}', 'application/vnd.oci.image.config.v1+json'), layers=layers))
+        config = self.blob(b'{}', 'application/vnd.oci.image.config.v1+json')
+        return sha256(self.put(tag, OCI_MANIFEST, config=config, layers=layers))
 
     def signatures(self, tag):
         return [layer['annotations'][SIGNATURE] for layer in self.manifest(tag)['layers']]
@@ -111,7 +104,7 @@ def test_referrers_of_an_index_and_its_platforms(world):
         assert not final.writes()
         build(world, project, source, final, platforms)
         assert final.referrers(index) == {first: 'first', own: 'own', later: 'later'}
-        assert (tag_for(index) in final.registry.tags(name)) != final.has_api
+        assert (referrer_tag(index) in final.registry.tags(name)) != final.has_api
         assert 'not copied' not in build(world, project, source, final, platforms).all and not final.writes()
         assert len((final if has_api else source).proxy.seen('GET', 'referrers')) == 1
 
@@ -123,9 +116,9 @@ def test_tags_of_cosign_are_merged(world):
     asked = [[request.kind for request in repo.proxy.requests if request.kind] for repo in (source, final)]
     assert asked == [['tags', 'tags', 'referrers', 'tags'], ['tags']], asked
 
-    sig, att, sbom = (tag_for(digest, suffix) for suffix in ('.sig', '.att', '.sbom'))
+    sig, att, sbom = (referrer_tag(digest, suffix) for suffix in ('.sig', '.att', '.sbom'))
     made = {tag: source.sign(tag, 'a') for tag in (sig, att, sbom)}
-    nested = tag_for(made[sbom], '.sig')
+    nested = referrer_tag(made[sbom], '.sig')
     made[nested] = source.sign(nested, 'a')
     build(world, project, source, final, '--add-custom-tag=v1')
     assert made.items() < final.registry.digests('final').items()
@@ -156,16 +149,16 @@ def test_what_cannot_be_copied_is_a_warning(world):
     assert 'were not copied' in build(world, project, source, final).errors
     final.proxy.handle = final.handle
     assert 'deeper than 8 levels' in build(world, project, source, final).errors
-    assert list(final.referrers(chain[7])) == [chain[8]] and tag_for(chain[8]) not in final.registry.tags('final')
+    assert list(final.referrers(chain[7])) == [chain[8]] and referrer_tag(chain[8]) not in final.registry.tags('final')
 
     gone, whole = source.attach(chain[0], 'gone'), source.attach(chain[0], 'whole')
     source.registry.delete_manifest('shop', gone)
     assert gone in build(world, project, source, final).errors
     assert set(final.referrers(chain[0])) == {chain[1], whole}
 
-    foreign = final.sign(tag_for(chain[0]), 'no index')
+    foreign = final.sign(referrer_tag(chain[0]), 'no index')
     assert 'is not an OCI index' in build(world, project, source, final).errors
-    assert final.registry.digests('final')[tag_for(chain[0])] == foreign
+    assert final.registry.digests('final')[referrer_tag(chain[0])] == foreign
 
     converting = Repo(world, 'oci', final.registry)
     converting.proxy.handle = oci_only

@@ -8,7 +8,7 @@ from images import HandMade, entry, sha256, tar
 from registry_proxy import error, respond, start_proxy
 from repo_cleanup_policy import abandoned, alias, last_of_each_branch, push_foreign
 from repo_cleanup_world import Shop, built_tag, items
-from tiers import quick
+from tiers import long, quick
 from world import finish
 
 
@@ -166,6 +166,17 @@ def test_referrers_by_tags_go_after_their_image(world):
 
 def test_referrers_of_the_api_go_after_their_image(world):
     check_referrers(world, has_api=True)
+
+
+@long
+def test_a_referrers_api_that_fails_stops_neither_build_nor_cleanup(world):
+    shop = SignedShop(world, has_api=True)
+    shop.proxy.handle = lambda request: error(500, 'UNKNOWN', 'no such route') if request.kind == 'referrers' else None
+    signature = sign(shop.registry, 'shop', shop.kept)
+    assert 'referrers were not copied' in shop.build(f'--final-repo={shop.proxy.host}/final').all
+    assert descriptor(shop.registry, 'final', signature)
+    shop.cleanup()
+    assert 'no such route' in shop.run.errors and shop.present([shop.kept, shop.gone]) == [shop.kept], shop.run
 
 
 def test_the_next_run_deletes_the_referrers_that_a_run_left(world):

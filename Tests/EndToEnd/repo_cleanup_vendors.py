@@ -1,8 +1,10 @@
 """Cleanup in registries that delete through an API of their own, against servers of the test's own."""
 import json
 import os
+import shutil
 import time
 
+from artifacts import push_artifact, push_fallback, sign
 from images import MANIFEST_TYPE
 from repo_cleanup_world import check_whole
 from vendor_apis import (
@@ -163,6 +165,27 @@ def test_gitlab_untags_what_an_index_lists(world):
         shop.cleans()
     platforms = shop.registry.manifest('acme/shop', index)[0]['manifests']
     assert [exists(shop.registry, 'acme/shop', platform['digest']) for platform in platforms] == [True, True]
+
+
+def test_gitlab_untags_a_signed_image_that_it_fails_to_delete(world):
+    shop = Shop(world, 'gitlab', front=GitLab)
+    _, digest = shop.registry.manifest('acme/shop', shop.unused[0])
+    sign(shop.registry, 'acme/shop', digest)
+    shop.front.intercept = lambda method, path: refusal(500, 'UNKNOWN') if method == 'DELETE' and digest in path else None
+    shop.cleans()
+
+
+def test_vendors_delete_referrers(world):
+    world.variables.update(AWS_KEYS, AWS_REGION=ECR.REGION, WERF_REPO_GITHUB_TOKEN=GitHub.TOKEN)
+    for vendor, api in [('ecr', ECR), ('github', GitHub), ('dockerhub', DockerHub)]:
+        shop = Shop(world, vendor, api)
+        _, digest = shop.registry.manifest('acme/shop', shop.unused[0])
+        sbom = push_artifact(shop.registry, 'acme/shop', 'SBOM', subject=digest)
+        push_fallback(shop.registry, 'acme/shop', digest, [sbom])
+        sign(shop.registry, 'acme/shop', digest)
+        shop.cleans(*HUB_LOGIN)
+        assert exists(shop.registry, 'acme/shop', sbom) == (vendor == 'dockerhub'), vendor
+        shutil.rmtree(shop.project.folder)
 
 
 def test_gitlab_with_a_protected_tag(world):

@@ -1,4 +1,5 @@
 """Small servers that follow the documented APIs of registry vendors, and delete in a docker-registry of the test's own."""
+import glob
 import hashlib
 import hmac
 import json
@@ -54,11 +55,15 @@ def exists(registry, repository, reference):
     return registry.request('HEAD', f'/v2/{repository}/manifests/{reference}', Accept=MANIFEST_TYPES)[0] == 200
 
 
-def indexes_with(registry, repository, digest):
-    """Those that list `digest`, with a tag or without."""
+def manifests(registry, repository):
+    """All digests, with a tag or without."""
     folder = f'{registry.folder}/data/docker/registry/v2/repositories/{repository}/_manifests/revisions/sha256'
-    stored = ['sha256:' + name for name in sorted(os.listdir(folder)) if os.path.exists(f'{folder}/{name}/link')]
-    return [index for index in stored
+    return sorted('sha256:' + path.split('/')[-2] for path in glob.glob(f'{folder}/*/link'))
+
+
+def indexes_with(registry, repository, digest):
+    """Those that list `digest`."""
+    return [index for index in manifests(registry, repository)
             if any(listed['digest'] == digest for listed in registry.manifest(repository, index)[0].get('manifests', []))]
 
 
@@ -200,8 +205,7 @@ class GitHub(Server):
         if not found or (found[1] == 'orgs') != (found[2] == 'acme'):
             return reply(404, {'message': 'Not Found'})
         repository = f'{found[2]}/{unquote(found[3])}'
-        versions = {self.ids.setdefault(digest, len(self.ids) + 1): digest
-                    for digest in self.registry.digests(repository).values()}
+        versions = {self.ids.setdefault(digest, len(self.ids) + 1): digest for digest in manifests(self.registry, repository)}
         if method == 'GET':
             page = int(parse_qs(address.query)['page'][0])
             listed = [{'id': number, 'name': versions[number]} for number in sorted(versions, reverse=True)]
@@ -212,7 +216,7 @@ class GitHub(Server):
             return reply(403, {'message': 'You have exceeded a secondary rate limit.'}, Retry_After='0')
         if token != self.TOKEN or int(found[4]) not in versions:
             return reply(404, {'message': 'Not Found'})
-        if len(versions) == 1:
+        if set(self.registry.digests(repository).values()) == {versions[int(found[4])]}:
             return reply(400, {'message': 'You cannot delete the last tagged version of a package.'})
         self.registry.delete_manifest(repository, versions[int(found[4])])
         return reply(204)

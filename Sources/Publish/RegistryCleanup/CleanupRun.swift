@@ -23,7 +23,7 @@ package struct CleanupRun: Sendable {
         /// Of deletions. The next run tries them again.
         package let failures: [any Error]
 
-        package var hasRejections: Bool { failures.contains(where: PlanExecutor.isRejection) }
+        package var hasRejections: Bool { failures.contains { $0 is DeletionRejected } }
     }
 
     /// - Parameters:

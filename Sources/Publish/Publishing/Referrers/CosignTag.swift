@@ -2,7 +2,7 @@
 import Digests
 import Images
 
-enum CosignTag: String, CaseIterable, Sendable {
+package enum CosignTag: String, CaseIterable, Sendable {
     case signatures = "sig"
     case attestations = "att"
     case sbom

@@ -26,12 +26,19 @@ final class ReferrerLists: Sendable {
     func listed(_ subject: BlobDigest) async throws -> [Referrer]? {
         let first: [Referrer]? = try await probes.run(0) {
             guard hasAPI.withLock({ $0 == nil }) else { return nil }
-            let found = try await client.referrersByAPI(of: subject, in: repository)
+            let found = try await request(subject)
             hasAPI.withLock { $0 = found != nil }
             return found
         }
         guard first == nil, hasAPI.withLock({ $0 == true }) else { return first }
-        return try await client.referrersByAPI(of: subject, in: repository) ?? []
+        return try await request(subject) ?? []
+    }
+
+    /// A 500 comes from a registry that runs, and may be its answer to this route for good. That is no outage.
+    private func request(_ subject: BlobDigest) async throws -> [Referrer]? {
+        do {
+            return try await client.referrersByAPI(of: subject, in: repository)
+        } catch let error as RegistryError where error.status == 500 { throw PublishingError("\(error)") }
     }
 
     func tagged(_ subject: BlobDigest) async throws -> [Referrer] { try await index(of: subject).manifests ?? [] }

@@ -1,6 +1,7 @@
 // Decides, without I/O, which signatures and other referrers go with their subjects (Cleanup.md#signatures).
 import Digests
 import Images
+import Publishing
 
 /// The referrers of the images that a run deletes from one repo, and their referrers in turn.
 struct ReferrerGraph: Sendable {
@@ -10,8 +11,6 @@ struct ReferrerGraph: Sendable {
     /// By referrer. Two images with equal SBOMs share one manifest under two tags.
     var subjects: [BlobDigest: Set<BlobDigest>] = [:]
 
-    private static let cosignSuffixes: Set<Substring> = [".sig", ".att", ".sbom"]
-
     /// The image that a tag of cosign, or the OCI fallback tag `sha256-HEX`, is about.
     static func subject(of tag: String, in repo: RepoInventory) -> BlobDigest? {
         guard tag.hasPrefix("sha256-"), !repo.dangling.contains(tag), let own = repo.tags[tag]?.digest else {
@@ -19,7 +18,9 @@ struct ReferrerGraph: Sendable {
         }
         let name = tag.prefix { $0 != "." }
         let suffix = tag[name.endIndex...]
-        guard suffix.isEmpty ? repo.indexes[own] != nil : cosignSuffixes.contains(suffix) else { return nil }
+        guard suffix.isEmpty ? repo.indexes[own] != nil : CosignTag(rawValue: String(suffix.dropFirst())) != nil else {
+            return nil
+        }
         // Mirroring tools tag an image with its own digest, to keep it.
         return BlobDigest("sha256:" + name.dropFirst("sha256-".count)).flatMap { $0 == own ? nil : $0 }
     }
