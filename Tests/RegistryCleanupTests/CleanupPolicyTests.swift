@@ -143,6 +143,19 @@ import Testing
         #expect(try repo.deletedTags() == [])
     }
 
+    @Test(arguments: 0..<3)
+    func `stops at a dangling image tag only if a rule keeps it`(number: Int) throws {
+        var repo = try SampleRepo()
+        let stage = repo.stage("app")
+        let tag = [stage, repo.index(of: [stage]), repo.tag("prod")][number]
+        repo.inventory[repo.primary].addDangling(tag)
+        try repo.policy.checkDangling(repo.plan())
+        #expect(try !repo.deletedTags().contains(tag))
+        repo.policy.inUse.insert(try ImageReference("r.example.com/shop:" + tag), user: "pod/web")
+        let plan = try repo.plan()
+        #expect(throws: CleanupError.self) { try repo.policy.checkDangling(plan) }
+    }
+
     @Test func `keeps a custom tag whose stage is gone, as it may have been moved`() throws {
         var repo = try SampleRepo()
         let stage = repo.stage("gone")

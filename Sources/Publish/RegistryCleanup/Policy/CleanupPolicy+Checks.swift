@@ -32,13 +32,13 @@ extension CleanupPolicy {
         }
     }
 
-    /// Throws if a stage or index stays whose manifest is missing: what it needs might be deleted.
+    /// Throws if a rule keeps an image whose manifest is missing: what it needs might be deleted.
     func checkDangling(_ plan: CleanupPlan) throws(CleanupError) {
         let (repos, rejected) = (plan.inventory.repos, plan.inventory.rejectedStages)
         for repository in repos.all where !keepsAllImages {
             for tag in plan.inventory[repository].dangling.subtracting(rejected).sorted() {
                 guard let reason = plan.kept[repository]?[tag], reason != .needed,
-                    TagKind(tag) == .index || (TagKind(tag) == .stage && repository == repos.primary)
+                    [.index, .other].contains(TagKind(tag)) || (TagKind(tag) == .stage && repository == repos.primary)
                 else { continue }
                 throw CleanupError(
                     unreadable: tag, of: repository, "it stays (\(reason.rule)), but it is listed and has no manifest.")
