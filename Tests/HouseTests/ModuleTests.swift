@@ -28,6 +28,8 @@ import Testing
     /// Where else Foundation is used, and for what.
     static let foundation: [String: String] = [
         "Images/DocumentDecoding.swift": "JSONDecoder",
+        "Publishing/Referrers/ReferrerLists.swift": "JSONDecoder, JSONEncoder",
+        "RegistryCleanup/Inventory/DocumentLinks.swift": "JSONDecoder",
         "LockServer/LockCall.swift": "JSONDecoder, JSONEncoder",
         "Locks/LockServer.swift": "JSONDecoder, JSONEncoder",
         "Locks/Kubernetes/ConfigMapLocks.swift": "JSONDecoder, JSONEncoder",
