@@ -127,7 +127,9 @@ struct ImportFilter {
             // An include selects each directory on its way. `dir/***` is rsync's way to name `dir` with its content.
             let isRule = includes || (index == parts.count - 2 && hasStars(3, at: index + 1))
             let step = part + (isRule ? [directory] : []) + [Self.slash]
-            nodes += (hasStars(2, at: index) ? [.optional(count: step.count)] : []) + step
+            // rsync puts a slash before the path if a rule begins with `**`, so a leading `***/` is optional.
+            let isOptional = hasStars(2, at: index) || (index == 0 && hasStars(3, at: index))
+            nodes += (isOptional ? [.optional(count: step.count)] : []) + step
         }
         if let last = parts.last, !includes || !hasStars(2, at: parts.count - 1) { nodes += last + [whole] }
         nodes.append(.end)
