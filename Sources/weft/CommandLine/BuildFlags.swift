@@ -1,0 +1,85 @@
+// The flags of every command that builds; names, defaults and variables are werf's.
+import ArgumentParser
+import BuildDriver
+import Reports
+
+struct BuildFlags: ParsableArguments {
+    @Flag(name: [.long, .customShort("p")], inversion: .prefixedNo, help: "Build independent stages in parallel.")
+    var parallel = true
+
+    @Option(
+        parsing: .unconditional,
+        help: ArgumentHelp("Maximum concurrent stages per node; -1 for no limit.", valueName: "number"))
+    var parallelTasksLimit = 5
+
+    @Flag(help: "After a failure, keep building everything that does not depend on the failed stage.")
+    var keepGoing = false
+
+    @Flag(help: "Write a report of what was built.")
+    var saveBuildReport = false
+
+    @Option(
+        help: ArgumentHelp("Build report file: .json or .env; .json if it has no extension.", valueName: "path"),
+        completion: .file())
+    var buildReportPath = BuildReportPath.standard
+
+    @Flag(
+        name: [.long, .customLong("require-built-images"), .customShort("Z")],
+        help: "Do not build; fail if any image is missing from the repo.")
+    var checkBuiltImages = false
+
+    @Flag(help: "Run all steps again, and publish new tags that later builds prefer.")
+    var noCache = false
+
+    @Option(
+        help: ArgumentHelp(
+            "Like --no-cache, for this Dockerfile stage and what is built on it; may be repeated, or a "
+                + "comma-separated list.", valueName: "stage"))
+    var noCacheFilter: [String] = []
+
+    @Flag(help: "Select only final images.")
+    var finalImagesOnly = false
+
+    @Option(
+        help: ArgumentHelp(
+            "How long publishing waits while the registry or the ledger is unavailable, such as 30s, 5m or 1h.",
+            valueName: "time"))
+    var publishTimeout = "5m"
+
+    @Option(
+        help: ArgumentHelp(
+            "Compression of new and exported layers: gzip (default) or zstd, which older runtimes can't pull.",
+            valueName: "format"), completion: .list(["gzip", "zstd"]))
+    var compression: String?
+
+    @Option(
+        parsing: .unconditional,
+        help: ArgumentHelp("1 to 9 for gzip (default: 1), 1 to 19 for zstd (default: 3).", valueName: "level"))
+    var compressionLevel: String?
+
+    func validate() throws {
+        guard checkBuiltImages, noCache || !noCacheFilter.isEmpty else { return }
+        throw ValidationError(
+            "\(noCache ? "--no-cache" : "--no-cache-filter") builds stages again, and --check-built-images builds "
+                + "nothing: use one of them")
+    }
+
+    static let environment: [EnvironmentFlag] = [
+        EnvironmentFlag("--parallel", .isNotCleared), EnvironmentFlag("--parallel-tasks-limit", .text),
+        EnvironmentFlag("--keep-going", .isSet), EnvironmentFlag("--publish-timeout", .text),
+        EnvironmentFlag("--save-build-report", .isSet), EnvironmentFlag("--build-report-path", .text),
+        EnvironmentFlag("--check-built-images", .isSet, "WERF_CHECK_BUILT_IMAGES", "WERF_REQUIRE_BUILT_IMAGES"),
+        EnvironmentFlag("--final-images-only", .isSet), EnvironmentFlag("--no-cache", .isSet),
+        EnvironmentFlag("--no-cache-filter", .list), EnvironmentFlag("--compression", .text),
+        EnvironmentFlag("--compression-level", .text),
+    ]
+
+    var compressionOptions: CompressionOptions { CompressionOptions(format: compression, level: compressionLevel) }
+
+    var options: BuildOptions {
+        BuildOptions(
+            parallel: parallel, parallelTasksLimit: parallelTasksLimit, keepGoing: keepGoing,
+            checkBuiltImages: checkBuiltImages, finalImagesOnly: finalImagesOnly, publishTimeout: publishTimeout,
+            noCache: noCache, noCacheFilter: noCacheFilter)
+    }
+}
