@@ -108,3 +108,10 @@ def test_the_globs_of_the_manual(world):
              (['**/*.key'], [], paths - {'[', 'logs/old'}), (['**/lib'], [], {'logs', 'lib'}),
              (['**/' * 200 + 'old'], [], {'logs', 'logs/old', 'lib'})]
     assert by_weft(world, layer, [('/out', includes, excludes) for includes, excludes, _ in cases]) == [case[2] for case in cases]
+
+
+def test_three_leading_stars_match_at_the_top_of_the_root_only(world):
+    layer = tar([entry('key'), entry('other'), folder('out'), entry('out/key'), folder('out/a'), entry('out/a/key')])
+    imports = [('/', ['***/key'], []), ('/', ['*'], ['***/key']), ('/out', ['***/key'], [])]
+    assert by_weft(world, layer, imports) == [
+        {'key', 'out', 'out/key', 'out/a', 'out/a/key'}, {'other', 'out', 'out/a'}, {'a', 'a/key'}]
