@@ -85,5 +85,7 @@ private struct FilesInMemory: ProjectFiles {
         return contents.keys.filter(glob.matches).sorted()
     }
 
-    func list(under folder: String) -> [String] { contents.keys.filter { $0.hasPrefix(folder + "/") }.sorted() }
+    func list(under folder: String, suffix: String) -> [String] {
+        contents.keys.filter { $0.hasPrefix(folder + "/") && $0.hasSuffix(suffix) }.sorted()
+    }
 }

@@ -33,8 +33,8 @@ import Testing
         #expect(try files.read("missing") == nil)
         #expect(try files.exists(".werf") && files.isDirectory(".werf") && !files.isDirectory("werf.yaml"))
         #expect(try files.glob(".werf/**/*.tmpl") == [".werf/a.tmpl"])
-        #expect(try files.list(under: ".werf") == [".werf/a.tmpl"])
-        #expect(try files.list(under: "werf.yaml").isEmpty)
+        #expect(try files.list(under: ".werf", suffix: "") == [".werf/a.tmpl"])
+        #expect(try files.list(under: "werf.yaml", suffix: "").isEmpty)
         #expect(throws: GitError.self) { try files.read("../../outside") }
         #expect(throws: GitError.notAFile(path: ".werf")) { try files.read(".werf") }
     }
@@ -52,12 +52,12 @@ import Testing
 
     @Test func `a folder beside the project is listed from the project's root`() throws {
         let fixture = try GitFixture(committing: ["p/werf.yaml": "1", "t/a.tmpl": "t", "t/b/c.tmpl": "t", "other": "x"])
-        #expect(try files(fixture, "p").list(under: "../t") == ["../t/a.tmpl", "../t/b/c.tmpl"])
+        #expect(try files(fixture, "p").list(under: "../t", suffix: ".tmpl") == ["../t/a.tmpl", "../t/b/c.tmpl"])
         try fixture.write("t/b/c.tmpl", "changed")
         let strict = try files(fixture, "p")
-        #expect(throws: GitError.uncommitted(["../t/b/c.tmpl"])) { try strict.list(under: "../t") }
+        #expect(throws: GitError.uncommitted(["../t/b/c.tmpl"])) { try strict.list(under: "../t", suffix: ".tmpl") }
         let allowing = try files(fixture, "p") { $0 == "../t/b/c.tmpl" }
-        #expect(try allowing.list(under: "../t") == ["../t/a.tmpl", "../t/b/c.tmpl"])
+        #expect(try allowing.list(under: "../t", suffix: ".tmpl") == ["../t/a.tmpl", "../t/b/c.tmpl"])
         #expect(try text(allowing.read("../t/b/c.tmpl")) == "changed")
     }
 

@@ -30,8 +30,8 @@ struct MemoryFiles: ProjectFiles {
         return contents.keys.filter(glob.matches).sorted()
     }
 
-    func list(under folder: String) -> [String] {
-        contents.keys.filter { $0.hasPrefix(folder + "/") }.sorted()
+    func list(under folder: String, suffix: String) -> [String] {
+        contents.keys.filter { $0.hasPrefix(folder + "/") && $0.hasSuffix(suffix) }.sorted()
     }
 }
 

@@ -182,8 +182,8 @@ let realisticFiles = [
         func isAnywhere(_ path: String) -> Bool { texts[path] != nil }
         func isDirectory(_ path: String) -> Bool { false }
         func glob(_ pattern: String) -> [String] { texts.keys.filter(allows).sorted() }
-        func list(under folder: String) -> [String] {
-            texts.keys.filter { $0.hasPrefix(folder + "/") && allows($0) }.sorted()
+        func list(under folder: String, suffix: String) -> [String] {
+            texts.keys.filter { $0.hasPrefix(folder + "/") && $0.hasSuffix(suffix) && allows($0) }.sorted()
         }
     }
 

@@ -16,7 +16,7 @@ private struct OneFile: ProjectFiles {
     func isAnywhere(_ path: String) -> Bool { exists(path) }
     func isDirectory(_ path: String) -> Bool { false }
     func glob(_ pattern: String) -> [String] { [] }
-    func list(under folder: String) -> [String] { [] }
+    func list(under folder: String, suffix: String) -> [String] { [] }
 }
 
 @Suite struct `Rendered configurations` {

@@ -102,13 +102,15 @@ package final class GitProjectFiles: Sendable {
         return try files(matching: IncludeGlobs([rest]), below: place(of: climb.joined(separator: "/")))
     }
 
-    /// All files below a folder, at any depth; sorted. The folder may lie beside the project (`../templates`).
-    package func list(under folder: String) throws -> [String] {
+    /// The files below a folder, at any depth, whose names end in `suffix`; sorted. Only those must be committed. The
+    /// folder may lie beside the project (`../templates`).
+    package func list(under folder: String, suffix: String) throws -> [String] {
         let place = try place(of: folder)
         let isInside = project.isEmpty || place.starts(with: project + [slash])
         let base = isInside ? project : []
         let path = GoPath.relative(place, to: base)
-        return try files(matching: BasePath(path), below: base).filter { $0 != folder }
+        let matcher = AllOf([BasePath(path), NameSuffix(folder: path, bytes: PathBytes(suffix.utf8))])
+        return try files(matching: matcher, below: base).filter { $0 != folder }
     }
 
     private func place(of path: String) throws -> PathBytes {
@@ -185,6 +187,16 @@ package final class GitProjectFiles: Sendable {
             if !found.isEmpty { throw GitError.uncommitted(found.map { self.shown($0.path) }) }
         }
     }
+}
+
+/// Unlike a glob, it does not match the files in a directory that has the suffix.
+private struct NameSuffix: PathMatcher {
+    /// Matched too: it may be a link, which must be committed and stay in the repository.
+    let folder: PathBytes
+    let bytes: PathBytes
+
+    func isMatched(_ path: PathBytes) -> Bool { path == folder || path.suffix(bytes.count).elementsEqual(bytes) }
+    func shouldGoThrough(_ path: PathBytes) -> Bool { true }
 }
 
 private let slash = UInt8(ascii: "/")

@@ -82,7 +82,7 @@ package final class ProjectHistory: Sendable {
     private func isSelfContained() throws -> Bool {
         let directory = GoPath.text(GoPath.formatted(options.templatesDirectory.utf8))
         guard try !tree.files(scope: place(of: directory)).contains(where: { $0.kind == .link }) else { return false }
-        let templates = try files.templates.list(under: directory).filter { $0.hasSuffix(".tmpl") }
+        let templates = try files.templates.list(under: directory, suffix: ".tmpl")
         let texts = try [files.config.read(configPath)] + templates.map(files.templates.read)
         let names = [".Files", "\"Files\"", "`Files`", "Commit"]
         return !texts.contains { text in names.contains { text?.firstRange(of: $0.utf8) != nil } }
@@ -173,5 +173,5 @@ private struct PastFiles: ProjectFiles {
     func isAnywhere(_ path: String) throws -> Bool { try files.exists(path) }
     func isDirectory(_ path: String) throws -> Bool { try files.isDirectory(path) }
     func glob(_ pattern: String) throws -> [String] { try files.glob(pattern) }
-    func list(under folder: String) throws -> [String] { try files.list(under: folder) }
+    func list(under folder: String, suffix: String) throws -> [String] { try files.list(under: folder, suffix: suffix) }
 }

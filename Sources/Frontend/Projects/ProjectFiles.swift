@@ -14,8 +14,8 @@ package protocol ProjectFiles: Sendable {
     func isDirectory(_ path: String) throws -> Bool
     /// Files, not folders, that match a doublestar pattern; sorted.
     func glob(_ pattern: String) throws -> [String]
-    /// All files under a folder, at any depth, as paths from the project's root; sorted. Empty when there is none.
-    func list(under folder: String) throws -> [String]
+    /// The files under a folder, at any depth, whose names end in `suffix`; sorted. Other files need not be committed.
+    func list(under folder: String, suffix: String) throws -> [String]
 }
 
 extension ProjectFiles {

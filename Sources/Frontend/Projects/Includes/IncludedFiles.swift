@@ -39,7 +39,9 @@ struct OverlaidFiles: ProjectFiles {
     func expect(_ paths: [String]) { project?.expect(paths) }
     func exists(_ path: String) throws -> Bool { try project?.exists(path) ?? false }
     func isDirectory(_ path: String) throws -> Bool { try project?.isDirectory(path) ?? false }
-    func list(under folder: String) throws -> [String] { try project?.list(under: folder) ?? [] }
+    func list(under folder: String, suffix: String) throws -> [String] {
+        try project?.list(under: folder, suffix: suffix) ?? []
+    }
 }
 
 extension IncludedFiles {

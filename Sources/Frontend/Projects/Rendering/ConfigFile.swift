@@ -24,8 +24,8 @@ enum ConfigFile {
         return bytes
     }
 
-    static func list(_ folder: String, in files: any ProjectFiles) throws(ConfigError) -> [String] {
-        try attempt(folder) { try files.list(under: folder) }
+    static func templates(under folder: String, in files: any ProjectFiles) throws(ConfigError) -> [String] {
+        try attempt(folder) { try files.list(under: folder, suffix: ".tmpl") }
     }
 
     private static func attempt<Value>(_ path: String, _ body: () throws -> Value) throws(ConfigError) -> Value {

@@ -60,7 +60,7 @@ struct ConfigRendering {
         }
         let prefix = folder.isEmpty ? 0 : folder.utf8.count + 1
         var templates: [(String, String, String)] = []
-        for path in try ConfigFile.list(folder, in: files.templates) where path.hasSuffix(".tmpl") {
+        for path in try ConfigFile.templates(under: folder, in: files.templates) {
             guard let text = try ConfigFile.read(path, in: files.templates, options.limits) else { continue }
             templates.append((String(decoding: path.utf8.dropFirst(prefix), as: UTF8.self), path, text))
         }
