@@ -19,6 +19,7 @@ import Testing
         (["/app, includePaths: a/b", "/app/a"], [[], []]),
         (["/", "/, includePaths: bin/sh", "/etc"], [["bin/sh", "etc"], ["etc"], []]),
         (["/app", "/app/a, includePaths: ."], [["a"], []]),
+        (["/app", "/app, includePaths: [a, a]"], [["a"], []]),
     ])
     func `are appended in the order of the inner mappings`(targets: [String], expected: [[String]]) throws {
         #expect(try readStapel(imports(targets)).imports.map(\.files.excludePaths) == expected)
@@ -31,9 +32,27 @@ import Testing
     }
 
     @Test(arguments: [["/", "/"], ["/app", "/app"], ["/app/a", "/app, includePaths: a"]])
-    func `can't separate equal targets`(targets: [String]) {
-        let problem = problem(meta + "image: a\nfrom: lib\n" + imports(targets))
-        #expect(problem.hasPrefix("werf.yaml:8: /") && problem.contains("git mapping or import on line 7."))
+    func `can't separate a git mapping from an equal target`(targets: [String]) {
+        let image = meta + "image: a\nfrom: lib\ngit:\n- {to: \(targets[0])}\n"
+        for version in [WerfVersion.two, .three] {
+            for (other, line) in [("- {to: \(targets[1])}", 8), (imports([targets[1]]), 9)] {
+                let problem = problem(image + other) { $0.werfVersion = version }
+                #expect(problem.hasPrefix("werf.yaml:\(line): /"))
+                #expect(problem.contains("git mapping or import on line 7."))
+            }
+        }
+    }
+
+    @Test(arguments: [["/", "/"], ["/app", "/app"], ["/app/a", "/app, includePaths: a"]])
+    func `separate no imports of an image in which two have one target`(targets: [String]) throws {
+        let image = try readStapel(imports(targets + ["/app/a/b"]))
+        #expect(image.imports.map(\.files.excludePaths) == [[], [], []])
+    }
+
+    @Test func `separate merged imports from git mappings`() throws {
+        let image = try readStapel(imports(["/app/a", "/app/a"]) + "git: [{to: /app}, {to: /app/a/b}]")
+        #expect(image.imports.map(\.files.excludePaths) == [["b"], ["b"]])
+        #expect(image.git.map(\.files.excludePaths) == [["a/b"], []])
     }
 
     @Test(.tags(.slow)) func `of 400 imports to the root name all the others`() throws {

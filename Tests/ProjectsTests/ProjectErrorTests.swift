@@ -84,8 +84,8 @@ struct Mistake: CustomTestStringConvertible, Sendable {
     @Test(arguments: [
         Mistake("dockerfile: D", "werf.yaml:4:1: an image section needs `image`"),
         Mistake("image: a\ndockerfile:", "werf.yaml:5:12: `dockerfile` can't be empty"),
-        Mistake("image: a\ndockerfile: /D", "werf.yaml:5:13: `dockerfile` must be a path inside the context: /D"),
-        Mistake("image: a\ndockerfile: a/../../D", "werf.yaml:5:13: `dockerfile` must be a path inside the context"),
+        Mistake("image: a\ndockerfile: /D", "werf.yaml:5:13: `dockerfile` must be a file inside the project: /D"),
+        Mistake("image: a\ndockerfile: a/../../D", "werf.yaml:5:13: `dockerfile` must be a file inside the project"),
         Mistake(
             "image: a\ndockerfile: D\ncontext: ../x",
             "werf.yaml:6:10: `context` must be a path inside the project: ../x"),

@@ -46,7 +46,7 @@ package final class ImageTable: Sendable {
         self.mappings = mappings
         self.noCache = noCache
         self.sshAgents = sshAgents
-        files.dockerfiles.expect(Set(images.compactMap(\.dockerfile).map(Self.dockerfilePath)).sorted())
+        files.dockerfiles.expect(Set(images.compactMap(\.dockerfile).map(\.dockerfilePath)).sorted())
     }
 
     package var git: any GitSources { mappings }
@@ -102,18 +102,13 @@ package final class ImageTable: Sendable {
         }
     }
 
-    /// `DOCKERFILE.dockerignore` goes before `.dockerignore`. Digests count the Dockerfile even where it is ignored; the
-    /// files for COPY leave it out then.
+    var ignoreFiles: IgnoreFiles { IgnoreFiles(files) }
+
+    /// Digests count a Dockerfile in the context even where it is ignored; the files for COPY leave it out then.
     private func makeContext(_ image: DockerfileImage) throws -> ImageContext {
-        var found = try IgnorePatterns([])
-        for name in [image.dockerfile + ".dockerignore", ".dockerignore"] {
-            let path = Self.joined(image.context, name)
-            guard try files.ignoreFiles.isAnywhere(path) else { continue }
-            found = try IgnorePatterns.parse(try ignoreFile(path), name: path)
-            break
-        }
-        let patterns = found
-        let exact = try Self.keeping(image.dockerfile, patterns) { $0.matchesOnlyEqualDepth($1) }
+        let patterns = try ignoreFiles.patterns(of: image)
+        let isIgnored = image.isDockerfileInContext && patterns.matchesOnlyEqualDepth(image.dockerfile)
+        let exact = isIgnored ? try IgnorePatterns(patterns.texts + ["!" + image.dockerfile]) : patterns
         let context = ImageContext(
             image, tree: tree, ignore: patterns, digestIgnore: exact, hashes: hashes, hasher: hasher)
         do {
@@ -124,31 +119,11 @@ package final class ImageTable: Sendable {
         return context
     }
 
-    /// An ignore file that only the disk has is never passed over: what it should keep out would be taken.
-    private func ignoreFile(_ path: String) throws -> [UInt8] {
-        guard let bytes = try files.ignoreFiles.read(path) else {
-            throw BuildingError(
-                "\(path): is not in the commit, and an ignore file must be committed. Commit it: `git add -f \(path)` and "
-                    + "`git commit`; or allow it in config.dockerfile.allowUncommittedDockerignoreFiles")
-        }
-        return bytes
-    }
-
-    private static func keeping(
-        _ dockerfile: String, _ patterns: IgnorePatterns, _ isIgnored: (IgnorePatterns, String) -> Bool
-    ) throws -> IgnorePatterns {
-        isIgnored(patterns, dockerfile) ? try IgnorePatterns(patterns.texts + ["!" + dockerfile]) : patterns
-    }
-
-    static func joined(_ folder: String, _ name: String) -> String { folder.isEmpty ? name : folder + "/" + name }
-
-    func dockerfilePath(_ number: Int) -> String { images[number].dockerfile.map(Self.dockerfilePath) ?? "" }
-
-    private static func dockerfilePath(_ image: DockerfileImage) -> String { joined(image.context, image.dockerfile) }
+    func dockerfilePath(_ number: Int) -> String { images[number].dockerfile?.dockerfilePath ?? "" }
 
     /// The parsed Dockerfile of an image.
     func dockerfile(_ number: Int) throws -> Dockerfile {
-        let path = Self.dockerfilePath(try image(number))
+        let path = try image(number).dockerfilePath
         if let known = dockerfiles.withLock({ $0[Array(path.utf8)] }) { return known }
         guard let bytes = try files.dockerfiles.read(path) else {
             throw BuildingError(
@@ -165,11 +140,11 @@ package final class ImageTable: Sendable {
         return stages.contains { $0.platform != nil }
     }
 
-    /// What there is to say of the images' Dockerfiles, each of them once. Why one can't be read is said by who builds it.
+    /// Of the images' Dockerfiles and ignore files, each file once. The build reports why one can't be read.
     package var warnings: [String] {
         let numbers = Dictionary(dockerfileNumbers.map { (dockerfilePath($0), $0) }) { first, _ in first }
         return numbers.sorted { $0.key < $1.key }.flatMap { (try? dockerfile($0.value))?.warnings ?? [] }
-            .map(\.description)
+            .map(\.description) + ignoreFiles.warnings(of: images.compactMap(\.dockerfile))
     }
 
     /// Throws when `--no-cache-filter` names a stage that no image has.

@@ -96,8 +96,8 @@ package final class ProjectHistory: Sendable {
             return false
         }
         let context = place(of: image.context)
-        for name in [image.dockerfile, image.dockerfile + ".dockerignore", ".dockerignore"] {
-            let path = place(of: ImageTable.joined(image.context, name))
+        for name in [image.dockerfilePath] + image.ignoreFilePaths(in: image.werfVersion) {
+            let path = place(of: name)
             guard GoPath.isStrictlyInside(path, base: context), let found = try tree.lookUp(path) else { return false }
             if case .found(let node) = found, node.kind == .link { return false }
         }
@@ -111,7 +111,7 @@ package final class ProjectHistory: Sendable {
     func contextID(_ image: DockerfileImage) -> ObjectID? { (try? tree.node(at: place(of: image.context)))?.id }
 
     private func place(of path: String) -> PathBytes {
-        GoPath.formatted(ImageTable.joined(repository.projectPath, path).utf8)
+        GoPath.formatted((repository.projectPath.isEmpty ? path : repository.projectPath + "/" + path).utf8)
     }
 
     // MARK: Reading

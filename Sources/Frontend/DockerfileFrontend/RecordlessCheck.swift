@@ -53,6 +53,8 @@ package final class RecordlessCheck: Sendable {
         resolve: () async throws -> Bases
     ) async -> Bool {
         guard let inputs = stage.selection.inputs else { return true }
+        // A stage without a record was built by werf 2's rules, and an equal digest does not prove equal files.
+        if !recipe.image.isDockerfileInContext || table.ignoreFiles.usesContainerignore(recipe.image) { return false }
         if commit == history.head.id.hex, history.isHeadBuilt, !shared.hasSiblings(recipe.image) { return true }
         let keys = keys(inputs, recipe, commit)
         if stored.contains(keys.anywhere) || history.isHeadBuilt && stored.contains(keys.inContext) { return true }
@@ -99,10 +101,11 @@ package final class RecordlessCheck: Sendable {
     private func verdict(
         _ question: Question, _ recipe: ImageRecipe, _ table: ImageTable, _ resolve: () async throws -> Bases
     ) async throws -> Verdict {
-        guard let commit = history.commit(question.commit), let image = try past(recipe.image, at: commit) else {
+        guard let commit = history.commit(question.commit), var image = try past(recipe.image, at: commit) else {
             return .unknown
         }
         if image == recipe.image, try history.hasSameFiles(image, commit) { return .same }
+        image.werfVersion = .two
         let snapshot = try history.snapshot(of: commit)
         let pastTable = table.table(of: image, tree: snapshot.tree, files: snapshot.files)
         let past = ImageRecipe(

@@ -1,4 +1,5 @@
 // An image that a Dockerfile builds, as one name of one document of werf.yaml asks for it.
+import GoCompat
 package import Images
 
 package struct DockerfileImage: Sendable, Equatable {
@@ -10,7 +11,7 @@ package struct DockerfileImage: Sendable, Equatable {
     package var cacheVersion = ""
     /// Never empty: the forced platforms, the image's, the project's, or the host's.
     package var platforms: [Platform] = []
-    /// Relative to `context`, cleaned ("./a//b" is "a/b").
+    /// Relative to `context`, cleaned ("./a//b" is "a/b"). It may leave the context, but not the project.
     package var dockerfile: String
     /// Relative to the project's root, cleaned; "" is the root itself.
     package var context = ""
@@ -29,6 +30,8 @@ package struct DockerfileImage: Sendable, Equatable {
     package var dependencies: [Dependency] = []
     /// Merged with the project's; nil with `--skip-image-spec-stage`.
     package var imageSpec: ImageSpec?
+    /// Decides which ignore files count.
+    package var werfVersion = WerfVersion.two
     package var location: ConfigLocation
 
     package init(name: String, dockerfile: String, location: ConfigLocation) {
@@ -39,6 +42,17 @@ package struct DockerfileImage: Sendable, Equatable {
 
     /// How werf's messages call the image: "~" when it has no name.
     package var displayName: String { name.isEmpty ? "~" : name }
+
+    /// From the project's root.
+    package var dockerfilePath: String { GoPath.clean(RelativePath.join(context, dockerfile)) }
+
+    package var isDockerfileInContext: Bool { RelativePath.clean(dockerfile) != nil }
+
+    /// From the project's root. The first that exists is the image's ignore file.
+    package func ignoreFilePaths(in version: WerfVersion) -> [String] {
+        let names = version == .two ? [".dockerignore"] : [".dockerignore", ".containerignore"]
+        return names.map { dockerfilePath + $0 } + names.map { RelativePath.join(context, $0) }
+    }
 }
 
 package struct BuildArgument: Sendable, Hashable {

@@ -25,6 +25,8 @@ package struct ProjectOptions: Sendable {
     package var forceStaged = false
     /// `--skip-image-spec-stage`: `imageSpec` is checked, and no image gets one.
     package var skipsImageSpec = false
+    /// `--werf-version`
+    package var werfVersion = WerfVersion.two
     /// `--config-limit-factor`
     package var limits = ConfigLimits()
     /// The project's root from the top of its repository, "" for the top itself: `.Files` may climb that far.

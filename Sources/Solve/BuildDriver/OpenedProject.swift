@@ -123,6 +123,7 @@ package struct OpenedProject {
         options.projectDirectory = repository.projectDirectory.string
         options.pathInRepository = repository.projectPath
         options.limits = flags.configLimits
+        options.werfVersion = flags.werfVersion
         // A file is read more than once.
         options.warn = DistinctWarnings { Failure.note("Warning: \($0)") }.warn
         if flags.debugTemplates { options.debug = { Failure.note($0) } }

@@ -39,6 +39,16 @@ struct ProjectFlags: ParsableArguments {
     var configLimitFactor: ConfigLimits?
 
     @Option(
+        help: ArgumentHelp(
+            "Version of werf that the project is written for (default: 2). Variable: WEFT_WERF_VERSION.",
+            valueName: "2|3"), completion: .list(["2", "3"]),
+        transform: { (text: String) throws -> WerfVersion in
+            guard let version = WerfVersion(rawValue: text) else { throw ValidationError("expected 2 or 3") }
+            return version
+        })
+    var werfVersion: WerfVersion?
+
+    @Option(
         help: ArgumentHelp("Giterminism configuration, relative to the project.", valueName: "path"),
         completion: .file())
     var giterminismConfig = "werf-giterminism.yaml"
@@ -98,6 +108,7 @@ struct ProjectFlags: ParsableArguments {
         EnvironmentFlag("--skip-image-spec-stage", .isSet), EnvironmentFlag("--config-limit-factor", .text),
         EnvironmentFlag("--allow-includes-update", .isSet),
         EnvironmentFlag("--ssh-key", .list), EnvironmentFlag("--virtual-merge", .isSet),
+        EnvironmentFlag("--werf-version", .text, "WEFT_WERF_VERSION"),
     ]
 
     var options: ProjectOpening {
@@ -109,6 +120,7 @@ struct ProjectFlags: ParsableArguments {
             skipImageSpecStage: skipImageSpecStage, configLimits: configLimitFactor ?? ConfigLimits())
         opening.allowIncludesUpdate = allowIncludesUpdate
         opening.virtualMerge = virtualMerge
+        opening.werfVersion = werfVersion ?? .two
         opening.sshKeys = sshKey
         return opening
     }

@@ -58,9 +58,7 @@ extension PreviewedImage {
         return commits.isEmpty ? nil : commits
     }
 
-    var dockerfilePath: String {
-        image.dockerfile.map { $0.context.isEmpty ? $0.dockerfile : $0.context + "/" + $0.dockerfile } ?? ""
-    }
+    var dockerfilePath: String { image.dockerfile?.dockerfilePath ?? "" }
 
     /// The `dockerfile` stage comes first.
     private func stages(repo: String, others: [PreviewedImage]) -> [ExplainedStage] {

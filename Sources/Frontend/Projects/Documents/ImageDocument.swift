@@ -16,10 +16,13 @@ struct ImageDocument {
 
     func images() throws(ConfigError) -> [DockerfileImage] {
         try fields.allow(Self.keys)
+        let directory = try contextDirectory()
         var image = DockerfileImage(
-            name: "", dockerfile: try dockerfile(), location: context.source.location(fields.node))
+            name: "", dockerfile: try dockerfile(from: directory), location: context.source.location(fields.node))
+        image.context = directory
+        image.werfVersion = context.options.werfVersion
         try readBuild(into: &image)
-        try readContext(into: &image)
+        try readAddedFiles(into: &image)
         image.secrets = try SecretList(fields, context: context).secrets
         image.ssh = try SSHSource(fields)
         image.dependencies = try DependencyList.dockerfile(fields)
@@ -32,12 +35,16 @@ struct ImageDocument {
         }
     }
 
-    private func dockerfile() throws(ConfigError) -> String {
+    private func dockerfile(from directory: String) throws(ConfigError) -> String {
         guard let written = try fields.string("dockerfile"), !written.isEmpty else {
             throw fields.error("dockerfile", "`dockerfile` can't be empty.")
         }
-        guard let path = RelativePath.clean(written), !path.isEmpty else {
-            throw fields.error("dockerfile", "`dockerfile` must be a path inside the context: \(written).")
+        guard let path = RelativePath.cleanClimbing(written), !path.isEmpty,
+            RelativePath.clean(RelativePath.join(directory, path))?.isEmpty == false
+        else {
+            throw fields.error(
+                "dockerfile", "`dockerfile` must be a file inside the project: \(written).",
+                hint: "Write its path relative to `context`.")
         }
         return path
     }
@@ -91,13 +98,15 @@ struct ImageDocument {
 }
 
 extension ImageDocument {
-    private func readContext(into image: inout DockerfileImage) throws(ConfigError) {
-        if let written = try fields.string("context") {
-            guard let path = RelativePath.clean(written) else {
-                throw fields.error("context", "`context` must be a path inside the project: \(written).")
-            }
-            image.context = path
+    private func contextDirectory() throws(ConfigError) -> String {
+        guard let written = try fields.string("context") else { return "" }
+        guard let path = RelativePath.clean(written) else {
+            throw fields.error("context", "`context` must be a path inside the project: \(written).")
         }
+        return path
+    }
+
+    private func readAddedFiles(into image: inout DockerfileImage) throws(ConfigError) {
         let single = try fields.stringOrStrings("contextAddFile") ?? []
         let several = try fields.stringOrStrings("contextAddFiles") ?? []
         guard single.isEmpty || several.isEmpty else {

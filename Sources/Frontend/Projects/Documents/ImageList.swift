@@ -10,7 +10,7 @@ struct ImageList {
 
     init(context: DocumentContext) {
         self.context = context
-        excludes = AutomaticExcludes(limits: context.options.limits)
+        excludes = AutomaticExcludes(limits: context.options.limits, version: context.options.werfVersion)
     }
 
     mutating func add(_ fields: FieldReader, text: String) throws(ConfigError) {

@@ -35,20 +35,25 @@ struct AutomaticExcludes {
     }
 
     private let limits: ConfigLimits
+    private let version: WerfVersion
     /// Of all images so far: their number grows with the square of the mappings that share a target.
     private var comparisons = 0
 
-    init(limits: ConfigLimits) { self.limits = limits }
+    init(limits: ConfigLimits, version: WerfVersion) { (self.limits, self.version) = (limits, version) }
 
     mutating func add(to image: inout StapelImage) throws(ConfigError) {
         let mappings = image.git.map { ($0.files, $0.location) } + image.imports.map { ($0.files, $0.location) }
         guard mappings.count > 1 else { return }
         var targets = mappings.map { Target($0, $1) }
         let byDirectory = Dictionary(grouping: targets.indices) { targets[$0].to }
+        // werf 3 compares no two imports. An image that werf 2 refuses has only that meaning.
+        let mergesImports = version == .three || Self.haveCommonPath(targets[image.git.count...])
+        let gitByDirectory = Dictionary(grouping: image.git.indices) { targets[$0].to }
         for inner in targets.indices {
+            let candidates = mergesImports && inner >= image.git.count ? gitByDirectory : byDirectory
             let (paths, location) = (targets[inner].paths, targets[inner].location)
             for directory in Self.selfAndParents(of: targets[inner].to) {
-                for outer in byDirectory[directory] ?? [] where outer != inner {
+                for outer in candidates[directory] ?? [] where outer != inner {
                     try exclude(paths, at: location, from: &targets[outer])
                 }
             }
@@ -76,6 +81,12 @@ struct AutomaticExcludes {
             let relative = outer.to.isEmpty ? path : path.dropFirst(outer.to.count + 1)
             outer.additions.append(relative.isEmpty ? "." : GoPath.text(relative))
         }
+    }
+
+    /// Whether `exclude` would find a conflict between two of them.
+    private static func haveCommonPath(_ targets: ArraySlice<Target>) -> Bool {
+        let paths = targets.flatMap { target -> [Path] in target.paths.isEmpty ? [target.to] : Array(target.included) }
+        return Set(paths).count < paths.count
     }
 
     private static func selfAndParents(of path: Path) -> [Path] {

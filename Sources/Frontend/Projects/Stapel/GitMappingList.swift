@@ -2,6 +2,8 @@
 import GoCompat
 
 enum GitMappingList {
+    /// The keys of `stageDependencies`.
+    static let stages: [UserStage] = [.install, .beforeSetup, .setup]
     private static let revisionKeys = ["branch", "tag", "commit"]
     private static let keys = FileMapping.keys + revisionKeys + ["url", "basicAuth", "stageDependencies"]
 
@@ -15,7 +17,6 @@ enum GitMappingList {
                 remote: try remote(fields, context), files: try FileMapping(fields, kind: .git, context: context),
                 location: context.source.location(node))
             if let dependencies = try fields.fields("stageDependencies") {
-                let stages: [UserStage] = [.install, .beforeSetup, .setup]
                 try dependencies.allow(stages.map(\.rawValue))
                 for stage in stages {
                     let globs = try dependencies.relativeGlobs(stage.rawValue)

@@ -40,6 +40,7 @@ struct StapelDocument {
         image.secrets = try SecretList(fields, context: context).secrets
         try readConfig(into: &image)
         warnOfUnusedStageDependencies(image)
+        if context.options.werfVersion == .three { addDefaultStageDependencies(to: &image) }
         return names.map { name in
             image.name = name
             return (image, base)
@@ -102,11 +103,23 @@ struct StapelDocument {
         throw context.source.error(node, "`\(key)` contains a NUL character.", hint: "Remove it.")
     }
 
+    /// A stage with only a cache version exists, and its patterns do rebuild it.
+    private func hasStage(_ stage: UserStage, in image: StapelImage) -> Bool {
+        image.scripts[stage] != nil || !image.builderCacheVersion.isEmpty
+    }
+
+    private func addDefaultStageDependencies(to image: inout StapelImage) {
+        for stage in GitMappingList.stages where hasStage(stage, in: image) {
+            for index in image.git.indices where image.git[index].stageDependencies[stage] == nil {
+                image.git[index].stageDependencies[stage] = ["**/*"]
+            }
+        }
+    }
+
     private func warnOfUnusedStageDependencies(_ image: StapelImage) {
         for mapping in image.git {
-            // A stage with only a cache version exists, and its patterns do rebuild it.
             for stage in UserStage.allCases where mapping.stageDependencies[stage] != nil {
-                guard image.scripts[stage] == nil, image.builderCacheVersion.isEmpty else { continue }
+                guard !hasStage(stage, in: image) else { continue }
                 context.options.warn?(
                     "\(mapping.location): `stageDependencies.\(stage.rawValue)` has no effect, because the image has "
                         + "no `\(stage.rawValue)` commands.")
