@@ -137,7 +137,7 @@ package enum GitError: Error, Equatable, CustomStringConvertible {
         return "the following files must be committed:\n - \(shown.joined(separator: "\n - "))\(more)\n\(hint)"
     }
 
-    private static func shellQuoted(_ text: String) -> String {
+    static func shellQuoted(_ text: String) -> String {
         let isPlain = text.utf8.allSatisfy { byte in
             (0x30...0x39).contains(byte) || (0x41...0x5a).contains(byte) || (0x61...0x7a).contains(byte)
                 || "/._-+@%=:,".utf8.contains(byte)

@@ -13,8 +13,11 @@ extension GitProgram {
 
     /// The same git with the caller's variables for remotes, and with `config`, which those override. It is passed in the
     /// environment: other users can read a command line. `overrides` come after the caller's.
-    func forRemotes(config: [GitConfig.Entry] = [], overrides: [GitConfig.Entry] = [], variables: [String] = [])
-        -> GitProgram
+    func forRemotes(
+        in directory: FilePath, config: [GitConfig.Entry] = [], overrides: [GitConfig.Entry] = [],
+        variables: [String] = []
+    )
+        throws(GitError) -> GitProgram
     {
         func value(_ name: String) -> String? {
             remoteVariables.first { $0.hasPrefix(name + "=") }.map { String($0.dropFirst(name.count + 1)) }
@@ -28,8 +31,9 @@ extension GitProgram {
         }
         // ssh asks on /dev/tty for passphrases and about host keys, unless it has to ask a program.
         let noPrompts = ["SSH_ASKPASS=/bin/false", "SSH_ASKPASS_REQUIRE=force", "GCM_INTERACTIVE=never"]
-        return setting(remoteVariables).setting(
-            ["GIT_CONFIG_COUNT=\(entries.count)"] + numbered + noPrompts + variables)
+        return try setting(remoteVariables).setting(
+            ["GIT_CONFIG_COUNT=\(entries.count)"] + numbered + noPrompts + variables
+        ).withKnownHosts(in: directory)
     }
 
     /// - Parameter url: for messages.
@@ -68,7 +72,8 @@ extension GitProgram {
         guard end.status != .exited(0) else { return output }
         let lines = String(decoding: said, as: UTF8.self).split(whereSeparator: \.isNewline)
             .filter { line in !["% (", ", done.", "remote: Total "].contains(where: line.contains) }
-        let message = url.redacting(lines.joined(separator: " "))
+        let text = url.redacting(lines.joined(separator: " "))
+        let message = text + (knownHosts?.hint(for: text) ?? "")
         throw .fetchFailed(url: url.description, message: message.isEmpty ? "git " + end.status.text : message)
     }
 }

@@ -16,6 +16,7 @@ package struct GitProgram: Sendable {
     private(set) var owner: RepositoryOwner?
     /// The caller's variables that a fetch gets beside `environment`.
     private(set) var remoteVariables: [String]
+    let knownHosts: KnownHosts?
     let sshAgents: SSHAgents?
     /// False: fetches have what `remoteVariables` gives, and none of `sshAgents`.
     private(set) var mayUseSSHAgents = true
@@ -33,6 +34,7 @@ package struct GitProgram: Sendable {
         self.environment = variables.filter { !Self.isRepositoryVariable($0) } + Self.settings
         let prefixes = ["GIT_CONFIG_", "GIT_SSH", "GIT_SSL_", "GIT_ASKPASS=", "SSH_AUTH_SOCK="]
         remoteVariables = variables.filter { prefixes.contains(where: $0.hasPrefix) }
+        knownHosts = KnownHosts(environment: variables)
     }
 
     private static let settings = [

@@ -73,7 +73,7 @@ extension Repository {
         guard let url = try GitConfig(git, in: workTree)["remote.origin.url"].map({ RemoteURL($0) }) else {
             throw GitError.fetchFailed(url: "origin", message: "the repository has no such remote")
         }
-        let remote = git.forRemotes()
+        let remote = try git.forRemotes(in: workTree)
         let tips = Self.tips(try remote.listRemote(["--heads", "--tags", "origin"], from: url, in: workTree))
         guard !tips.isEmpty else { return tips }
         try withFetchLock(commonDirectory) {

@@ -67,7 +67,7 @@ final class PartialClone: Sendable {
         let named = config.subsections(of: "remote", where: "promisor") { !["false", "no", "off", "0"].contains($0) }
         let remotes = named + [config["extensions.partialclone"]].compactMap { $0 }.filter { !named.contains($0) }
         // Negotiation would tell the server that the commits are here, and with them their blobs.
-        let git = git.forRemotes(config: [("fetch.negotiationAlgorithm", "noop")])
+        let git = try git.forRemotes(in: repository, config: [("fetch.negotiationAlgorithm", "noop")])
         for (index, remote) in remotes.enumerated() {
             let url = RemoteURL(config["remote.\(remote).url"] ?? remote)
             do {

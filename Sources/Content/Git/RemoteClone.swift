@@ -37,7 +37,8 @@ struct RemoteClone: Sendable {
         self.directory = directory(self.format)
         (url, self.host) = (access.url, host)
         let local = try GitConfig(host.git, in: host.workTree, ["--local", "--includes"])
-        git = host.git.forRemotes(
+        git = try host.git.forRemotes(
+            in: host.workTree,
             config: local.entries.filter { Self.isInherited($0.key) } + [("remote.origin.url", url.text)],
             overrides: access.credentials.map { $0.auth.config(for: $0.url) } ?? [],
             variables: ["GIT_DIR=\(self.directory)", "GIT_PROTOCOL_FROM_USER=\(access.isFromUser ? 1 : 0)"]

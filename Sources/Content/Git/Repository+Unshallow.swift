@@ -11,7 +11,7 @@ extension Repository {
                 throw GitError.fetchFailed(url: "origin", message: "the repository has no such remote")
             }
             let arguments = ["--unshallow", "origin", "+refs/heads/*:refs/remotes/origin/*"]
-            try git.forRemotes().fetch(arguments, from: RemoteURL(url), in: workTree)
+            try git.forRemotes(in: workTree).fetch(arguments, from: RemoteURL(url), in: workTree)
         }
     }
 }

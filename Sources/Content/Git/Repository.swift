@@ -51,9 +51,12 @@ package struct Repository: Sendable {
             throw .outsideWorkTree(directory: directory.string, workTree: (workTree ?? top).string)
         }
         let common = FilePath(lines[3])
+        // git-lfs and partial clones reach the remote from commands that only read.
+        let trusting = try git.withKnownHosts(in: top)
         return Repository(
             workTree: top, gitDirectory: FilePath(lines[1]), commonDirectory: common, head: head, projectPath: path,
-            isShallow: lines[2] == "true", objects: ObjectReader(git, repository: top, gitDirectory: common), git: git,
+            isShallow: lines[2] == "true", objects: ObjectReader(trusting, repository: top, gitDirectory: common),
+            git: trusting,
             remotes: RemoteCache(git, workTree: top, commonDirectory: common, projectDirectory: project))
     }
 
