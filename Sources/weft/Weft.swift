@@ -43,7 +43,7 @@ struct Weft: AsyncParsableCommand {
             IncludesCommand.self, StageCommand.self, DigestCommand.self, NodeCommand.self, MeshCommand.self,
             CACommand.self, CIEnvCommand.self, RegistryCommand.self, HelmCommand.self, CleanupCommand.self,
             PurgeCommand.self, ManagedImagesCommand.self,
-            HostCommand.self, DoctorCommand.self, SynchronizationCommand.self,
+            HostCommand.self, DoctorCommand.self, SynchronizationCommand.self, SlugifyCommand.self, VersionCommand.self,
         ])
 
     /// Parses and runs; errors go to standard error, with the exit code that scripts expect.

@@ -7,8 +7,6 @@ import TemplateRuntime
 import Templates
 
 package enum ReleaseNamespace {
-    private static let lengthMax = 63
-
     /// - Parameter written: `--namespace`, which is checked and never changed.
     package static func of(_ project: Project, environment: String, written: String?) throws(UsageError) -> String {
         if let written { return try checked(written, from: "--namespace") }
@@ -20,7 +18,7 @@ package enum ReleaseNamespace {
             }
         }
         guard !name.isEmpty else { throw UsageError("\(source) gives an empty namespace: pass --env or --namespace") }
-        if project.meta.namespaceSlug, !isLabel(name) { return Slug.limited(name, limit: lengthMax) }
+        if project.meta.namespaceSlug { return Slug.namespace(name) }
         return try checked(name, from: source + "Slug is false")
     }
 
@@ -37,17 +35,11 @@ package enum ReleaseNamespace {
     }
 
     private static func checked(_ name: String, from source: String) throws(UsageError) -> String {
-        guard isLabel(name) else {
+        guard Slug.isNamespace(name) else {
             throw UsageError(
-                "\(source): \(name.debugDescription) is not a namespace: use up to \(lengthMax) lower-case letters, "
-                    + "digits and inner dashes")
+                "\(source): \(name.debugDescription) is not a namespace: use up to \(Slug.namespaceLengthMax) lower-case "
+                    + "letters, digits and inner dashes")
         }
         return name
-    }
-
-    /// RFC 1123.
-    private static func isLabel(_ name: String) -> Bool {
-        (1...lengthMax).contains(name.utf8.count) && name.first != "-" && name.last != "-"
-            && name.unicodeScalars.allSatisfy { ("a"..."z").contains($0) || ("0"..."9").contains($0) || $0 == "-" }
     }
 }

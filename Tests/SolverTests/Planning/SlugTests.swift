@@ -32,6 +32,24 @@ import Testing
         #expect(Slug.tag(tag) == tag)
     }
 
+    @Test(arguments: [
+        ("", ""), ("a--b--c", "a--b--c"), ("da_ta", "da-ta-3b339d14"), ("My_branch", "my-branch-8ebf2d1d"),
+        ("kubernetes.namespace", "kubernetes-namespace-1507f75c"), (x(64), x(54) + "-afd4efcd"), (x(63), x(63)),
+    ])
+    func `a Kubernetes namespace`(_ name: String, _ slug: String) {
+        #expect(Slug.namespace(name) == slug)
+        #expect(Slug.namespace(slug) == slug)
+    }
+
+    @Test(arguments: [
+        ("", ""), ("release.name", "release.name"), ("-data", "data-a871d86e"), ("da_ta", "da-ta-3b339d14"),
+        (x(54), x(44) + "-18c5dfb9"), (x(53), x(53)),
+    ])
+    func `a Helm release`(_ name: String, _ slug: String) {
+        #expect(Slug.release(name) == slug)
+        #expect(Slug.release(slug) == slug)
+    }
+
     @Test func `what separates becomes one dash, and other characters go`() {
         #expect(Slug.simplified("--A_(b)[c]{d},e.f;g:h=i+j<k>l~m&n/o p--") == "a-b-c-d-e-f-g-h-i-j-k-l-m-n-o-p")
         #expect(Slug.simplified("a@b#c$d%e'f\"g!") == "abcdefg")

@@ -1,9 +1,11 @@
-// werf's slugs: names made fit for a docker tag, with a short hash of what they were (Tags.md#custom-tags).
+// werf's slugs: names made fit for a tag or for Kubernetes, with a short hash of what they were (Tags.md#custom-tags).
 import Digests
 
 package enum Slug {
     /// Characters of a docker tag.
     package static let tagLengthMax = 128
+    package static let namespaceLengthMax = 63
+    private static let releaseLengthMax = 53
 
     package static func isTag(_ text: String) -> Bool {
         guard let first = text.utf8.first, text.utf8.count <= tagLengthMax else { return false }
@@ -14,6 +16,22 @@ package enum Slug {
     /// `name` itself where it is a docker tag; werf's `%image_safe_slug%`.
     package static func tag(_ name: String) -> String {
         name.isEmpty || isTag(name) ? name : hashed(name, limit: tagLengthMax)
+    }
+
+    package static func isNamespace(_ name: String) -> Bool {
+        name.utf8.count <= namespaceLengthMax && isLabel(name[...])
+    }
+
+    /// `name` itself where it is a Kubernetes namespace.
+    package static func namespace(_ name: String) -> String {
+        name.isEmpty || isNamespace(name) ? name : hashed(name, limit: namespaceLengthMax)
+    }
+
+    /// `name` itself where it is the name of a Helm release.
+    package static func release(_ name: String) -> String {
+        let isDomain = name.split(separator: ".", omittingEmptySubsequences: false).allSatisfy(isLabel)
+        return name.isEmpty || (isDomain && name.utf8.count <= releaseLengthMax)
+            ? name : hashed(name, limit: releaseLengthMax)
     }
 
     /// `name` itself where it is a slug of at most `limit` bytes; otherwise what is left of it and the hash of the whole.
@@ -49,6 +67,12 @@ package enum Slug {
         let room = max(0, limit - hash.utf8.count - 1)
         let kept = String(decoding: simplified(name).utf8.prefix(room), as: UTF8.self)
         return kept.isEmpty ? hash : kept + "-" + hash
+    }
+
+    /// RFC 1123, of any length.
+    private static func isLabel(_ name: Substring) -> Bool {
+        !name.isEmpty && name.first != "-" && name.last != "-"
+            && name.unicodeScalars.allSatisfy { ("a"..."z").contains($0) || ("0"..."9").contains($0) || $0 == "-" }
     }
 
     private static func isWord(_ byte: UInt8) -> Bool {
