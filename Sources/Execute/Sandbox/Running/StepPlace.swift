@@ -1,5 +1,6 @@
 // Where a step starts and what it starts, checked in the image before a container is made.
 import Glibc
+import GoCompat
 import Linux
 
 enum StepDirectory {
@@ -39,7 +40,8 @@ enum StepProgram {
         for folder in folders {
             let joined = folder.isEmpty ? program : folder + "/" + program
             let candidate = joined.hasPrefix("/") ? joined : directory + "/" + joined
-            if hidden.contains(where: { candidate.hasPrefix($0 + "/") || candidate == $0 }) { return }
+            let spellings = [candidate + "/", GoPath.clean(candidate) + "/"]
+            if hidden.contains(where: { target in spellings.contains { $0.hasPrefix(target + "/") } }) { return }
             let location = try? root.locate(try FileName(candidate))
             guard let location, let leaf = location.leaf, location.exists else { continue }
             if hidden.contains(where: { location.text.hasPrefix($0 + "/") || location.text == $0 }) { return }
