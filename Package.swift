@@ -191,6 +191,7 @@ let modules: [Target] = [
         "BuildDriver", in: .solve,
         uses: [
             "BlobExchange", "BlobStore", "CommandSupport", "Digests", "DockerfileFrontend", "DockerfileStages",
+            "Dockerfiles",
             "Executor", "Fetching", "FileTrees", "Git", "GitMappings", "GoCompat", "ImageSpecFrontend", "Images",
             "Includes", "Kubernetes", "Layers", "LedgerRPC", "Ledgers", "Linux", "Locks", "MeshAccess", "MeshProtocol",
             "NodeState", "PeerConnections", "Projects", "Publishing", "Registry", "RegistryCleanup", "RemoteExecution",

@@ -30,10 +30,16 @@ struct RunCommand: AsyncParsableCommand {
               weft run backend --entrypoint ls -- /app
               weft run backend --shell < look-around.sh
               weft run tools -- psql shop < dump.sql
+              weft run --docker-options "-e CI -v $PWD:/src -w /src" -- make test
             """)
 
-    @Argument(help: ArgumentHelp("Image to run.", valueName: "image"), completion: Completions.images)
-    var image: String
+    /// werf has no variables for `--shell` and `--bash`: WERF_SHELL belongs to `ci-env`.
+    static let ownEnvironment = [EnvironmentFlag("--docker-options", .text), EnvironmentFlag("--dry-run", .isSet)]
+
+    @Argument(
+        help: ArgumentHelp("Image to run; optional if the project has only one final image.", valueName: "image"),
+        completion: Completions.images)
+    var image: String?
 
     @Argument(
         parsing: .postTerminator,
@@ -49,19 +55,26 @@ struct RunCommand: AsyncParsableCommand {
     @OptionGroup(title: "Output") var log: LogFlags
 
     func run() async throws {
-        let program = try start.program(arguments)
+        // A dry run prints the options for docker, including those that weft refuses.
+        let options = try DockerOptions(start.dryRun ? "" : start.dockerOptions ?? "")
+        let program = try start.program(arguments, options)
+        let setup = try ContainerSetup(options, environment: ProcessInfo.processInfo.environment)
+        for warning in options.warnings { Failure.note("Warning: " + warning) }
         let console = try Console(log, isResult: false)
         let reportPath = try build.saveBuildReport ? BuildReportPath(build.buildReportPath) : nil
         let opened = try OpenedProject.open(project.options.writing([reportPath?.path]), store: repo.options)
-        let platform = try platform(in: opened.project)
+        let image = try imageName(in: opened.project)
+        let platform = try platform(of: image, in: opened.project)
         let parts = try NodeParts(repo.options, network: network.backendNetwork, compression: build.compressionOptions)
         { console.show($0) }
-        let built: BaseImage
+        let built: BaseImage?
         let records: [ImageRecord]
         do {
-            try parts.store.requireHostForSteps()
+            if !start.dryRun { try parts.store.requireHostForSteps() }
             let result = try await BuildSession(opened: opened, parts: parts, flags: build.options, only: platform)
-                .build([image], copyingTo: finals.finalRepo) { try await brought($0, by: $1, parts.report) }
+                .build([image], copyingTo: finals.finalRepo) { records, supply -> BaseImage? in
+                    start.dryRun ? nil : try await brought(record(of: image, in: records), by: supply, parts.report)
+                }
             (built, records) = (try result.value(), result.records)
         } catch {
             console.end(failure: "\(error)")
@@ -71,9 +84,18 @@ struct RunCommand: AsyncParsableCommand {
         console.end()
         if let reportPath { try ReportFile.write(records, to: reportPath) }
         opened.recordOutputs()
+        guard let built else {
+            await parts.close()
+            let name = try record(of: image, in: records).facts.name
+            return Output.line(program.dockerCommand(options: start.dockerOptions ?? "", image: name))
+        }
         let result: Result<Int32, any Error>
         do {
-            result = .success(try await stoppable(built, platform, program, parts))
+            let words = try program.words(in: built.config.config, of: image.isEmpty ? "~" : image)
+            // A signal ends the container, not weft alone.
+            let running = Task { try await start(words, in: built, platform, setup, parts) }
+            parts.signals.call { running.cancel() }
+            result = .success(try await running.value)
         } catch is CancellationError where parts.signals.isUnread {
             result = .failure(ExitCode(1))
         } catch {
@@ -83,8 +105,20 @@ struct RunCommand: AsyncParsableCommand {
         throw ExitCode(try result.get())
     }
 
+    private func imageName(in project: Project) throws -> String {
+        if let image, !image.isEmpty || project.image(named: image) != nil { return image }
+        let finals = project.images.filter(\.final)
+        let names = (finals.isEmpty ? project.images : finals).map(\.name)
+        guard let name = names.first else { throw UsageError("there is no image to run in \(project.configPath)") }
+        guard names.count == 1 else {
+            throw UsageError(
+                "\(project.configPath) has several images: specify one of \(names.joined(separator: ", "))")
+        }
+        return name
+    }
+
     /// The platform to run; throws unless the image can be run.
-    private func platform(in project: Project) throws -> Platform {
+    private func platform(of image: String, in project: Project) throws -> Platform {
         guard let config = project.image(named: image) else {
             throw UsageError("there is no image \"\(image)\" in \(project.configPath)")
         }
@@ -97,38 +131,36 @@ struct RunCommand: AsyncParsableCommand {
                 "the image \"\(image)\" is built for \(platforms.map(\.description).joined(separator: ", ")), and this "
                     + "host is \(host): choose one with --platform")
         }
-        if let problem = HostPlatforms.problem(running: platform) { throw problem }
+        if !start.dryRun, let problem = HostPlatforms.problem(running: platform) { throw problem }
         return platform
+    }
+
+    private func record(of image: String, in records: [ImageRecord]) throws -> ImageRecord {
+        guard let record = records.first(where: { $0.name == image }) else {
+            throw UsageError("the image \(image) was not built")
+        }
+        return record
     }
 
     /// The image, with its layers on this disk.
     private func brought(
-        _ records: [ImageRecord], by supply: LayerSupply, _ report: @escaping @Sendable (BuildEvent) -> Void
+        _ record: ImageRecord, by supply: LayerSupply, _ report: @escaping @Sendable (BuildEvent) -> Void
     ) async throws -> BaseImage {
-        guard let record = records.first(where: { $0.name == image }),
-            let built = try await supply.image(of: StageContent(root: .published(record.facts.id)))
-        else { throw UsageError("the image \(image) was not built") }
+        guard let built = try await supply.image(of: StageContent(root: .published(record.facts.id)))
+        else { throw UsageError("the image \(record.name) was not built") }
         _ = try await supply.layers(of: StageContent(root: .base(built)), report: report)
         return built
     }
 
-    /// A signal ends the container, not weft alone.
-    private func stoppable(_ built: BaseImage, _ platform: Platform, _ program: ContainerProgram, _ parts: NodeParts)
-        async throws -> Int32
-    {
-        let running = Task { try await start(built, platform, program, parts) }
-        parts.signals.call { running.cancel() }
-        return try await running.value
-    }
-
-    private func start(_ built: BaseImage, _ platform: Platform, _ program: ContainerProgram, _ parts: NodeParts)
+    private func start(
+        _ words: [String], in built: BaseImage, _ platform: Platform, _ setup: ContainerSetup, _ parts: NodeParts
+    )
         async throws -> Int32
     {
         let (config, layers) = (built.config.config, built.config.diffIDs)
-        let words = try program.words(in: config, of: image)
         var runtime = try parts.runtimes.runtime()
-        // The console has ended, and the output is the container's.
-        runtime.warn = { _ in }
+        // The console has ended, and the output is the container's. A limit that is not enforced must be reported.
+        runtime.warn = { if setup.hasLimits { Failure.note("Warning: " + $0) } }
         let place = try RunPlace(in: parts.store)
         defer { place.remove() }
         let hold = try parts.store.layers.hold(layers)
@@ -140,9 +172,8 @@ struct RunCommand: AsyncParsableCommand {
             var request = RunRequest(
                 rootfs: merged, workDirectory: place.bundle.string, stateRoot: parts.ownStateRoot,
                 id: "weft-run-" + UUID().uuidString.lowercased(), arguments: words)
-            request.environment = config.environment.entries
-            request.workingDirectory = config.workingDirectory.isEmpty ? "/" : config.workingDirectory
-            request.user = config.user
+            let sources = try setup.apply(to: &request, image: config)
+            defer { withExtendedLifetime(sources) {} }
             request.platform = platform
             let input = try CommandInput()
             defer { try? input?.descriptor.close() }
@@ -153,24 +184,5 @@ struct RunCommand: AsyncParsableCommand {
                 do { _ = try file.writeAll(bytes) } catch { signals.stopUnread() }
             }.exitCode
         }
-    }
-}
-
-/// What starts in the container.
-struct StartFlags: ParsableArguments {
-    @Option(
-        help: ArgumentHelp(
-            "Override the image's ENTRYPOINT and ignore its CMD; an empty value clears it.", valueName: "program"))
-    var entrypoint: String?
-
-    @Flag(help: "Run /bin/sh instead of the image's command; it reads commands from standard input, without a prompt.")
-    var shell = false
-
-    @Flag(
-        help: "Run /bin/bash instead of the image's command; it reads commands from standard input, without a prompt.")
-    var bash = false
-
-    func program(_ arguments: [String]) throws -> ContainerProgram {
-        try ContainerProgram(entrypoint: entrypoint, shell: shell, bash: bash, arguments: arguments)
     }
 }

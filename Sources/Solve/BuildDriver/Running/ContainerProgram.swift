@@ -6,6 +6,7 @@ package struct ContainerProgram {
     /// Nil: the image's own; empty: none.
     private let entrypoint: String?
     private let arguments: [String]
+    private let isShell: Bool
 
     /// - Parameters:
     ///   - shell: as werf has it, /bin/sh in the place of the entrypoint; it reads commands.
@@ -25,6 +26,17 @@ package struct ContainerProgram {
         }
         self.entrypoint = named.first
         self.arguments = arguments
+        isShell = shell || bash
+    }
+
+    /// The line of werf's `--dry-run`, which quotes nothing.
+    package func dockerCommand(options: String, image: String) -> String {
+        let given = DockerOptions.words(of: options)
+        var words = ["docker", "run"]
+        if isShell { words.append("-ti") }
+        words += given.isEmpty ? ["--rm"] : given
+        if let entrypoint { words.append("--entrypoint=" + entrypoint) }
+        return (words + [image] + arguments).joined(separator: " ")
     }
 
     /// The program and its arguments. An entrypoint that was asked for drops the image's CMD, too: that was made for the
