@@ -9,7 +9,7 @@ import TLS
 @main
 enum Main {
     static func main() async {
-        let arguments = Array(CommandLine.arguments.dropFirst())
+        let arguments = CommandLineReader.commandFirst(Array(CommandLine.arguments.dropFirst()))
         // A reader that goes away is an error of `write`, and no reason to die in the middle; children have it as it was.
         signal(SIGPIPE, SIG_IGN)
         // The parser would answer the same, after reflecting on the commands for as long as the rest of the start takes.

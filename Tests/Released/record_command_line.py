@@ -44,16 +44,20 @@ def first_probe(probe, commands, flag, kind, variable):
     return None
 
 
+def ignored_flags(probe, commands, commit):
+    """Those of werf that `build` accepts and does not declare. The source gives candidates, whole or in parts."""
+    text = source(commit, 'enum (UnsupportedFlags|WerfFlagTable) ')
+    forms = ('--repo-{}', '--final-repo-{}', '--allowed-{}-volume-usage', '--allowed-{}-volume-usage-margin')
+    flags = {form.format(part) for part in re.findall(r'"(\w+-[\w-]+)"', text) for form in forms}
+    flags |= set(re.findall(r'"(--[\w-]+)"', text))
+    flags -= {line.split()[0] for line in commands['weft build']}
+    # `true` suits booleans and texts alike.
+    return [f'{flag}=true' for flag in sorted(flags) if probe.outcome(['build', f'{flag}=true'], {}, False)[0] == 0]
+
+
 def record_command_line(world, _, commit):
     probe, commands = released.Probe(world), released.command_line(world)
     rows = {(flag, variable): first_probe(probe, commands, flag, kind, variable) for flag, kind, variable in variables(commit)}
-    text = source(commit, 'enum UnsupportedFlags ')
-    ignored = [flag + ('' if kind == 'isSet' else '=x')
-               for flag, kind in re.findall(r'UnsupportedFlag\("(--[\w-]+)", \.(?:nothing|speed)(?:, \.(\w+))?', text)]
-    ignored += [f'{prefix}{name}=x' for prefix in ('--repo-', '--final-repo-')
-                for name in re.findall(r'"(\w[\w-]+)"', text.partition('let registryFlags')[2].partition('.map {')[0])]
-    # The table also has flags that only other commands ignore.
-    ignored = [flag for flag in ignored if flag.replace('=x', ' VALUE') not in commands['weft build']]
-    return {'commands': commands, 'ignored flags of werf': ignored,
+    return {'commands': commands, 'ignored flags of werf': ignored_flags(probe, commands, commit),
             'variables': [row for row in rows.values() if row],
             'variables without a probe': {variable: flag for (flag, variable), row in rows.items() if not row}}

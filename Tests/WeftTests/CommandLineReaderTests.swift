@@ -1,10 +1,11 @@
 // From what was typed to what is parsed: commands, the environment's flags, and werf's flags that are missing here.
+import ArgumentParser
 import Testing
 
 @testable import weft
 
 @Suite struct `Command lines` {
-    private func read(_ line: String, _ environment: [String: String] = [:]) throws -> UnsupportedFlags.Outcome {
+    private func read(_ line: String, _ environment: [String: String] = [:]) throws -> FlagResolver.Outcome {
         try CommandLineReader(environment: environment).read(line.split(separator: " ").map(String.init))
     }
 
@@ -30,6 +31,68 @@ import Testing
         let words = ["build", "--repo", "", "--final-repo=", "--env=", "app", "--", "--repo", ""]
         let reader = CommandLineReader(environment: ["WERF_REPO": "r"])
         #expect(try reader.read(words).arguments == ["build", "--repo=r", "app", "--", "--repo", ""])
+        #expect(try reader.read(words).warnings == ["--repo is empty, so WERF_REPO applies; unset it for the default"])
+    }
+
+    @Test(arguments: [
+        ("--repo x", "--no-parallel --repo x"), ("--repo=x", "--no-parallel --repo=x"), ("-p", "--repo=y --parallel"),
+        ("--no-parallel", "--repo=y --no-parallel"), ("-- --repo=x", "--repo=y --no-parallel -- --repo=x"),
+    ])
+    func `the command line goes before the environment`(written: String, meant: String) {
+        #expect(failure("run " + written, ["WERF_REPO": "y", "WERF_PARALLEL": "0"]) == "run " + meant)
+    }
+
+    @Test(arguments: [
+        ("build -S:local", "build --synchronization=:local"), ("build -S=:local", "build --synchronization=:local"),
+        ("build --log-terminal-width -1", "build --log-terminal-width=-1"), ("build --env -x", "build --env=-x"),
+        ("build -pZ", "build -pZ"), ("build --env=\u{301}", "build --env=\u{301}"),
+        ("cr login -p=true", "cr login --password=true"), ("cr login -p --debug", "cr login --password --debug"),
+        ("explain plan --verbose", "explain plan --log-verbose"), ("build --dry-run", "build --dry-run"),
+    ])
+    func `values are found as werf finds them`(written: String, meant: String) {
+        #expect(failure(written) == meant)
+    }
+
+    @Test func `a flag without its value does not swallow a dry run`() {
+        #expect(failure("cleanup --tmp-dir --dry-run").hasPrefix("--tmp-dir needs a value"))
+        #expect(throws: (any Error).self) { try Weft.parseAsRoot(read("cleanup --env --dry-run").arguments) }
+    }
+
+    @Test(arguments: [
+        ("--dir run build app", "build --dir run app"), ("--debug config --env=e list", "config list --debug --env=e"),
+        ("--version", "--version"), ("--dir", "--dir"), ("mesh --config c status", "mesh --config c status"),
+        ("help build", "help build"),
+    ])
+    func `flags may come before the command`(written: String, meant: String) {
+        let words = written.split(separator: " ").map(String.init)
+        #expect(CommandLineReader.commandFirst(words).joined(separator: " ") == meant)
+    }
+
+    @Test func `the separator of labels is no label`() throws {
+        let environment = ["WERF_EXPORT_ADD_LABEL_1": "a=1;;b=2", "WERF_EXPORT_ADD_LABEL_SEPARATOR": ";;"]
+        #expect(failure("export", environment) == "export --add-label=a=1;;b=2 --add-label-separator=;;")
+        #expect(try ExportCommand.labels(["a=1;;b=2\n3"], separator: ";;") == ["a": "1", "b": "2\n3"])
+    }
+
+    @Test func `ignored variables share one warning, without their values`() throws {
+        let environment = [
+            "WERF_BUILDAH_MODE": "auto", "WERF_REPO_QUAY_TOKEN": "secret", "WERF_DEBUG_TEMPLATES": "1",
+            "WERF_LOG_PROJECT_DIR": "1", "WERF_REPO_CONTAINER_REGISTRY": "gitlab", "WERF_TELEMETRY": "0",
+        ]
+        let warning = "variables of werf that have no effect on weft: WERF_BUILDAH_MODE, WERF_REPO_QUAY_TOKEN"
+        #expect(try read("build", environment).warnings == [warning])
+        #expect(try read("build --quiet", environment).warnings.isEmpty)
+    }
+
+    @Test func `werf 3 selects final images unless told otherwise`() throws {
+        func isFinal(_ line: String, _ environment: [String: String] = ["WEFT_WERF_VERSION": "3"]) throws -> Bool {
+            try read(line, environment).arguments.contains("--final-images-only")
+        }
+        #expect(try isFinal("build") && isFinal("config list") && isFinal("build --werf-version 3", [:]))
+        for line in ["build --final-images-only=false", "build --werf-version=2", "config graph", "run app"] {
+            #expect(try !isFinal(line), "\(line)")
+        }
+        #expect(try !isFinal("build --werf-version=3", ["WERF_FINAL_IMAGES_ONLY": "0"]))
     }
 
     @Test func `a stage needs no word of its own`() throws {
@@ -64,11 +127,11 @@ import Testing
     }
 
     @Test(arguments: [
-        ("WERF_USE_CUSTOM_TAG", "x"), ("WERF_FOLLOW", "1"), ("WERF_USE_BUILD_REPORT", "yes"),
-        ("WERF_INTROSPECT_ERROR", "true"), ("WERF_BACKEND_NETWORK", "n"),
+        ("WERF_FOLLOW", "1"), ("WERF_USE_BUILD_REPORT", "yes"),
+        ("WERF_BACKEND_NETWORK", "n"),
     ])
     func `a variable that would change the result is refused by name`(name: String, value: String) {
-        #expect(failure("build", [name: value]).hasPrefix("\(name): --"))
+        #expect(failure("run", [name: value]).hasPrefix("\(name): --"))
     }
 
     @Test(arguments: [("WERF_FINAL_REPO", ""), ("WERF_FOLLOW", "0"), ("WERF_FOLLOW", "false")])

@@ -5,7 +5,7 @@ import Testing
 
 @Suite struct `Flags of the environment` {
     private func arguments(
-        _ flag: EnvironmentFlag, _ environment: [String: String], given: [String] = []
+        _ flag: EnvironmentFlag, _ environment: [String: String], given: Set<String> = []
     ) -> [String] {
         EnvironmentFlags.arguments(of: [flag], in: environment, given: given)
     }
@@ -22,7 +22,6 @@ import Testing
         #expect(arguments(EnvironmentFlag("--repo", .text), ["WERF_REPO": ""]).isEmpty)
         let flag = EnvironmentFlag("--docker-config", .text, "WERF_DOCKER_CONFIG", "DOCKER_CONFIG")
         #expect(arguments(flag, ["WERF_DOCKER_CONFIG": "", "DOCKER_CONFIG": "/d"]) == ["--docker-config=/d"])
-        #expect(arguments(EnvironmentFlag("--parallel", .isNotCleared), ["WERF_PARALLEL": "0"], given: ["-p"]).isEmpty)
     }
 
     @Test(arguments: ["1", "true", "yes"])
@@ -56,17 +55,7 @@ import Testing
 
     @Test func `a list stands before what the command line adds`() {
         let flag = EnvironmentFlag("--dev-ignore", .list)
-        #expect(arguments(flag, ["WERF_DEV_IGNORE_1": "a"], given: ["--dev-ignore=z"]) == ["--dev-ignore=a"])
-    }
-
-    @Test(arguments: [["--repo", "x"], ["--repo=x"]])
-    func `the command line goes before the environment`(given: [String]) {
-        #expect(arguments(EnvironmentFlag("--repo", .text), ["WERF_REPO": "y"], given: given).isEmpty)
-    }
-
-    @Test func `what a container's command has is no flag of weft`() {
-        let added = arguments(EnvironmentFlag("--repo", .text), ["WERF_REPO": "y"], given: ["app", "--", "--repo=x"])
-        #expect(added == ["--repo=y"])
+        #expect(arguments(flag, ["WERF_DEV_IGNORE_1": "a"], given: ["--dev-ignore"]) == ["--dev-ignore=a"])
     }
 
     @Test func `of two names the first counts`() {

@@ -14,6 +14,10 @@ package struct FinalImages: Sendable {
     private let isCheck: Bool
     private let report: @Sendable (BuildEvent) -> Void
 
+    /// Ends the error of a check. werf's GitLab templates set the variable for all jobs, as werf's build ignores it.
+    package static let withoutCheck =
+        "without --check-built-images, and with WERF_REQUIRE_BUILT_IMAGES=false if the job inherits that variable"
+
     /// Images that are copied and tagged at once.
     private static let imagesAtOnce = 4
     /// Of each of those.
@@ -86,7 +90,9 @@ package struct FinalImages: Sendable {
     }
 
     private static func missing(_ record: ImageRecord, in repo: FinalRepo) -> PublishingError {
-        PublishingError("\(title(record)) is not in the final repo: \(repo.name):\(record.facts.tag) not found")
+        PublishingError(
+            "\(title(record)) is not in the final repo: \(repo.name):\(record.facts.tag) not found; build "
+                + withoutCheck)
     }
 
     private func put(_ tag: String, _ record: ImageRecord) async throws {
@@ -94,7 +100,8 @@ package struct FinalImages: Sendable {
         let name = "\(record.repo):\(tag)"
         if isCheck {
             guard try await !tagger.leads(tag, to: record) else { return }
-            throw PublishingError("the custom tag \(name) is missing or points to another image")
+            throw PublishingError(
+                "the custom tag \(name) is missing or points to another image; build " + Self.withoutCheck)
         }
         guard try await !tagger.has(tag, record) else { return }
         try await timed(Self.title(record)) {

@@ -7,7 +7,7 @@ package enum BackendNetwork: String, CaseIterable {
     case none
 
     /// Nil when nobody says one.
-    /// - Parameter written: on the command line. Other words than these were refused there (`UnsupportedFlags`).
+    /// - Parameter written: on the command line. Other words than these were refused there (`WerfFlagTable`).
     init?(_ written: String?, _ environment: [String: String]) {
         let words = [written ?? "", environment["WERF_BACKEND_NETWORK"] ?? ""]
         guard let word = words.first(where: { !$0.isEmpty }) else { return nil }

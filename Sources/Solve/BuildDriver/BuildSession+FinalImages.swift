@@ -96,6 +96,6 @@ extension BuildOutcome {
     package var errorMessage: String? {
         if let failure { return failure }
         guard !missing.isEmpty else { return nil }
-        return "stages required: \(missing.count) are not in the repo; build them without --check-built-images"
+        return "stages required: \(missing.count) are not in the repo; build them " + FinalImages.withoutCheck
     }
 }

@@ -60,8 +60,8 @@ struct BuildFlags: ParsableArguments {
     func validate() throws {
         guard checkBuiltImages, noCache || !noCacheFilter.isEmpty else { return }
         throw ValidationError(
-            "\(noCache ? "--no-cache" : "--no-cache-filter") builds stages again, and --check-built-images builds "
-                + "nothing: use one of them")
+            "\(noCache ? "--no-cache" : "--no-cache-filter") builds stages again, and --check-built-images "
+                + "(or WERF_REQUIRE_BUILT_IMAGES) builds nothing: use one of them")
     }
 
     static let environment: [EnvironmentFlag] = [

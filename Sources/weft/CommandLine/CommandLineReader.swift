@@ -6,12 +6,6 @@ import Templates
 /// A command whose flags have forms in the environment.
 protocol EnvironmentCommand {
     static var environment: [EnvironmentFlag] { get }
-    /// Whether flags of werf that would change its result are looked for in the environment, too.
-    static var isBuilding: Bool { get }
-}
-
-extension EnvironmentCommand {
-    static var isBuilding: Bool { false }
 }
 
 struct CommandLineReader {
@@ -19,27 +13,44 @@ struct CommandLineReader {
 
     /// Commands of werf that weft does not have (Werf.md#what-weft-lacks).
     private static let absent: Set<String> = [
-        "stages", "kube-run", "compose",
-        "slugify", "converge", "plan", "render", "dismiss", "bundle",
+        "stages", "kube-run", "compose", "converge", "rollback", "plan", "render", "lint", "dismiss", "bundle", "chart",
+        "kubectl", "completion", "host purge",
     ]
     /// Answered by the parser itself.
     private static let builtin: Set<String> = ["help"]
 
     /// The arguments to parse, and warnings to show first.
-    func read(_ arguments: [String]) throws -> UnsupportedFlags.Outcome {
+    func read(_ arguments: [String]) throws -> FlagResolver.Outcome {
         let arguments = Self.withStageCommand(arguments)
         let (command, depth) = try Self.command(arguments)
         guard let command = command as? any EnvironmentCommand.Type,
             !Self.asksForHelp(arguments)
-        else { return UnsupportedFlags.Outcome(arguments: arguments) }
-        let given = EmptyValues(command.environment).removed(from: Array(arguments.dropFirst(depth)))
-        let plain = BooleanFlags(command.environment).rewritten(given)
-        var outcome = try UnsupportedFlags.check(
-            plain.arguments, in: command.isBuilding ? environment : [:], besides: command.environment)
-        let added = EnvironmentFlags.arguments(
-            of: command.environment, in: environment, given: plain.decided + outcome.arguments)
-        outcome.arguments = Array(arguments.prefix(depth)) + added + outcome.arguments
+        else { return FlagResolver.Outcome(arguments: arguments) }
+        let path = arguments.prefix(depth)
+        let resolver = FlagResolver(
+            .named(path.joined(separator: " ")), declared: command.environment, environment: environment)
+        var outcome = try resolver.resolve(Array(arguments.dropFirst(depth)))
+        outcome.arguments.insert(contentsOf: path, at: 0)
         return outcome
+    }
+
+    /// werf takes flags before a command's name and between its words: `--dir app build` is `build --dir app`.
+    static func commandFirst(_ arguments: [String]) -> [String] {
+        var (path, flags, rest): ([String], [String], ArraySlice<String>) = ([], [], arguments[...])
+        while path.count < 2, let word = rest.popFirst() {
+            guard word.hasPrefix("-") else {
+                path.append(word)
+                if WerfCommands.paths.contains(path.joined(separator: " ")) { return path + flags + rest }
+                continue
+            }
+            let (name, value) = WrittenFlags.split(word)
+            guard let flag = WerfFlagTable.rows.first(where: { $0.isNamed(name) }) else {
+                break
+            }
+            flags.append(word)
+            if flag.kind.takesValue, value == nil, let next = rest.popFirst() { flags.append(next) }
+        }
+        return arguments
     }
 
     /// What stands behind `--` is a container's.
@@ -75,8 +86,8 @@ struct CommandLineReader {
         _ word: String, below command: any ParsableCommand.Type, after path: ArraySlice<String>
     ) -> String {
         let place = (["weft"] + path).joined(separator: " ")
-        if path.isEmpty, absent.contains(word) {
-            return "\(word) is a command of werf that this version of weft does not have; see weft --help"
+        if case let full = (path + [word]).joined(separator: " "), absent.contains(full) {
+            return "\(full) is a command of werf that this version of weft does not have; see weft --help"
         }
         if command == HelmCommand.self, nearestName(to: word, among: names(below: command)) == nil {
             return "weft helm has no command \"\(word)\": run helm itself, with the output of "
@@ -100,18 +111,20 @@ extension BuildCommand: EnvironmentCommand {
     /// Of all commands that build.
     static let common =
         ProjectFlags.environment + RepoFlags.environment + LogFlags.environment + BuildFlags.environment
-        + FinalRepoFlags.environment
-    static let isBuilding = true
+        + FinalRepoFlags.environment + [EnvironmentFlag("--backend-network", .text)]
 }
 
 extension RunCommand: EnvironmentCommand {
-    static let environment = BuildCommand.common
-    static let isBuilding = true
+    /// werf's `run` does not read WERF_FINAL_IMAGES_ONLY, which could only make it fail.
+    static let environment = BuildCommand.common.filter { $0.flag != "--final-images-only" } + ownEnvironment
+}
+
+extension SlugifyCommand: EnvironmentCommand {
+    static let environment = LogFlags.environment
 }
 
 extension ExportCommand: EnvironmentCommand {
     static let environment = BuildCommand.common + ownEnvironment
-    static let isBuilding = true
 }
 
 extension SynchronizationCommand: EnvironmentCommand {}
@@ -124,7 +137,6 @@ extension RegistryCommand.Logout: EnvironmentCommand {}
 
 extension HelmCommand.Values: EnvironmentCommand {
     static let environment = BuildCommand.common + ChartFlags.environment
-    static let isBuilding = true
 }
 
 extension ConfigCommand.Render: EnvironmentCommand {
@@ -136,7 +148,10 @@ extension ConfigCommand.List: EnvironmentCommand {
 }
 
 extension ConfigCommand.Graph: EnvironmentCommand {
-    static let environment = ConfigCommand.Render.environment + [EnvironmentFlag("--werf-format", .isSet)]
+    static let environment =
+        ConfigCommand.Render.environment + [
+            EnvironmentFlag("--werf-format", .isSet), EnvironmentFlag("--final-images-only", .isSet),
+        ]
 }
 
 extension StageCommand.Image: EnvironmentCommand {

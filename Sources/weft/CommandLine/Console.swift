@@ -45,7 +45,7 @@ final class Console: Sendable {
         options.level = Self.level(flags)
         options.isPretty = flags.logPretty
         options.hasColours = colours
-        options.width = flags.logTerminalWidth ?? (isTerminal ? size.columns : Self.defaultWidth)
+        options.width = flags.width ?? (isTerminal ? size.columns : Self.defaultWidth)
         if flags.logTime { options.timePrefix = { _ in Self.clock() + " " } }
         let isLive: Bool = isTerminal && flags.logPretty && options.level != .quiet
         let live = isLive ? LiveView(options, columns: size.columns, rows: size.rows) : nil

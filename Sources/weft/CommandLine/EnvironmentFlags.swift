@@ -10,6 +10,8 @@ struct EnvironmentFlag: Sendable {
         case isNotCleared
         /// A family: `WERF_DEV_IGNORE_1`, `WERF_DEV_IGNORE_X`, read in the order of their names.
         case list
+
+        var takesValue: Bool { self == .text || self == .list }
     }
 
     let flag: String
@@ -17,9 +19,29 @@ struct EnvironmentFlag: Sendable {
     let names: [String]
 
     init(_ flag: String, _ kind: Kind, _ names: String...) {
+        self.init(flag, kind, names: names.isEmpty ? [Self.variable(of: flag)] : names)
+    }
+
+    init(_ flag: String, _ kind: Kind, names: [String]) {
         self.flag = flag
         self.kind = kind
-        self.names = names.isEmpty ? [Self.variable(of: flag)] : names
+        self.names = names
+    }
+
+    /// The variable that changes the flag from its default. Of several names, the first that is not empty decides.
+    func variable(in environment: [String: String]) -> String? {
+        if kind == .list { return members(in: environment).first }
+        guard let name = names.first(where: { environment[$0]?.isEmpty == false }) else { return nil }
+        let value = environment[name, default: ""]
+        return kind == .text || (kind == .isSet ? EnvironmentFlags.isTrue(value) : EnvironmentFlags.isFalse(value))
+            ? name : nil
+    }
+
+    /// The variables of a list, in order.
+    fileprivate func members(in environment: [String: String]) -> [String] {
+        let prefixes = names.map { $0 + "_" }
+        return environment.filter { entry in prefixes.contains { entry.key.hasPrefix($0) } && !entry.value.isEmpty }
+            .keys.sorted()
     }
 
     /// By bytes, as each start names a hundred flags, all of them ASCII.
@@ -30,43 +52,27 @@ struct EnvironmentFlag: Sendable {
 }
 
 enum EnvironmentFlags {
-    /// Arguments that the environment stands for, to be read before those of the command line: a flag that the
-    /// command line has is left to it, lists are joined.
+    /// Arguments that the environment stands for, to be read before those of the command line.
+    /// - Parameter given: the flags of the command line. They replace their variables, except that lists are joined.
     static func arguments(
-        of flags: [EnvironmentFlag], in environment: [String: String], given: [String]
+        of flags: [EnvironmentFlag], in environment: [String: String], given: Set<String>
     ) -> [String] {
         flags.flatMap { flag -> [String] in
-            if flag.kind == .list { return list(flag, environment) }
-            // An empty one says nothing, and leaves the word to the next name.
-            let values = flag.names.lazy.compactMap { environment[$0] }
-            guard !isGiven(flag.flag, given), let value = values.first(where: { !$0.isEmpty }) else { return [] }
-            return arguments(flag, value)
-        }
-    }
-
-    private static func arguments(_ flag: EnvironmentFlag, _ value: String) -> [String] {
-        switch flag.kind {
-        case .text, .list: value.isEmpty ? [] : [flag.flag + "=" + value]
-        case .isSet: isTrue(value) ? [flag.flag] : []
-        case .isNotCleared: ["0", "false", "no"].contains(value) ? ["--no-" + flag.flag.dropFirst(2)] : []
+            if flag.kind == .list {
+                // WERF_EXPORT_ADD_LABEL_SEPARATOR is another flag's, and no member of WERF_EXPORT_ADD_LABEL_*.
+                let members = flag.members(in: environment).filter { name in !flags.contains { $0.names.contains(name) }
+                }
+                return members.map { flag.flag + "=" + environment[$0, default: ""] }
+            }
+            guard let name = flag.variable(in: environment), !given.contains(flag.flag) else { return [] }
+            if flag.kind == .text { return [flag.flag + "=" + environment[name, default: ""]] }
+            return [flag.kind == .isSet ? flag.flag : "--no-" + flag.flag.dropFirst(2)]
         }
     }
 
     /// What sets a flag that is off by default; nothing else does, in whatever case.
     static func isTrue(_ value: String) -> Bool { ["1", "true", "yes"].contains(value) }
 
-    private static func list(_ flag: EnvironmentFlag, _ environment: [String: String]) -> [String] {
-        environment.filter { entry in
-            flag.names.contains { entry.key.hasPrefix($0 + "_") } && !entry.value.isEmpty
-        }
-        .sorted { $0.key < $1.key }
-        .map { flag.flag + "=" + $0.value }
-    }
-
-    private static func isGiven(_ flag: String, _ arguments: [String]) -> Bool {
-        let negated = "--no-" + flag.dropFirst(2)
-        return arguments.prefix { $0 != "--" }.contains {
-            BooleanFlags.name(of: $0) == flag || $0 == negated || $0.hasPrefix(flag + "=")
-        }
-    }
+    /// What clears a flag that is on by default.
+    static func isFalse(_ value: String) -> Bool { ["0", "false", "no"].contains(value) }
 }

@@ -24,8 +24,11 @@ struct LogFlags: ParsableArguments {
     @Flag(help: "Prefix every line with the time.")
     var logTime = false
 
+    /// -1 is werf's spelling of the default.
+    var width: Int? { logTerminalWidth == -1 ? nil : logTerminalWidth }
+
     static let environment: [EnvironmentFlag] = [
-        EnvironmentFlag("--log-quiet", .isSet),
+        EnvironmentFlag("--log-quiet", .isSet, "WERF_LOG_QUIET", "WERF_QUIET"),
         EnvironmentFlag("--log-verbose", .isSet, "WERF_LOG_VERBOSE", "WERF_VERBOSE"),
         EnvironmentFlag("--log-debug", .isSet, "WERF_LOG_DEBUG", "WERF_DEBUG"),
         EnvironmentFlag("--log-color-mode", .text), EnvironmentFlag("--log-pretty", .isNotCleared),

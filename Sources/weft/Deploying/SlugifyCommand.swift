@@ -14,8 +14,6 @@ struct SlugifyCommand: ParsableCommand {
               weft slugify -f ns "shop-$BRANCH"
             """)
 
-    /// werf has no variable for `--format`.
-    static let ownEnvironment: [EnvironmentFlag] = []
     private static let formats = "docker-tag (tag), kubernetes-namespace (ns) or helm-release (r)"
 
     @Argument(help: "Text to convert; put -- before one that starts with a dash.")

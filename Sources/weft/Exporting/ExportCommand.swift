@@ -42,11 +42,12 @@ struct ExportCommand: AsyncParsableCommand {
     /// Beside those of every building command.
     static let ownEnvironment: [EnvironmentFlag] = [
         EnvironmentFlag("--tag", .text), EnvironmentFlag("--add-label", .list, "WERF_EXPORT_ADD_LABEL"),
+        EnvironmentFlag("--add-label-separator", .text, "WERF_EXPORT_ADD_LABEL_SEPARATOR"),
     ]
 
     func run() async throws {
         let targets = try ExportTarget.all(tags: target.tag, outputs: target.output)
-        let labels = try Self.labels(target.addLabel)
+        let labels = try Self.labels(target.addLabel, separator: target.addLabelSeparator)
         let reportPath = try build.saveBuildReport ? BuildReportPath(build.buildReportPath) : nil
         let console = try Console(log)
         let outputs = [reportPath?.path] + targets.flatMap(\.outputs)
@@ -85,10 +86,9 @@ struct ExportCommand: AsyncParsableCommand {
         }
     }
 
-    static func labels(_ texts: [String]) throws -> [String: String] {
+    static func labels(_ texts: [String], separator: String? = nil) throws -> [String: String] {
         var labels: [String: String] = [:]
-        // As werf's: one variable may hold several, a line each.
-        for text in texts.flatMap({ $0.split(separator: "\n").map(String.init) }) {
+        for text in texts.flatMap({ $0.split(separator: separator ?? "\n").map(String.init) }) {
             let parts = text.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false)
             guard parts.count == 2, !parts[0].isEmpty else {
                 throw UsageError("--add-label=\(text): expected NAME=VALUE")
@@ -127,4 +127,8 @@ struct TargetFlags: ParsableArguments {
 
     @Option(help: ArgumentHelp("Label to add; may be repeated.", valueName: "name=value"))
     var addLabel: [String] = []
+
+    @Option(
+        help: ArgumentHelp("What separates several labels in one --add-label (default: a newline).", valueName: "text"))
+    var addLabelSeparator: String?
 }

@@ -54,10 +54,13 @@ struct HostCleanupCommand: AsyncParsableCommand, EnvironmentCommand {
     @Flag(help: "Print JSON.")
     var json = false
 
+    @OptionGroup(title: "Output") var log: LogFlags
+
     /// Only werf's: a pipeline's own WERF_IMAGES must not delete images.
-    static let environment: [EnvironmentFlag] = [
-        EnvironmentFlag("--backend-storage-path", .text), EnvironmentFlag("--dry-run", .isSet),
-    ]
+    static let environment: [EnvironmentFlag] =
+        LogFlags.environment + [
+            EnvironmentFlag("--backend-storage-path", .text), EnvironmentFlag("--dry-run", .isSet),
+        ]
 
     func run() async throws {
         var request = CleaningRequest(budget: budget, reserve: reserve, ageMax: olderThan, isDryRun: dryRun)
@@ -68,6 +71,7 @@ struct HostCleanupCommand: AsyncParsableCommand, EnvironmentCommand {
         guard let report = try cleaning.clean(request) else {
             throw UsageError("another cleanup of \(backendStoragePath) is in progress: retry when it has finished")
         }
+        guard json || dryRun || !log.logQuiet else { return }
         Output.line(
             json ? try JSONText.of(CleaningRow(report, isDryRun: dryRun)) : CleaningText.of(report, isDryRun: dryRun))
     }

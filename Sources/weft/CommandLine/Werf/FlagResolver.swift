@@ -1,0 +1,111 @@
+// Applies the table of werf's flags to one command's arguments and environment.
+import CommandSupport
+
+struct FlagResolver {
+    struct Outcome {
+        /// For the parser.
+        var arguments: [String]
+        var warnings: [String] = []
+    }
+
+    private let command: WerfCommands
+    private let declared: [EnvironmentFlag]
+    private let environment: [String: String]
+
+    /// Booleans that some commands have without a variable. They take `=true` and `=false` too.
+    private static let booleans: Set<String> = ["--json", "--final-images-only", "--shell", "--bash"]
+
+    /// - Parameter declared: the command's flags that have variables.
+    init(_ command: WerfCommands, declared: [EnvironmentFlag], environment: [String: String]) {
+        self.command = command
+        self.declared = declared
+        self.environment = environment
+    }
+
+    /// The flags of the environment, then those of `arguments` that work. Throws for one that is refused.
+    func resolve(_ arguments: [String]) throws -> Outcome {
+        let items = try WrittenFlags(arguments, lookUp: flag(named:)).items
+        let given = Set(items.filter { $0.value != "" }.compactMap(\.flag?.name))
+        var outcome = Outcome(arguments: EnvironmentFlags.arguments(of: declared, in: environment, given: given))
+        if isFinalByDefault(items, given) { outcome.arguments.append("--final-images-only") }
+        for item in items { try add(item, to: &outcome, given) }
+        let ignored = try checkVariables(given)
+        if !ignored.isEmpty, !outcome.arguments.prefix(while: { $0 != "--" }).contains("--log-quiet") {
+            outcome.warnings.append("variables of werf that have no effect on weft: " + ignored.joined(separator: ", "))
+        }
+        return outcome
+    }
+
+    private func flag(named name: String) -> WerfFlag? {
+        let rows = WerfFlagTable.rows.filter { $0.isNamed(name) && applies($0) }
+        return rows.first { !$0.commands.isDisjoint(with: command) }
+            ?? rows.first { row in row.treatment == .works && declared.contains { $0.flag == row.name } }
+            ?? declared.first { $0.flag == name }.map { WerfFlag(name, $0.kind) }
+            ?? rows.first(where: \.isGlobal)
+            ?? (Self.booleans.contains(name) ? WerfFlag(name, .isSet) : nil)
+    }
+
+    /// A command that declares a flag which it ignores or refuses says so itself.
+    private func applies(_ row: WerfFlag) -> Bool {
+        row.treatment == .works || !declared.contains { $0.flag == row.name }
+    }
+
+    private func add(_ item: WrittenFlags.Item, to outcome: inout Outcome, _ given: Set<String>) throws {
+        guard let flag = item.flag else { return outcome.arguments += item.words }
+        guard !item.words.isEmpty else {
+            // In werf an empty flag clears its variable; releases of weft took the variable.
+            guard flag.kind == .text, !given.contains(flag.name),
+                let variable = declared.first(where: { $0.flag == flag.name })?.variable(in: environment)
+            else { return }
+            return outcome.warnings.append("\(flag.name) is empty, so \(variable) applies; unset it for the default")
+        }
+        switch flag.treatment {
+        case .works:
+            try Self.check(item.value, of: flag, source: "")
+            outcome.arguments += item.words
+        case .ignored:
+            outcome.warnings.append("\(flag.name) has no effect here" + (flag.advice.isEmpty ? "" : ": " + flag.advice))
+        case .refused:
+            throw UsageError(
+                "\(flag.name) is a flag of werf that this version of weft does not support here; \(flag.advice)")
+        }
+    }
+
+    /// Returns those to warn of. Only variables that werf's command reads count.
+    private func checkVariables(_ given: Set<String>) throws -> [String] {
+        let names = environment.filter { $0.key.hasPrefix("WERF_") && !$0.value.isEmpty }.keys
+        guard !names.isEmpty else { return [] }
+        var ignored = names.filter { name in
+            !command.isDisjoint(with: .building) && WerfFlagTable.ignoredVariables.contains { name.hasPrefix($0) }
+                && !declared.contains { $0.names.contains(name) }
+        }
+        for flag in WerfFlagTable.rows where flag.treatment != .works || !flag.values.isEmpty {
+            guard !flag.commands.isDisjoint(with: command), !given.contains(flag.name),
+                let variable = flag.environment.variable(in: environment), applies(flag)
+            else { continue }
+            switch flag.treatment {
+            case .works: try Self.check(environment[variable], of: flag, source: variable + ": ")
+            case .ignored: if !WerfFlagTable.isJobWide(flag) { ignored.append(variable) }
+            case .refused:
+                throw UsageError(
+                    "\(variable): \(flag.name) is not supported here by this version of weft; unset the variable; "
+                        + flag.advice)
+            }
+        }
+        return ignored.sorted()
+    }
+
+    private static func check(_ value: String?, of flag: WerfFlag, source: String) throws {
+        guard let value, !flag.values.isEmpty, !flag.values.contains(value) else { return }
+        throw UsageError(
+            "\(source)\(flag.name)=\(value) is not supported; use one of \(flag.values.joined(separator: ", "))")
+    }
+
+    /// In werf 3, `--final-images-only` is the default of `build` and `config list`.
+    private func isFinalByDefault(_ items: [WrittenFlags.Item], _ given: Set<String>) -> Bool {
+        guard [.build, .configList].contains(command), !given.contains("--final-images-only") else { return false }
+        let written = items.last { $0.flag?.name == "--werf-version" && $0.value != "" }?.value
+        let isCleared = command == .build && EnvironmentFlags.isFalse(environment["WERF_FINAL_IMAGES_ONLY"] ?? "")
+        return written ?? environment["WEFT_WERF_VERSION"] == "3" && !isCleared
+    }
+}
