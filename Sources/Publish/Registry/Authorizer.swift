@@ -7,6 +7,13 @@ actor Authorizer {
     private struct TokenKey: Hashable {
         let origin: String
         let scope: Scope
+        let login: Login
+    }
+
+    private struct PasswordKey: Hashable {
+        let host: String
+        let repository: String?
+        let login: Login
     }
 
     /// Of a registry's token server, or Basic's value.
@@ -25,9 +32,8 @@ actor Authorizer {
     private let gate = KeyedFlights<TokenKey>()
     /// What 401 responses named beyond the scope of their request: ACR wants `metadata_read` for a listing.
     private var extraScopes: [TokenKey: [String]] = [:]
-    /// By the registry's name and the repository's path.
-    private var passwords: [[String?]: Token] = [:]
-    private let passwordGate = KeyedFlights<[String?]>()
+    private var passwords: [PasswordKey: Token] = [:]
+    private let passwordGate = KeyedFlights<PasswordKey>()
 
     /// Most tokens kept; when there are more, all are forgotten and asked for again.
     private static let tokensMax = 10_000
@@ -44,23 +50,24 @@ actor Authorizer {
     /// The header's value for a request to `endpoint`; nil when it hasn't asked for one.
     ///
     /// `rejected` is a value that was answered with 401: it isn't given again, and nil then means "nothing better".
-    func header(_ endpoint: Endpoint, _ scope: Scope, rejected: String?, _ asked: Asked) async throws -> String? {
+    func header(_ endpoint: Endpoint, _ scope: Scope, as login: Login, rejected: String?, _ asked: Asked) async throws
+        -> String?
+    {
         let origin = endpoint.address.hostAndPort
         switch challenges[origin] {
         case nil: return nil
         case .basic:
-            return try await passwordGate.run([endpoint.name, scope.repository]) {
-                try await basic(endpoint, scope, rejected: rejected, asked)
-            }
+            let key = PasswordKey(host: endpoint.name, repository: scope.repository, login: login)
+            return try await passwordGate.run(key) { try await basic(key, rejected: rejected, asked) }
         case .bearer(let realm, let service, _):
-            let key = TokenKey(origin: origin, scope: scope)
+            let key = TokenKey(origin: origin, scope: scope, login: login)
             return try await gate.run(key) {
                 if let token = kept[key], token.end > timing.now(), "Bearer " + token.text != rejected {
                     return "Bearer " + token.text
                 }
                 let scopes = scope.texts + (extraScopes[key] ?? [])
                 let question = TokenQuestion(endpoint: endpoint, realm: realm, service: service, scopes: scopes)
-                let answer = try await token(question, scope, asked).token
+                let answer = try await token(question, scope, login, asked).token
                 keep(Token(text: answer.text, end: timing.now() + answer.lifetime), key)
                 return "Bearer " + answer.text
             }
@@ -68,13 +75,21 @@ actor Authorizer {
     }
 
     /// A new token for `scope` alone, if it may go to another host. `now`: Unix seconds.
-    func sharedToken(_ endpoint: Endpoint, _ scope: Scope, now: Int64, _ asked: Asked) async throws -> SharedToken {
+    func sharedToken(_ endpoint: Endpoint, _ scope: Scope, as login: Login, now: Int64, _ asked: Asked) async throws
+        -> SharedToken
+    {
         guard case .bearer(let realm, let service, _)? = challenges[endpoint.address.hostAndPort],
             let path = scope.repository
         else { return .withheld(reason: "the registry issues no tokens") }
         let question = TokenQuestion(endpoint: endpoint, realm: realm, service: service, scopes: scope.texts)
-        let (answer, shown) = try await token(question, scope, asked)
+        let (answer, shown) = try await token(question, scope, login, asked)
         return SharedToken(answer.text, expiresIn: answer.expiresIn, path: path, credentials: shown, now: now)
+    }
+
+    /// False for a registry that has not asked for a login.
+    func hasSecondLogin(_ endpoint: Endpoint, _ scope: Scope, _ asked: Asked) async throws -> Bool {
+        guard challenges[endpoint.address.hostAndPort] != nil else { return false }
+        return try await credential(.second, endpoint.name, scope.repository, asked) != nil
     }
 
     func usesTokens(_ endpoint: Endpoint) -> Bool {
@@ -83,10 +98,10 @@ actor Authorizer {
 
     /// An expired login in a file of podman, say, must not block what the primary config or anybody may read.
     private func token(
-        _ question: TokenQuestion, _ scope: Scope, _ asked: Asked
+        _ question: TokenQuestion, _ scope: Scope, _ login: Login, _ asked: Asked
     ) async throws -> (token: TokenService.Token, shown: [Credential]) {
         let (host, path) = (question.endpoint.name, scope.repository)
-        let first = try await lookUp(asked) { try await credentials.credential(for: host, repository: path) }
+        let first = try await credential(login, host, path, asked)
         do {
             return (try await request(question, scope, as: first, asked), [first].compactMap(\.self))
         } catch let error as RegistryError where error.isDenied {
@@ -115,26 +130,28 @@ actor Authorizer {
         }
     }
 
-    private func basic(_ endpoint: Endpoint, _ scope: Scope, rejected: String?, _ asked: Asked) async throws -> String?
-    {
-        let (host, path) = (endpoint.name, scope.repository)
-        if let known = passwords[[host, path]], known.end > timing.now(), known.text != rejected { return known.text }
-        passwords[[host, path]] = nil
-        var value = try await lookUp(asked) { try await credentials.credential(for: host, repository: path) }?.header
-        if value != nil, value == rejected {
-            value = try await lookUp(asked) { try await credentials.fallback(for: host, repository: path) }?
-                .credential?.header
-        }
-        guard let value, value != rejected else { return nil }
+    private func basic(_ key: PasswordKey, rejected: String?, _ asked: Asked) async throws -> String? {
+        if let known = passwords[key], known.end > timing.now(), known.text != rejected { return known.text }
+        passwords[key] = nil
+        guard let value = try await credential(key.login, key.host, key.repository, asked)?.header, value != rejected
+        else { return nil }
         if passwords.count >= Self.tokensMax { passwords.removeAll() }
-        passwords[[host, path]] = Token(text: value, end: timing.now() + Self.passwordLifetime)
+        passwords[key] = Token(text: value, end: timing.now() + Self.passwordLifetime)
         return value
     }
 
+    private func credential(_ login: Login, _ host: String, _ path: String?, _ asked: Asked) async throws -> Credential?
+    {
+        switch login {
+        case .first: try await lookUp(asked) { try await credentials.credential(for: host, repository: path) }
+        case .second: try await lookUp(asked) { try await credentials.secondLogin(for: host, repository: path) }
+        }
+    }
+
     /// Takes the challenges of a 401 that came from `endpoint` itself; false when none of them is understood.
-    func learn(_ offered: [Challenge], from endpoint: Endpoint, for scope: Scope) -> Bool {
+    func learn(_ offered: [Challenge], from endpoint: Endpoint, for scope: Scope, as login: Login) -> Bool {
         guard let first = offered.first else { return false }
-        let key = TokenKey(origin: endpoint.address.hostAndPort, scope: scope)
+        let key = TokenKey(origin: endpoint.address.hostAndPort, scope: scope, login: login)
         challenges[key.origin] = first
         guard case .bearer(_, _, let named?) = first else { return true }
         let known = extraScopes[key] ?? []

@@ -24,12 +24,16 @@ package protocol CredentialSource: Sendable {
     /// The credential for `host` (`docker.io`, `localhost:5000`) and a repository's path there; nil when there is none.
     func credential(for host: String, repository: String?) async throws -> Credential?
 
-    /// What to try after that credential was rejected; nil for nothing.
+    /// What to try after a token server rejected that credential; nil for nothing.
     func fallback(for host: String, repository: String?) async throws -> CredentialFallback?
+
+    /// Another login for the same repository, which may have rights that the first one lacks.
+    func secondLogin(for host: String, repository: String?) async throws -> Credential?
 }
 
 extension CredentialSource {
     package func fallback(for host: String, repository: String?) async throws -> CredentialFallback? { nil }
+    package func secondLogin(for host: String, repository: String?) async throws -> Credential? { nil }
 }
 
 package struct CredentialFallback: Sendable {

@@ -10,9 +10,24 @@ extension RegistryClient {
     /// A token with which another host can push to `repository`. The registry must have challenged this client before.
     package func sharedToken(for repository: RepositoryName) async throws -> SharedToken {
         let asked = Asked(what: "get a token for \(repository)", host: repository.registry)
+        let endpoint = try await endpoint(repository.registry, asked)
+        let login = try await pushingLogin(repository, endpoint, asked)
         return try await authorizer.sharedToken(
-            try await endpoint(repository.registry, asked), Scope(repository.path, .push),
-            now: configuration.now() / 1_000, asked)
+            endpoint, Scope(repository.path, .push), as: login, now: configuration.now() / 1_000, asked)
+    }
+
+    /// A token server gives a reader a token without `push` and no error, so only a write tells two logins apart. The empty
+    /// upload is left to expire: cancelling it takes the right to delete.
+    private func pushingLogin(_ repository: RepositoryName, _ endpoint: Endpoint, _ asked: Asked) async throws -> Login
+    {
+        let scope = Scope(repository.path, .push)
+        if let known = logins.accepted(by: endpoint, for: scope) { return known }
+        guard try await authorizer.hasSecondLogin(endpoint, scope, asked) else { return .first }
+        let probe = Request(.post, endpoint.api("\(repository.path)/blobs/uploads/"))
+        await exchange.discard(try await perform(probe, endpoint, scope, asked))
+        let login = logins.accepted(by: endpoint, for: scope) ?? .first
+        logins.note(login, acceptedBy: endpoint, for: scope)
+        return login
     }
 
     func isPushTarget(_ repository: RepositoryName) -> Bool { pushTargets.withLock { $0.contains(repository) } }
@@ -43,11 +58,34 @@ extension RegistryClient {
         }
     }
 
-    /// At most `authorizationRoundsMax` times.
+    /// With the login that was accepted last, and after a denial by the registry itself with the other one.
     private func send(_ request: Request, _ endpoint: Endpoint, _ scope: Scope, _ asked: Asked) async throws -> Answer {
+        let login = logins.accepted(by: endpoint, for: scope) ?? .first
+        let first = try await send(request, endpoint, scope, as: login, asked)
+        guard [401, 403].contains(first.status), first.address.isSameOrigin(as: endpoint.address),
+            try await authorizer.hasSecondLogin(endpoint, scope, asked)
+        else { return first }
+        let second: Answer
+        do {
+            second = try await send(request, endpoint, scope, as: login.other, asked)
+        } catch let error as RegistryError where error.isDenied { return first }
+        guard second.status != 401 else {
+            await exchange.discard(second)
+            return first
+        }
+        // A 404 after a 403 proves no right: some registries hide what a login may not read, others deny what is missing.
+        if second.status < 300 || first.status == 401 { logins.note(login.other, acceptedBy: endpoint, for: scope) }
+        await exchange.discard(first)
+        return second
+    }
+
+    /// At most `authorizationRoundsMax` times.
+    private func send(_ request: Request, _ endpoint: Endpoint, _ scope: Scope, as login: Login, _ asked: Asked)
+        async throws -> Answer
+    {
         var request = request
         request.verifiesTLS = endpoint.verifiesTLS
-        var header = try await authorizer.header(endpoint, scope, rejected: nil, asked)
+        var header = try await authorizer.header(endpoint, scope, as: login, rejected: nil, asked)
         var round = 1
         while true {
             if let header { request.headers[.authorization] = header }
@@ -56,8 +94,9 @@ extension RegistryClient {
             guard answer.status == 401, answer.address.isSameOrigin(as: endpoint.address),
                 round < configuration.bounds.authorizationRoundsMax,
                 await authorizer.learn(
-                    Challenge.parse(answer.headers[values: .wwwAuthenticate]), from: endpoint, for: scope),
-                let next = try await authorizer.header(endpoint, scope, rejected: header, asked), next != header
+                    Challenge.parse(answer.headers[values: .wwwAuthenticate]), from: endpoint, for: scope, as: login),
+                let next = try await authorizer.header(endpoint, scope, as: login, rejected: header, asked),
+                next != header
             else { return answer }
             await exchange.discard(answer)
             header = next

@@ -15,6 +15,7 @@ package final class RegistryClient: Sendable {
     let pushTargets = Mutex<Set<RepositoryName>>([])
     let finder: EndpointFinder
     let authorizer: Authorizer
+    let logins = LoginChoices()
     let rests: MirrorRests
 
     package init(_ configuration: RegistryConfiguration) {

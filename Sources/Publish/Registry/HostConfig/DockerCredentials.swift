@@ -70,18 +70,39 @@ package struct DockerCredentials: CredentialSource {
 
     package func credential(for host: String, repository: String?) async throws -> Credential? {
         for source in sources {
-            do {
-                if let credential = try await credential(in: source, host, repository) { return credential }
-            } catch let error as CredentialError where !source.isPrimary {
-                warnings.warn("skipping the credentials of \(source.name): \(error.clause)")
-            }
+            let found =
+                source.isPrimary
+                ? try await credential(in: source, host, repository)
+                : try await readableCredential(in: source, host, repository)
+            if let found { return found }
         }
         return nil
+    }
+
+    /// That of the primary config, where the variable hides it. GitLab's runners pull a job's image with the variable's login,
+    /// which often can only read.
+    package func secondLogin(for host: String, repository: String?) async throws -> Credential? {
+        guard sources[0].content == .variable,
+            let first = try await readableCredential(in: sources[0], host, repository)
+        else { return nil }
+        let second = try await readableCredential(in: sources[1], host, repository)
+        return second == first ? nil : second
     }
 
     package func fallback(for host: String, repository: String?) async throws -> CredentialFallback? {
         guard sources.count > 1, let primary = sources.first(where: \.isPrimary) else { return nil }
         return CredentialFallback(credential: try await credential(in: primary, host, repository))
+    }
+
+    private func readableCredential(in source: Source, _ host: String, _ repository: String?) async throws
+        -> Credential?
+    {
+        do {
+            return try await credential(in: source, host, repository)
+        } catch let error as CredentialError {
+            warnings.warn("skipping the credentials of \(source.name): \(error.clause)")
+            return nil
+        }
     }
 
     /// The order is Docker's: the host's helper or else the general one, then the file itself.
