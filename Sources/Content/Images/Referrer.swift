@@ -10,6 +10,9 @@ package struct Referrer: Hashable, Sendable, Codable {
     package let artifactType: String?
     package let annotations: [String: String]?
 
+    /// Levels of referrers that are copied and deleted with an image. A signed SBOM takes two.
+    package static let depthMax = 8
+
     package init(
         mediaType: String, digest: String, size: Int64, artifactType: String?, annotations: [String: String]?
     ) {

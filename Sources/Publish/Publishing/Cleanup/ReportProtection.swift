@@ -13,7 +13,7 @@ package struct ReportedImage: Sendable {
 
     /// Nil unless `tag` is that of a stage or an index: no `meta-` tag can name another.
     package init?(name: String, tag: String, manifest: BlobDigest, repository: RepositoryName) {
-        guard StageID(tag: tag) != nil || StageDigest(tag) != nil else { return nil }
+        guard TagListing.isStageOrIndex(tag) else { return nil }
         (self.name, self.tag, self.manifest, self.repository) = (name, tag, manifest, repository)
     }
 }

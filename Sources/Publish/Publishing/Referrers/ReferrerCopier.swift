@@ -16,8 +16,6 @@ final class ReferrerCopier: Sendable {
     private let report: @Sendable (BuildEvent) -> Void
     private let failures = Mutex<[String]>([])
 
-    /// A signed SBOM takes two.
-    private static let levelsMax = 8
     private static let mergesMax = 10
     private static let subjectsAtOnce = 8
 
@@ -44,7 +42,7 @@ final class ReferrerCopier: Sendable {
             }
         }
         var seen = level
-        for _ in 0..<Self.levelsMax {
+        for _ in 0..<Referrer.depthMax {
             let found = try await mapBounded(Array(level), atOnce: Self.subjectsAtOnce) { [self] in
                 try await copyAll(of: $0)
             }
@@ -52,7 +50,7 @@ final class ReferrerCopier: Sendable {
             seen.formUnion(level)
         }
         for subject in level {
-            try await skip(subject, because: "they are nested deeper than \(Self.levelsMax) levels")
+            try await skip(subject, because: "they are nested deeper than \(Referrer.depthMax) levels")
         }
         let failed = failures.withLock { $0.sorted() }
         guard let first = failed.first else { return }

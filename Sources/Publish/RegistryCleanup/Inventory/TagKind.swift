@@ -52,5 +52,5 @@ package enum TagKind: Hashable, Sendable {
 
     package var isStageOrIndex: Bool { self == .stage || self == .index }
 
-    static func isStageOrIndex(_ tag: String) -> Bool { StageID(tag: tag) != nil || StageDigest(tag) != nil }
+    static func isStageOrIndex(_ tag: String) -> Bool { TagListing.isStageOrIndex(tag) }
 }

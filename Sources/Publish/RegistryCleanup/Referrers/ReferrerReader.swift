@@ -8,9 +8,6 @@ struct ReferrerReader: Sendable {
     let client: RegistryClient
     let concurrency: Int
 
-    /// A signed SBOM of an image is at depth 2. What lies deeper than this stays.
-    private static let depthMax = 8
-
     /// - Parameter marked: the manifests that other runs have marked. One that was killed may have left their referrers.
     func graph(of repository: RepositoryName, _ plan: CleanupPlan, marked: Set<BlobDigest>) async throws
         -> ReferrerGraph
@@ -30,7 +27,7 @@ struct ReferrerReader: Sendable {
         let gone = try await missing(untagged.filter { hasAPI || tagged[$0] != nil }, in: repository)
         var graph = ReferrerGraph(repository: repository, images: Set(planned + gone))
         var level = Array(graph.images)
-        for _ in 0..<Self.depthMax {
+        for _ in 0..<Referrer.depthMax {
             let found = try await mapBounded(level, atOnce: concurrency) { [tagged] subject in
                 let byTag = tagged[subject] ?? []
                 let listed = hasAPI ? try await client.referrersByAPI(of: subject, in: repository) ?? [] : []

@@ -14,6 +14,8 @@ package struct TagListing: Sendable {
 
     package static let rejectedSuffix = "-rejected"
 
+    package static func isStageOrIndex(_ tag: String) -> Bool { StageID(tag: tag) != nil || StageDigest(tag) != nil }
+
     private let latest: Int64
 
     /// `now`: unix milliseconds of this host; nil believes every time.
