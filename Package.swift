@@ -185,7 +185,7 @@ let modules: [Target] = [
         "MeshAccess", in: .mesh,
         uses: [
             "CommandSupport", "Ledgers", "Linux", "MeshProtocol", "NodeState", "PKI", "PeerConnections", "RPC",
-            "RemoteExecution", "Settings", "TLS", "Tasks", .logging, .system,
+            "RemoteExecution", "Settings", "TLS", "Tasks", "YAML", .logging, .system,
         ]),
     module(
         "BuildDriver", in: .solve,

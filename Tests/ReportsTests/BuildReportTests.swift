@@ -96,6 +96,7 @@ import Testing
 
     @Test(arguments: [
         ("report", "report.json", BuildReportPath.Format.json), ("a.b/report", "a.b/report.json", .json),
+        ("report.JSON", "report.JSON", .json), ("Report.Env", "Report.Env", .env),
         (".werf-build-report.json", ".werf-build-report.json", .json), ("x/r.env", "x/r.env", .env),
         (".env", ".env", .env),
     ])
@@ -105,7 +106,7 @@ import Testing
         #expect(place.format == format)
     }
 
-    @Test(arguments: ["report.yaml", "report.JSON", ".werf-build-report", "report.", "", "reports/"])
+    @Test(arguments: ["report.yaml", "report.YAML", ".werf-build-report", "report.", "", "reports/"])
     func `other extensions are refused`(path: String) throws {
         let error = try #require(throws: BuildReportPathError.self) { try BuildReportPath(path) }
         #expect(error.description.contains("json"))

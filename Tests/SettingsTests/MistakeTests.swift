@@ -23,7 +23,9 @@ import Testing
         #expect(message("name: " + brackets) == "node.yaml:1:22: \(deep)")
         #expect(message("name: " + String(repeating: "[", count: 100_000)) == "node.yaml:1:8: \(deep)")
         #expect(message(String(repeating: "- ", count: 100_000)) == "node.yaml:1:1999: \(deep)")
-        #expect(message(String(repeating: "a: &a [*a]\n", count: 100)).hasPrefix("node.yaml:1:1: anchors and aliases"))
+        #expect(message(String(repeating: "a: &a [*a]\n", count: 100)).contains("found undefined alias"))
+        let levels = (1...12).map { "a\($0): &a\($0) [" + String(repeating: "*a\($0 - 1), ", count: 9) + "]\n" }
+        #expect(message("a0: &a0 x\n" + levels.joined()).contains("aliases expand the file to more than 8388608 bytes"))
         let long = String(repeating: "#", count: 300_000)
         #expect(message(long) == "node.yaml:1:1: the file is longer than 262144 bytes. Is it the right file?")
         let many = "name: a\nclasses: [" + String(repeating: "a,", count: 1_001) + "]"

@@ -1,4 +1,4 @@
-// The bytes of a YAML file → its text.
+// How YAML is spelled: the encodings of a file, and the words for booleans.
 
 package enum YAMLText {
     /// UTF-8, or UTF-16 after a byte order mark, as Windows PowerShell writes it. The mark stays; nil for other bytes.
@@ -11,5 +11,14 @@ package enum YAMLText {
             return isBigEndian ? unit : unit.byteSwapped
         }
         return String(validating: units, as: UTF16.self)
+    }
+
+    /// The booleans of YAML 1.1, in any case.
+    package static func bool(_ text: String) -> Bool? {
+        switch text.lowercased() {
+        case "true", "yes", "y", "on": true
+        case "false", "no", "n", "off": false
+        default: nil
+        }
     }
 }

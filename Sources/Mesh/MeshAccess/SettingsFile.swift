@@ -3,6 +3,7 @@ import FoundationEssentials
 import PKI
 package import Settings
 import SystemPackage
+import YAML
 
 package enum SettingsFile {
     /// `weft node --config FILE`
@@ -58,7 +59,11 @@ package enum SettingsFile {
         try ClientSettings.read(try text(path), from: source(path))
     }
 
-    private static func text(_ path: String) throws -> String { try CertificateFiles.read(FilePath(path)) }
+    /// A comment in another encoding is no error.
+    package static func text(_ path: String) throws -> String {
+        let bytes = try CertificateFiles.readBytes(FilePath(path))
+        return YAMLText.decode(bytes) ?? String(decoding: bytes, as: UTF8.self)
+    }
 
     static func source(
         _ path: String,

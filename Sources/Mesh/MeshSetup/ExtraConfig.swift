@@ -1,8 +1,7 @@
 // The file of `--extra-config`: top-level keys that are appended, with their comments, to a generated `node.yaml`.
 import CommandSupport
-import PKI
+import MeshAccess
 import Settings
-import SystemPackage
 
 struct ExtraConfig {
     private static let generated: Set = ["name", "tls", "peers", "ledger"]
@@ -13,7 +12,7 @@ struct ExtraConfig {
 
     init(_ path: String) throws {
         self.path = path
-        let text = try CertificateFiles.read(FilePath(path)).trimmingPrefix("\u{FEFF}")
+        let text = try SettingsFile.text(path).trimmingPrefix("\u{FEFF}")
         // A document marker would end the generated keys' document; its line stays, for the line numbers of errors.
         lines = text.split(omittingEmptySubsequences: false) { $0 == "\n" || $0 == "\r\n" || $0 == "\r" }
             .map { $0.hasPrefix("---") && $0.dropFirst(3).allSatisfy(\.isWhitespace) ? "" : String($0) }

@@ -21,6 +21,11 @@ package enum CertificateFiles {
         return text
     }
 
+    package static func readBytes(_ path: FilePath) throws(AuthorityError) -> [UInt8] {
+        guard let bytes = try bytes(path, isKey: false) else { throw .missing(path: path.string) }
+        return bytes
+    }
+
     /// Nil when there is no file.
     package static func readIfPresent(_ path: FilePath) throws(AuthorityError) -> String? {
         try text(path, isKey: false)
@@ -118,10 +123,13 @@ package enum CertificateFiles {
     package static func remove(_ path: FilePath) { _ = unsafe unlink(path.string) }
 
     private static func text(_ path: FilePath, isKey: Bool) throws(AuthorityError) -> String? {
-        let bytes: [UInt8]
+        try bytes(path, isKey: isKey).map { String(decoding: $0, as: UTF8.self) }
+    }
+
+    private static func bytes(_ path: FilePath, isKey: Bool) throws(AuthorityError) -> [UInt8]? {
         do {
             let file = try FileDescriptor.open(path, .readOnly, options: [.closeOnExec])
-            bytes = try file.closeAfter {
+            return try file.closeAfter {
                 var status = stat()
                 guard unsafe fstat(file.rawValue, &status) == 0 else { throw Errno(rawValue: errno) }
                 guard !isKey || status.st_mode & others == 0 else {
@@ -133,7 +141,6 @@ package enum CertificateFiles {
             if error as? Errno == .noSuchFileOrDirectory { return nil }
             throw AuthorityError(error, "read", path)
         }
-        return String(decoding: bytes, as: UTF8.self)
     }
 
     private static func all(of file: FileDescriptor, _ path: FilePath) throws -> [UInt8] {

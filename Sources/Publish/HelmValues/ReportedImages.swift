@@ -100,16 +100,8 @@ package enum ReportedImages {
         }
     }
 
-    /// Of a repeated key the last value counts, as in a shell.
     private static func env(_ text: String) throws(UsageError) -> [Entry] {
-        var values: [String: String] = [:]
-        for (number, written) in text.split(omittingEmptySubsequences: false, whereSeparator: \.isNewline).enumerated()
-        {
-            let line = trimmed(written)
-            if line.isEmpty || line.hasPrefix("#") { continue }
-            guard let sign = line.firstIndex(of: "=") else { throw UsageError("line \(number + 1) is not NAME=VALUE") }
-            values[String(trimmed(line[..<sign]))] = String(trimmed(line[sign...].dropFirst()))
-        }
+        let values = try EnvFile.variables(text)
         let suffix = "DOCKER_IMAGE_NAME"
         return try values.keys.filter { $0.hasSuffix("_" + suffix) }.sorted().map { key throws(UsageError) in
             let prefix = String(key.dropLast(suffix.count))
@@ -121,13 +113,8 @@ package enum ReportedImages {
             }
             return Entry(
                 name: try value("WERF_IMAGE_NAME"), reference: try value(suffix),
-                digest: try value("DOCKER_IMAGE_DIGEST"), isFinal: values[prefix + "FINAL"].map { $0 == "true" })
+                digest: try value("DOCKER_IMAGE_DIGEST"),
+                isFinal: values[prefix + "FINAL"].map { $0 == "1" || YAMLText.bool($0) == true })
         }
-    }
-
-    private static func trimmed(_ text: Substring) -> Substring {
-        var rest = text.drop(while: \.isWhitespace)
-        while rest.last?.isWhitespace == true { rest.removeLast() }
-        return rest
     }
 }

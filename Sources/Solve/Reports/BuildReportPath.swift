@@ -19,13 +19,12 @@ package struct BuildReportPath: Equatable, Sendable {
         guard !name.isEmpty else { throw BuildReportPathError(path: path, found: nil) }
         // From the last dot on, be it the first character: so does Go's filepath.Ext.
         let found = name.lastIndex(of: ".").map { String(name[$0...]) }
-        switch found {
+        switch found?.lowercased() {
         case nil:
             self.path = path + ".json"
             format = .json
-        case ".json", ".env":
-            self.path = path
-            format = found == ".env" ? .env : .json
+        case ".json": (self.path, format) = (path, .json)
+        case ".env": (self.path, format) = (path, .env)
         default: throw BuildReportPathError(path: path, found: found)
         }
     }

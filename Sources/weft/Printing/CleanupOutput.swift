@@ -23,7 +23,7 @@ struct CleanupOutput: Sendable {
     }
 
     private static func writablePath(_ written: String) throws -> String {
-        let ending = FilePath(written).extension
+        let ending = FilePath(written).extension?.lowercased()
         guard ending == nil || ending == "json" else {
             throw UsageError("--cleanup-report-path=\(written): the extension must be .json, or there must be none")
         }

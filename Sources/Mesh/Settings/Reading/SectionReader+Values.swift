@@ -1,4 +1,5 @@
 // The kinds of values that keys have: words, names, numbers, sizes, durations, files, addresses.
+import YAML
 
 extension SectionReader {
     func required<Value>(_ key: String, _ value: Value?) throws(SettingsError) -> Value {
@@ -8,16 +9,15 @@ extension SectionReader {
 
     func bool(_ key: String) throws(SettingsError) -> Bool? {
         guard let (text, node) = try scalar(key) else { return nil }
-        switch text {
-        case "true": return true
-        case "false": return false
-        default: throw refuse(key, node, "is `\(SettingsText.shown(text))`.", "Write true or false.")
+        guard let value = YAMLText.bool(text) else {
+            throw refuse(key, node, "is `\(SettingsText.shown(text))`.", "Write true or false.")
         }
+        return value
     }
 
     func integer(_ key: String, in range: ClosedRange<Int>) throws(SettingsError) -> Int? {
         guard let (text, node) = try scalar(key) else { return nil }
-        guard let number = Int(text) else {
+        guard let number = Int(text.filter { $0 != "_" }) else {
             throw refuse(key, node, "is `\(SettingsText.shown(text))`.", "Write a whole number.")
         }
         guard range.contains(number) else {

@@ -1,9 +1,12 @@
-// YAML text → tree. Bounded; without anchors, by which a small text could expand without end.
+// YAML text → tree. Aliases and merge keys are expanded, up to a limit.
 import YAML
 
 struct SettingsText {
     /// Bytes of a config file.
     static let bytesMax = 256 << 10
+    /// Bytes of a tree with its aliases expanded, where a value counts as its text and `valueBytes`.
+    private static let expandedBytesMax = 8 << 20
+    private static let valueBytes = 32
     /// Levels of lists and mappings.
     static let depthMax = 16
     /// Characters of a stranger's text in a message.
@@ -15,70 +18,73 @@ struct SettingsText {
         guard text.utf8.count <= Self.bytesMax else {
             throw error(1, 1, "the file is longer than \(Self.bytesMax) bytes.", "Is it the right file?")
         }
-        try checkAliases(text)
         let root: YAMLValue?
         do {
             root = try YAMLValue.parse(text)
         } catch { throw describe(error) }
         guard let root else { throw self.error(1, 1, "the file is empty.", "See cluster-config for examples.") }
-        return try convert(root, depth: 1)
+        var budget = Self.expandedBytesMax
+        return try convert(root, depth: 1, &budget)
     }
 
-    private func convert(_ node: YAMLValue, depth: Int) throws(SettingsError) -> SettingsNode {
+    private func convert(_ node: YAMLValue, depth: Int, _ budget: inout Int) throws(SettingsError) -> SettingsNode {
         let (line, column) = (node.mark.line, node.mark.column)
         guard depth <= Self.depthMax else { throw tooDeep(line, column) }
+        try charge(node, to: &budget)
         switch node.content {
         case .scalar(let scalar):
             return SettingsNode(content: .scalar(scalar.text, isPlain: scalar.isPlain), line: line, column: column)
         case .sequence(let sequence):
             var items: [SettingsNode] = []
-            for item in sequence { items.append(try convert(item, depth: depth + 1)) }
+            for item in sequence { items.append(try convert(item, depth: depth + 1, &budget)) }
             return SettingsNode(content: .list(items), line: line, column: column)
         case .mapping(let mapping):
-            var pairs: [SettingsPair] = []
-            for (key, value) in mapping { pairs.append(try pair(key, value, depth: depth)) }
-            return SettingsNode(content: .mapping(pairs), line: line, column: column)
+            return SettingsNode(
+                content: .mapping(try pairs(mapping, depth: depth, &budget)), line: line, column: column)
         }
     }
 
-    private func pair(_ key: YAMLValue, _ value: YAMLValue, depth: Int) throws(SettingsError) -> SettingsPair {
-        let (line, column) = (key.mark.line, key.mark.column)
-        guard let name = key.scalar else {
-            throw error(line, column, "a key is a list or a mapping.", "Write it as `key: value`.")
-        }
-        return SettingsPair(
-            key: name.text, line: line, column: column, value: try convert(value, depth: depth + 1))
-    }
-
-    /// Before the parser runs, which would follow them. An alias without an anchor is the parser's to refuse.
-    private func checkAliases(_ text: String) throws(SettingsError) {
-        var names: Set<Substring> = []
-        var line = 1
-        var previous = UInt8(ascii: " ")
-        let bytes = text.utf8
-        var index = bytes.startIndex
-        while index < bytes.endIndex {
-            let byte = bytes[index]
-            let next = bytes.index(after: index)
-            if byte == UInt8(ascii: "\n") { line += 1 }
-            if byte == UInt8(ascii: "&") || byte == UInt8(ascii: "*"), " \t\r\n[{,:-?".utf8.contains(previous) {
-                let name = Substring(bytes[next...].prefix { !" \t\r\n,[]{}:".utf8.contains($0) })
-                if byte == UInt8(ascii: "&"), !name.isEmpty { names.insert(name) }
-                if byte == UInt8(ascii: "*"), names.contains(name) { throw alias(line, 1) }
+    /// A mapping's own keys win over those of `<<`, and there the first one wins (yaml.org/type/merge.html).
+    private func pairs(_ mapping: [(key: YAMLValue, value: YAMLValue)], depth: Int, _ budget: inout Int)
+        throws(SettingsError) -> [SettingsPair]
+    {
+        var own: [SettingsPair] = []
+        var merged: [SettingsPair] = []
+        for (key, written) in mapping {
+            let (line, column) = (key.mark.line, key.mark.column)
+            guard let name = key.scalar else {
+                throw error(line, column, "a key is a list or a mapping.", "Write it as `key: value`.")
             }
-            previous = byte
-            index = next
+            try charge(key, to: &budget)
+            let value = try convert(written, depth: depth + 1, &budget)
+            guard name.text == "<<", name.isPlain else {
+                own.append(SettingsPair(key: name.text, line: line, column: column, value: value))
+                continue
+            }
+            let sources = if case .list(let items) = value.content { items } else { [value] }
+            for source in sources {
+                guard case .mapping(let pairs) = source.content else {
+                    throw error(line, column, "`<<` merges mappings, not \(source.kind).", "Write `<<: *anchor`.")
+                }
+                merged += pairs
+            }
         }
+        var keys: Set<String> = []
+        return (own + merged).filter { keys.insert($0.key).inserted }
+    }
+
+    private func charge(_ node: YAMLValue, to budget: inout Int) throws(SettingsError) {
+        budget -= Self.valueBytes + (node.scalar?.text.utf8.count ?? 0)
+        guard budget < 0 else { return }
+        throw error(
+            node.mark.line, node.mark.column, "aliases expand the file to more than \(Self.expandedBytesMax) bytes.",
+            "Use fewer aliases within anchors.")
     }
 
     // MARK: Errors
 
     private func tooDeep(_ line: Int, _ column: Int) -> SettingsError {
         error(line, column, "lists and mappings are nested deeper than \(Self.depthMax) levels.", nil)
-    }
-
-    private func alias(_ line: Int, _ column: Int) -> SettingsError {
-        error(line, column, "anchors and aliases (`&a`, `*a`) are not supported.", "Write the value out.")
     }
 
     private func describe(_ problem: YAMLError) -> SettingsError {

@@ -45,7 +45,7 @@ struct KubeconfigValue {
     }
 
     func flag() throws -> Bool {
-        guard let flag = Self.flag(try text() ?? "false") else { throw failure("must be true or false") }
+        guard let flag = YAMLText.bool(try text() ?? "false") else { throw failure("must be true or false") }
         return flag
     }
 
@@ -99,18 +99,10 @@ struct KubeconfigValue {
         case .mapping: return .object(try pairs().mapValues { try $0.json(depth: depth + 1, count: &count) })
         case .scalar(let scalar):
             guard scalar.tag != YAMLValue.Scalar.stringTag else { return .text(scalar.text) }
-            if let flag = Self.flag(scalar.text) { return .flag(flag) }
+            if let flag = YAMLText.bool(scalar.text) { return .flag(flag) }
             if let integer = Int64(scalar.text) { return .integer(integer) }
             if let number = Double(scalar.text), number.isFinite { return .number(number) }
             return .text(scalar.text)
-        }
-    }
-
-    private static func flag(_ text: String) -> Bool? {
-        switch text.lowercased() {
-        case "true", "yes", "y", "on": true
-        case "false", "no", "n", "off": false
-        default: nil
         }
     }
 
