@@ -254,9 +254,7 @@ def test_two_clients_at_once(world):
     made = [title for node in mesh.nodes.values() for title in node.titles(that='built')]
     titles = collections.Counter(title for title in made if not title.startswith('on-top/'))
     twice = {title: count for title, count in titles.items() if count > 1}
-    # Two stages of that Dockerfile have a RUN1 each, and two a COPY1, one of which other images have as well.
-    twice.pop('stages/COPY1', None)
-    assert twice == {'stages/RUN1': 2}, f'made more than once: {twice}'
+    assert not twice and {'stages/RUN1', 'stages/RUN1.2'} <= set(titles), f'made more than once: {twice}'
 
 
 def test_short_stages_go_together(world):

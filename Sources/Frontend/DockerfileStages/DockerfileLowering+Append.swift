@@ -33,6 +33,7 @@ extension DockerfileLowering {
 
     mutating func put(_ stage: Stage, _ walk: inout Walk) {
         var stage = stage
+        stage.title = titles.add(stage.title)
         stage.ignoresCache = recipe.noCache.covers(recipe.dockerfile.stages[walk.index])
         let index = append(stage)
         walk.last = index

@@ -34,6 +34,7 @@ package struct DockerfileLowering {
     /// What each finished Dockerfile stage came to.
     var finished: [Int: FinishedStage] = [:]
     var baseStages: [BaseName: StageIndex] = [:]
+    var titles = DistinctTitles()
 
     struct FinishedStage {
         let platform: StagePlatform

@@ -1,8 +1,7 @@
 // What the log remembers of a stage that is being worked on: since when, and the end of its output.
 import Stages
 
-/// Stages are told apart by image, name and place, as two stages of a Dockerfile may each have a `RUN2`; their texts can
-/// be long.
+/// A title without its text, which can be long.
 struct StageKey: Hashable, Sendable {
     let image: String
     let name: String

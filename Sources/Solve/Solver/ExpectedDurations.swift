@@ -6,9 +6,8 @@ import Stages
 
 /// The keys of learned durations: they stay the same when the contents of a stage change.
 enum DurationKey {
-    /// - Parameter occurrence: of this title in its image: two Dockerfile stages may have a `COPY1` each.
-    static func run(_ title: StageTitle, _ occurrence: Int) -> String { key("run", title, occurrence) }
-    static func publish(_ title: StageTitle, _ occurrence: Int) -> String { key("publish", title, occurrence) }
+    static func run(_ title: StageTitle) -> String { key("run", title) }
+    static func publish(_ title: StageTitle) -> String { key("publish", title) }
     /// An image that was built, from its opening to its end.
     static func image(_ name: String) -> String { "image \(name)" }
     /// A run on a node that emulates its platform.
@@ -16,8 +15,11 @@ enum DurationKey {
     /// Not a duration but bytes: those of the layer that a run made.
     static func bytes(_ run: String) -> String { "bytes of \(run)" }
 
-    private static func key(_ word: String, _ title: StageTitle, _ occurrence: Int) -> String {
-        occurrence == 0 ? "\(word) \(title)" : "\(word) \(title) #\(occurrence + 1)"
+    /// The stored form of `app/COPY1.2` is `app/COPY1 #2`.
+    private static func key(_ word: String, _ title: StageTitle) -> String {
+        guard let dot = title.name.lastIndex(of: ".") else { return "\(word) \(title)" }
+        let suffix = title.name[dot...]
+        return "\(word) \(title.description.dropLast(suffix.count)) #\(suffix.dropFirst())"
     }
 }
 
@@ -78,17 +80,15 @@ extension BuildMachine {
     private static let chainedMax: Int64 = 2_000_000_000
 
     /// Of a native run. A title names its platform only in a build of several.
-    mutating func runKey(_ index: StageIndex) -> String {
-        let key = DurationKey.run(title(of: index), images[index.image].occurrence(of: index.number))
+    func runKey(_ index: StageIndex) -> String {
+        let key = DurationKey.run(title(of: index))
         guard let client = platforms.client, let platform = images[index.image].stages[index.number].platform,
             platform != client
         else { return key }
         return "\(key) for \(platform)"
     }
 
-    mutating func publishKey(_ index: StageIndex) -> String {
-        DurationKey.publish(title(of: index), images[index.image].occurrence(of: index.number))
-    }
+    func publishKey(_ index: StageIndex) -> String { DurationKey.publish(title(of: index)) }
 
     /// … and of its publication, after which come stages and images that are not named yet.
     mutating func publishWork(_ index: StageIndex) -> Scheduler.StageWork {
@@ -132,20 +132,6 @@ extension BuildMachine {
             }
         }
         images[image].expectedAfter = after
-    }
-}
-
-extension ImageState {
-    /// How many stages before this one have its title. Counted for all of them when one is asked for.
-    fileprivate mutating func occurrence(of number: Int) -> Int {
-        if occurrences.isEmpty {
-            var counts: [String: Int] = [:]
-            occurrences = stages.map { stage in
-                defer { counts[stage.title.description, default: 0] += 1 }
-                return counts[stage.title.description, default: 0]
-            }
-        }
-        return occurrences[number]
     }
 }
 

@@ -128,15 +128,13 @@ package struct SolvedImage: Sendable {
         return used
     }
 
-    /// `IMAGE/STAGE` of each stage, without the platform. Frontends may give two stages one name: the second is called `COPY1.2`.
+    /// `IMAGE/STAGE` of each stage, without the platform. Base images, which no log shows, all come as `FROM`.
     package var titles: [String] {
-        var counts: [String: Int] = [:]
+        var distinct = DistinctTitles()
         return stages.map { stage in
             var bare = stage.title
             bare.image = state.target.name(of: bare.image)
-            let title = bare.description
-            counts[title, default: 0] += 1
-            return counts[title] == 1 ? title : "\(title).\(counts[title, default: 0])"
+            return distinct.add(bare).description
         }
     }
 }

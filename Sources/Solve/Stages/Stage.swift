@@ -24,7 +24,7 @@ package struct StageTitle: Hashable, Sendable, CustomStringConvertible {
     /// The image in whose log the stage appears, as werf names it: `backend`, `frontend/stage/application`,
     /// and in a build of several platforms `backend [linux/arm64]`.
     package var image: String
-    /// `dockerfile`, or the instruction with its number: `RUN1`, `COPY2`.
+    /// `dockerfile`, or the instruction with its number: `RUN1`, `COPY2`, and `RUN1.2` from `DistinctTitles`.
     package let name: String
     /// The instruction's text, for people.
     package let text: String
@@ -38,10 +38,10 @@ package struct StageTitle: Hashable, Sendable, CustomStringConvertible {
         self.place = place
     }
 
-    /// The name without its number, as reports have it: `RUN`, `dockerfile`.
+    /// The name without its numbers, as reports have it: `RUN`, `dockerfile`.
     package var keyword: String {
         var bytes = name.utf8[...]
-        while let last = bytes.last, (UInt8(ascii: "0")...UInt8(ascii: "9")).contains(last) { bytes.removeLast() }
+        while let last = bytes.last, "0123456789.".utf8.contains(last) { bytes.removeLast() }
         return String(decoding: bytes, as: UTF8.self)
     }
 
