@@ -12,6 +12,7 @@ package final class CacheRepos: Sendable {
         var resting: Set<RepositoryName> = []
         var stages: Set<StageID> = []
         var made: Set<BlobDigest> = []
+        var served: Set<BlobDigest> = []
     }
 
     /// Impatient: whoever waits long for a cache would have had the blob from the registry.
@@ -49,6 +50,7 @@ package final class CacheRepos: Sendable {
             do {
                 try await client.fetchBlob(
                     blob.digest, size: blob.size, of: repository, from: start, restart: restart, into: sink)
+                state.withLock { _ = $0.served.insert(blob.digest) }
                 return true
             } catch let error as RegistryError {
                 if offset() != start { try restart() }
@@ -58,6 +60,8 @@ package final class CacheRepos: Sendable {
         }
         return false
     }
+
+    func haveServed(_ blobs: [BlobDigest]) -> Bool { state.withLock { $0.served.isSuperset(of: blobs) } }
 
     // MARK: What it is given
 

@@ -84,9 +84,9 @@ package struct LayerSupply: Sendable {
         of content: StageContent, report: @escaping @Sendable (BuildEvent) -> Void
     ) async throws -> SuppliedLayers {
         var diffIDs: [BlobDigest] = []
-        var isPulled = false
+        var source: BaseSource?
         if let image = try await image(of: content) {
-            isPulled = try await bring(nil, of: image, at: content.root, report)
+            source = try await bring(nil, of: image, at: content.root, report)
             diffIDs = image.config.diffIDs
             if image.reference.repository.registry != RepositoryName.localStore {
                 for (blob, diffID) in zip(image.manifest.layers, diffIDs) where store.layers.needsBlobForRepair(diffID)
@@ -98,26 +98,27 @@ package struct LayerSupply: Sendable {
         }
         try await bring(content.layers, report: report)
         diffIDs += content.layers.map(\.diffID)
-        return SuppliedLayers(
-            diffIDs: diffIDs, pulledFrom: isPulled ? (stage(at: content.root) == nil ? .registry : .repo) : nil)
+        return SuppliedLayers(diffIDs: diffIDs, pulledFrom: source)
     }
 
     /// Makes sure that these layers of an image are here; its others are not fetched.
     package func bring(
         _ diffIDs: Set<BlobDigest>, of image: BaseImage, report: @escaping @Sendable (BuildEvent) -> Void
-    ) async throws {
-        _ = try await bring(diffIDs, of: image, at: .base(image), report)
+    ) async throws -> BaseSource? {
+        try await bring(diffIDs, of: image, at: .base(image), report)
     }
 
-    /// Whether something was fetched. `wanted`: nil for all layers.
+    /// Nil when nothing was fetched. `wanted`: nil for all layers.
     private func bring(
         _ wanted: Set<BlobDigest>?, of image: BaseImage, at root: ContentRoot,
         _ report: @escaping @Sendable (BuildEvent) -> Void
-    ) async throws -> Bool {
+    ) async throws -> BaseSource? {
         do {
-            let isPulled = try await unpack(image, only: wanted, report: report)
-            if isPulled, let stage = stage(at: root) { caches?.note(stage) }
-            return isPulled
+            let fetched = try await unpack(image, only: wanted, report: report)
+            guard !fetched.isEmpty else { return nil }
+            guard let stage = stage(at: root) else { return .registry }
+            caches?.note(stage)
+            return caches?.haveServed(fetched) == true ? .cacheRepo : .repo
         } catch {
             note(error, in: StageContent(root: root))
             throw error
@@ -193,7 +194,7 @@ package struct LayerSupply: Sendable {
     }
 
     /// A dependency comes as a base, but is a stage of the repo all the same.
-    private func stage(at root: ContentRoot) -> StageID? {
+    package func stage(at root: ContentRoot) -> StageID? {
         switch root {
         case .scratch: nil
         case .base(let image): published.stage(image.reference)
@@ -204,23 +205,23 @@ package struct LayerSupply: Sendable {
     /// Layers of one image that are fetched and unpacked at once: each holds a connection and a few descriptors.
     private static let layersAtOnce = 4
 
-    /// Whether something was fetched for it.
+    /// Returns the blobs that were fetched for it.
     private func unpack(
         _ image: BaseImage, only wanted: Set<BlobDigest>?, report: @escaping @Sendable (BuildEvent) -> Void
-    ) async throws -> Bool {
+    ) async throws -> [BlobDigest] {
         let diffIDs = wanted.map { Array($0) } ?? image.config.diffIDs
         try store.pins.leaseLayers(diffIDs)
         let missing = zip(image.manifest.layers, image.config.diffIDs).filter {
             wanted?.contains($0.1) != false && !store.layers.contains($0.1, as: $0.0.digest)
         }
-        guard !missing.isEmpty else { return false }
+        guard !missing.isEmpty else { return [] }
         do {
             let fetched = try await mapBounded(missing, atOnce: Self.layersAtOnce) { layer, diffID in
-                try await unpack(layer, diffID, of: image, report: report)
+                try await unpack(layer, diffID, of: image, report: report) ? [layer.digest] : []
             }
             // All of them: an earlier try may have brought some and ended.
             if syncsInBackground { store.layers.syncInBackground(diffIDs) } else { try store.layers.sync(diffIDs) }
-            return fetched.contains(true)
+            return Array(fetched.joined())
         } catch  where Self.isDiskFull(error) {
             // The layer that met the disk's end need not be the one that filled it: the others were only stopped.
             for (layer, _) in missing { try? store.blobs.partial(layer.digest)?.discard() }

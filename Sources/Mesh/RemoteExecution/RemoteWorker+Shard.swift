@@ -18,11 +18,12 @@ extension RemoteWorker {
     ) async throws {
         do {
             let (node, desk) = try await build.links.node(at: address)
-            let progress = ShardProgress(shard, progress: tell) { [build] result, order in
+            let bases = ShardBases(shard, build.supply)
+            let progress = ShardProgress(shard) {
+                tell(bases.withSource($0))
+            } check: { [build] result, order in
                 if let problem = build.problem(of: result, order, from: node) { throw NodeTrouble(problem) }
             }
-            // Stages whose bases the node has from here.
-            var withBases: Set<StageIndex> = []
             var returns = 0
             while let open = progress.open {
                 do {
@@ -30,11 +31,8 @@ extension RemoteWorker {
                     let order = try await prepared(open, desk, progress, tell, report)
                     let outcome = try await hand(order, progress, desk, report)
                     // Those before it are made by now.
-                    if case .unsupplied = outcome, let next = progress.open?.first,
-                        !withBases.contains(next.stage)
-                    {
-                        try await sendBases(of: next, report)
-                        withBases.insert(next.stage)
+                    if case .unsupplied = outcome, let next = progress.open?.first, !bases.areSent(for: next.stage) {
+                        bases.noteSent(for: next.stage, pulledFrom: try await sendBases(of: next, report))
                     } else {
                         try outcome.check()
                     }

@@ -103,20 +103,26 @@ package struct RemoteWorker: WorkerLink {
     }
 
     /// What the stage stands on that this client may fetch and the node may not: bases, and stages of the repo. Credentials
-    /// do not travel, bytes do.
+    /// do not travel, bytes do. Returns from where this client pulled the parent, if it had to.
     func sendBases(
         of order: StageOrder, _ report: @escaping @Sendable (BuildEvent) -> Void
-    ) async throws {
-        for content in [order.parent] + order.sources.values {
+    ) async throws -> BaseSource? {
+        func sendBase(_ content: StageContent) async throws -> BaseSource? {
             guard !build.supply.isLocal(content.root), let image = try await build.supply.image(of: content) else {
-                continue
+                return nil
             }
-            try await provide(image, report)
+            return try await provide(image, report)
         }
+        let source = try await sendBase(order.parent)
+        for content in order.sources.values { _ = try await sendBase(content) }
+        return source
     }
 
     /// Sends the layers of an image that the node lacks. Those of a registry's image are fetched if need be.
-    package func provide(_ image: BaseImage, _ report: @escaping @Sendable (BuildEvent) -> Void) async throws {
+    @discardableResult
+    package func provide(_ image: BaseImage, _ report: @escaping @Sendable (BuildEvent) -> Void) async throws
+        -> BaseSource?
+    {
         let desk = try await build.links.node(at: address).desk
         let isLocal = build.supply.isLocal(.base(image))
         let layers = Array(zip(image.manifest.layers, image.config.diffIDs))
@@ -125,7 +131,7 @@ package struct RemoteWorker: WorkerLink {
             ShippedLayer(diffID: $1, blob: isLocal ? nil : $0.digest, byteCount: $0.size, holders: [])
         }
         let lacking = Set(try await desk.lacking(NeedsQuery(objects: [], layers: asked)).layers)
-        if !isLocal { try await build.supply.bring(lacking, of: image, report: report) }
+        let source = isLocal ? nil : try await build.supply.bring(lacking, of: image, report: report)
         var sent: Set<BlobDigest> = []
         for (blob, diffID) in layers where lacking.contains(diffID) && sent.insert(blob.digest).inserted {
             if isLocal {
@@ -135,6 +141,7 @@ package struct RemoteWorker: WorkerLink {
                 try await send(blob: blob.digest, blob.size, of: diffID, report)
             }
         }
+        return source
     }
 }
 

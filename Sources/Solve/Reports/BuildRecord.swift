@@ -74,17 +74,21 @@ package struct ImageRecord: Sendable {
     }
 }
 
-/// From where layers of a base came.
+/// The report's `SourceType`, in werf's words (Output.md#build-report).
 package enum BaseSource: String, Sendable {
     /// The build's own repo: the base is a stage.
     case repo
+    /// The base is a stage, and cache repos had all that was fetched of it.
+    case cacheRepo = "cache-repo"
     case registry
+    /// No base was needed: the stage itself was copied from a secondary repo.
+    case secondary
 }
 
 package struct StageRecord: Sendable {
     package let name: String
     package let facts: StageFacts
-    /// What the stage is built on was fetched from there; nil when it was here, or nothing was built.
+    /// Nil when its base was here, or the repo had the stage.
     package let pulledFrom: BaseSource?
     package let isRebuilt: Bool
     /// The nodes of a mesh that made its layers, in order. The host that was asked is none of them, and another build's
@@ -110,7 +114,7 @@ package struct StageRecord: Sendable {
     }
 
     /// A stage that was there, or was made under another name.
-    package init(reused facts: StageFacts, name: String) {
-        self.init(name: name, facts: facts, pulledFrom: nil, isRebuilt: false, duration: .zero)
+    package init(reused facts: StageFacts, name: String, source: BaseSource? = nil) {
+        self.init(name: name, facts: facts, pulledFrom: source, isRebuilt: false, duration: .zero)
     }
 }

@@ -101,7 +101,7 @@ package enum BuildReport {
             ("DockerImageDigest", .text(record.facts.manifestDigest?.description ?? "")),
             ("CreatedAt", .number(record.facts.createdAt)), ("Size", .number(record.facts.byteCount)),
             ("SourceType", .text(record.pulledFrom?.rawValue ?? "")),
-            ("BaseImagePulled", .bool(record.pulledFrom != nil)),
+            ("BaseImagePulled", .bool(record.pulledFrom != nil && record.pulledFrom != .secondary)),
             ("Rebuilt", .bool(record.isRebuilt)), ("BuildTime", .text(ReadableNumber.seconds(record.duration))),
             ("Commit", .text(record.facts.commit)),
         ]

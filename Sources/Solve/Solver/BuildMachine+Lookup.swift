@@ -29,6 +29,8 @@ struct RepoKnowledge: Sendable {
     var lookupCount = 0
     /// Cache hits that a frontend could not build on.
     var replaced: Set<StageID> = []
+    /// Stages that this build copied from a secondary repo.
+    var copied: Set<StageID> = []
 
     /// A tag that several repos have counts in the first; one that the own repo rejected counts in none.
     func candidates(of digest: StageDigest) -> [Candidate] {
@@ -155,6 +157,7 @@ extension BuildMachine {
 
     mutating func adopted(_ id: StageID, _ published: PublishedStage?) -> [Effect] {
         repos.descriptions[id] = published.map { .read($0, isCopied: true) } ?? .unusable
+        if let published { repos.copied.insert(published.id) }
         return resume(after: .copy(id))
     }
 

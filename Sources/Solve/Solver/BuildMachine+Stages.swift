@@ -47,7 +47,9 @@ extension BuildMachine {
         let title = title(of: index)
         images[index.image].states[index.number].lookup = nil
         images[index.image].states[index.number].published = published
-        images[index.image].states[index.number].record = StageRecord(reused: published.facts, name: title.keyword)
+        images[index.image].states[index.number].record = StageRecord(
+            reused: published.facts, name: title.keyword, source: repos.copied.contains(published.id) ? .secondary : nil
+        )
         return [.report(.stageReused(title, published.facts))]
     }
 

@@ -60,7 +60,7 @@ package struct StageResult: Sendable {
     /// Nil when the stage changed no file.
     package let layer: LayerName?
     /// What it was built on was fetched from there first; nil when the node had it.
-    package let pulledFrom: BaseSource?
+    package var pulledFrom: BaseSource?
     package let duration: Duration
     /// Its maker's word for the layer; nil where nobody else is to rely on it.
     package let statement: StepStatement?
