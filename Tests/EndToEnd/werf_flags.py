@@ -29,6 +29,14 @@ def test_hidden_aliases_and_quiet_commands(world):
     assert run.output and '--force has no effect' in run.errors, run
 
 
+def test_werf_3_skips_an_image_that_is_not_final_with_a_warning(world):
+    project = world.project(FILES)
+    run = world.build(project, '--werf-version=3', 'app', 'tool')
+    assert list(run.report['Images']) == ['app'] and 'the image tool is skipped' in run.errors, run
+    run = world.build(project, '--werf-version=3', '--final-images-only=false', 'tool')
+    assert list(run.report['Images']) == ['tool'] and 'skipped' not in run.errors, run
+
+
 def test_labels_are_split_at_the_separator(world):
     layout = f'oci:{world.path("out")}'
     world.weft(world.project(FILES), 'export', 'app', f'--output={layout}',

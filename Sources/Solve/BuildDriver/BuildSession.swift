@@ -59,6 +59,11 @@ package struct BuildSession {
         let sshWarnings = flags.checkBuiltImages ? [] : reading.table.prepareSSH()
         parts.report(.planned(sets: reading.sets, limit: limit))
         for warning in reading.table.warnings + sshWarnings + reading.specs.warnings { parts.report(.warning(warning)) }
+        for name in patterns where flags.finalImagesOnly && opened.project.image(named: name)?.final == false {
+            guard !reading.images.contains(where: { $0.image.name == name }) else { continue }
+            parts.report(
+                .warning("the image \(name) is skipped, as it is not final: use weft build --final-images-only=false"))
+        }
         let mode: BuildRequest.Mode = flags.checkBuiltImages ? .check : .build
         let outcome = try await withBackend(reading, mode) { try await build(reading, mode, on: $0, deliver) }
         await parts.fillCaches()
