@@ -189,7 +189,7 @@ import Testing
         ("--parallel=0 --parallel=TRUE", "--parallel"), ("-p=false", "--no-parallel"),
         ("--log-pretty=false", "--no-log-pretty"), ("--require-built-images=true", "--check-built-images"),
         ("-Z=0", ""), ("--follow=false", ""), ("--dev=maybe", "--dev=maybe"), ("--env=true", "--env=true"),
-        ("--repo=1", "--repo=1"), ("-- --dev=true", "-- --dev=true"),
+        ("--repo=1", "--repo=1"), ("--log-project-dir=yes", ""), ("-- --dev=true", "-- --dev=true"),
     ])
     func `a boolean may have its value`(written: String, meant: String) throws {
         #expect(try read("build \(written)").arguments.joined(separator: " ") == "build \(meant)".trimmed)

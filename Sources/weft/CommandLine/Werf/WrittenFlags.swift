@@ -40,6 +40,8 @@ struct WrittenFlags {
             if flag.kind.takesValue { return try readValue(of: flag, joined: value) }
             if value == nil { return set(flag, true) }
             if word.contains("="), let isOn = value.flatMap({ goBool($0) }) { return set(flag, isOn) }
+            // The parser does not know the flag. Releases took `--log-project-dir=yes`.
+            if flag.treatment != .works { return set(flag, true) }
         } else if word.hasPrefix("--no-"), let flag = lookUp("--" + word.dropFirst(5)), flag.kind == .isNotCleared {
             return set(flag, false)
         }
