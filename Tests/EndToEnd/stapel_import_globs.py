@@ -77,26 +77,38 @@ def random_import(draw):
     return add, includes, globs(0 if includes else 1)
 
 
-def compare(world, count):
+def random_imports(count):
+    return {f'seed {seed}': random_import(random.Random(seed)) for seed in seeds(count)}
+
+
+def compare(world, imports):
     layer = tar(random_tree(world.random))
     os.makedirs(world.path('source'))
     subprocess.run(['tar', '-xC', world.path('source')], input=layer, check=True)
     with open(world.path('rsyncd.conf'), 'w') as file:
         file.write(f'uid = 0\ngid = 0\nreverse lookup = no\nlog file = /dev/null\n[import]\npath = {world.path("source")}\n')
-    chosen = seeds(count)
-    imports = [random_import(random.Random(seed)) for seed in chosen]
-    for seed, item, taken in zip(chosen, imports, by_weft(world, layer, imports), strict=True):
-        copied = by_rsync(world, world.path(f'copy-{seed}'), *item)
-        assert taken == copied, f'seed {seed}, {item}: extra {[*taken - copied][:5]}, missing {[*copied - taken][:5]}'
+    wrong = []
+    for (name, item), taken in zip(imports.items(), by_weft(world, layer, imports.values()), strict=True):
+        copied = by_rsync(world, world.path(f'copy-{name}'), *item)
+        if taken != copied:
+            wrong.append(f'{name}, {item}: extra {[*taken - copied][:5]}, missing {[*copied - taken][:5]}')
+    assert not wrong, '\n'.join(wrong)
 
 
 def test_random_globs_select_what_rsync_selects(world):
-    compare(world, 40)
+    compare(world, random_imports(40))
 
 
 @long
 def test_many_random_globs_select_what_rsync_selects(world):
-    compare(world, 300)
+    compare(world, random_imports(300))
+
+
+@long
+def test_each_order_of_stars_selects_what_rsync_selects(world):
+    globs = ['/'.join(parts) for count in (1, 2, 3) for parts in itertools.product(['a', '*', '**', '***'], repeat=count)]
+    imports = [(add, *lists) for glob in globs for add in ('/', '/out') for lists in (([glob], []), (['**'], [glob]))]
+    compare(world, dict(enumerate(imports)))
 
 
 @quick
@@ -106,6 +118,7 @@ def test_the_globs_of_the_manual(world):
     cases = [([], ['logs/*'], paths - {'logs/old'}), ([], ['logs/**'], paths - {'logs/old'}),
              ([], ['**.key'], paths - {'top.key', 'lib/deep.key'}), ([], ['{logs,lib}'], {'[', 'top.key'}), (['['], [], {'['}),
              (['**/*.key'], [], paths - {'[', 'logs/old'}), (['**/lib'], [], {'logs', 'lib'}),
+             ([], ['logs/**/***'], paths - {'logs', 'logs/old'}),
              (['**/' * 200 + 'old'], [], {'logs', 'logs/old', 'lib'})]
     assert by_weft(world, layer, [('/out', includes, excludes) for includes, excludes, _ in cases]) == [case[2] for case in cases]
 

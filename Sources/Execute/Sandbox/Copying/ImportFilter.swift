@@ -122,10 +122,13 @@ struct ImportFilter {
         func hasStars(_ count: Int, at index: Int) -> Bool {
             index >= base.count && glob[index - base.count] == Array(repeating: Self.star, count: count)
         }
+        // `dir/***` is rsync's way to name `dir` with its content, and werf also writes it for `dir/**/***`.
+        let firstNamed =
+            hasStars(3, at: parts.count - 1) ? parts.indices.dropLast().last { !hasStars(2, at: $0) } ?? 0 : parts.count
         unanchored.append(nodes.count)
         for (index, part) in parts.enumerated().dropLast() {
-            // An include selects each directory on its way. `dir/***` is rsync's way to name `dir` with its content.
-            let isRule = includes || (index == parts.count - 2 && hasStars(3, at: index + 1))
+            // An include selects each directory on its way.
+            let isRule = includes || index >= firstNamed
             let step = part + (isRule ? [directory] : []) + [Self.slash]
             // rsync puts a slash before the path if a rule begins with `**`, so a leading `***/` is optional.
             let isOptional = hasStars(2, at: index) || (index == 0 && hasStars(3, at: index))
