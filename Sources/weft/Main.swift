@@ -9,18 +9,19 @@ import TLS
 @main
 enum Main {
     static func main() async {
-        let arguments = CommandLineReader.commandFirst(Array(CommandLine.arguments.dropFirst()))
+        let written = Array(CommandLine.arguments.dropFirst())
         // A reader that goes away is an error of `write`, and no reason to die in the middle; children have it as it was.
         signal(SIGPIPE, SIG_IGN)
         // The parser would answer the same, after reflecting on the commands for as long as the rest of the start takes.
-        if arguments == ["--version"] {
+        if written == ["--version"] {
             Output.line(Weft.version)
             exit(0)
         }
         OpenSSLLibrary.staysUntilTheEnd()
-        if arguments.count == 2, arguments[0] == StepWatchdog.argument {
-            exit((try? StepWatchdog.run(stateRoot: arguments[1])) == nil ? 1 : 0)
+        if written.count == 2, written[0] == StepWatchdog.argument {
+            exit((try? StepWatchdog.run(stateRoot: written[1])) == nil ? 1 : 0)
         }
+        let arguments = CommandLineReader.commandFirst(written)
         // Commands that run stages take a mount namespace of their own, so that no mount outlives them.
         // For a user other than root, `RootlessStart` does that once the flags are known.
         if Self.isCommand(arguments, oneOf: geteuid() == 0 ? ["run", "node"] : ["node"]) {
