@@ -99,7 +99,7 @@ struct SampleRepo {
 
     /// The rule of each stage that stays.
     func rules(in repo: RepositoryName? = nil) throws -> [String: String] {
-        try plan().kept[repo ?? primary, default: [:]].filter { TagKind.isStageOrIndex($0.key) }.mapValues(\.rule)
+        try plan().kept[repo ?? primary, default: [:]].filter { TagListing.isStageOrIndex($0.key) }.mapValues(\.rule)
     }
 
     func keptStages() throws -> Set<String> { Set(try rules().keys) }

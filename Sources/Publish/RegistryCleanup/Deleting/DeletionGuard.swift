@@ -3,6 +3,7 @@ import Digests
 import Images
 package import Publishing
 import Registry
+import Solver
 
 package struct DeletionGuard: Sendable {
     /// Lists all repos again, and gives what is left of a plan if the pinned stages stay, and every tag written since.
@@ -41,7 +42,7 @@ package struct DeletionGuard: Sendable {
 
     /// The tags of the stages, and the digests of their manifests: a build may publish the same bytes under a new tag.
     private static func stages(of plan: CleanupPlan) -> Set<String> {
-        Set(plan.batches.joined().flatMap(\.tags).filter(TagKind.isStageOrIndex))
+        Set(plan.batches.joined().flatMap(\.tags).filter(TagListing.isStageOrIndex))
             .union(plan.inventory.repos.all.flatMap(plan.deletedImages).map(\.description))
     }
 }

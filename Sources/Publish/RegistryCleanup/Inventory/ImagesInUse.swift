@@ -1,6 +1,7 @@
 // The images that clusters use, by repository.
 import Digests
 package import Images
+import Solver
 
 package struct ImagesInUse: Sendable {
     /// Each tag and digest with the first user that was inserted for it.
@@ -31,7 +32,7 @@ package struct ImagesInUse: Sendable {
         var all = uses[repository] ?? Uses()
         let aliases = uses.filter { $0.key != repository && "/\($0.key.path)".hasSuffix("/" + repository.path) }
         for (_, alias) in aliases.sorted(by: { $0.key.description < $1.key.description }) {
-            all.tags.merge(alias.tags.filter { TagKind.isStageOrIndex($0.key) }) { first, _ in first }
+            all.tags.merge(alias.tags.filter { TagListing.isStageOrIndex($0.key) }) { first, _ in first }
             all.digests.merge(alias.digests) { first, _ in first }
         }
         return all

@@ -1,6 +1,7 @@
 // Everything that a cleanup knows of its repos: each tag, its manifest, and the labels that link it to others.
 package import Digests
 package import Images
+import Solver
 import Stages
 
 /// The repositories of one cleanup.
@@ -114,7 +115,7 @@ package struct Inventory: Sendable {
         guard repository == repos.primary || repository == repos.final else { return [:] }
         let repo = self[repository]
         return customTags.filter { tag, stage in
-            repo.tags[tag]?.kind == .other && TagKind.isStageOrIndex(stage) && repo.haveSameImage(tag, stage)
+            repo.tags[tag]?.kind == .other && TagListing.isStageOrIndex(stage) && repo.haveSameImage(tag, stage)
         }
     }
 

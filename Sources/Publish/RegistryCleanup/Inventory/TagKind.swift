@@ -32,7 +32,7 @@ package enum TagKind: Hashable, Sendable {
             self = .index
         } else if let words = rest(after: ServiceTags.metadataPrefix)?.utf8.split(separator: UInt8(ascii: "_")) {
             let words = words.map { String(decoding: $0, as: UTF8.self) }
-            guard words.count == 3, Self.isStageOrIndex(words[2]) else {
+            guard words.count == 3, TagListing.isStageOrIndex(words[2]) else {
                 self = .other
                 return
             }
@@ -45,12 +45,10 @@ package enum TagKind: Hashable, Sendable {
             self = .importMetadata(id: id)
         } else {
             let stage = String(tag.dropLast(TagListing.rejectedSuffix.count))
-            let isMarker = tag.hasSuffix(TagListing.rejectedSuffix) && Self.isStageOrIndex(stage)
+            let isMarker = tag.hasSuffix(TagListing.rejectedSuffix) && TagListing.isStageOrIndex(stage)
             self = isMarker ? .rejectedMarker(stage: stage) : .other
         }
     }
 
     package var isStageOrIndex: Bool { self == .stage || self == .index }
-
-    static func isStageOrIndex(_ tag: String) -> Bool { TagListing.isStageOrIndex(tag) }
 }

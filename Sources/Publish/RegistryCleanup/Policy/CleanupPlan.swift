@@ -1,6 +1,7 @@
 // What stays and what goes, the latter in an order that can be cut off anywhere (Cleanup.md#order-of-deletion).
 package import Digests
 package import Images
+import Solver
 
 /// One manifest with all its tags.
 package struct Deletion: Hashable, Sendable {
@@ -40,7 +41,8 @@ package struct CleanupPlan: Sendable {
                 guard deletions[id] == nil else { continue }
                 let tags = retention.tags(of: manifest.digest)
                 deletions[id] = Deletion(
-                    id: id, tags: tags.filter { !TagKind.isStageOrIndex($0) } + tags.filter(TagKind.isStageOrIndex))
+                    id: id,
+                    tags: tags.filter { !TagListing.isStageOrIndex($0) } + tags.filter(TagListing.isStageOrIndex))
             }
         }
         for (first, then) in Self.constraints(inventory, Array(deletions.values), retentions.mapValues(\.customTags))

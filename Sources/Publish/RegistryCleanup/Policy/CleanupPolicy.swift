@@ -140,7 +140,7 @@ package struct CleanupPolicy: Sendable {
             keepUsed(&used, repository)
             for tag in keepList.sorted() { used.keepWithAliases(tag, .keepList) }
             used.close()
-            for (tag, reason) in used.reasons.sorted(by: { $0.key < $1.key }) where TagKind.isStageOrIndex(tag) {
+            for (tag, reason) in used.reasons.sorted(by: { $0.key < $1.key }) where TagListing.isStageOrIndex(tag) {
                 primary.keepUnlessRejected(tag, reason)
             }
         }
