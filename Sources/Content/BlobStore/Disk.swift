@@ -184,13 +184,16 @@ enum Disk {
         unsafe path.withPlatformString { unsafe utimensat(AT_FDCWD, $0, nil, AT_SYMLINK_NOFOLLOW) } == 0
     }
 
-    /// Bytes that anybody may still write to the file system of `path`; none when it is out of inodes.
+    /// With fewer free inodes a file system counts as full: a program that ran out may have deleted some files since.
+    private static let freeInodesMin: fsfilcnt_t = 256
+
+    /// Bytes that anybody may still write to the file system of `path`; none when it is almost out of inodes.
     static func availableBytes(_ path: FilePath) throws(StoreError) -> Int64 {
         var status = statvfs()
         let code = unsafe path.withPlatformString { unsafe statvfs($0, &status) }
         guard code == 0 else { throw failure("stat the file system of", path) }
         // File systems without a fixed number of inodes, such as btrfs, report 0 for both.
-        guard status.f_files == 0 || status.f_favail > 0 else { return 0 }
+        guard status.f_files == 0 || status.f_favail >= freeInodesMin else { return 0 }
         return Int64(
             clamping: UInt64(status.f_bavail).multipliedReportingOverflow(by: UInt64(status.f_frsize)).partialValue)
     }

@@ -49,6 +49,6 @@ struct FullDiskDuringStep: RetryableFailure, CustomStringConvertible {
 
     var description: String {
         "the store's disk had almost no space left while the command ran (\(ReadableNumber.bytes(left))), so its files "
-            + "may be incomplete and were discarded: free disk space and build again"
+            + "may be incomplete and were discarded: check `df -h` and `df -i`, free disk space and build again"
     }
 }

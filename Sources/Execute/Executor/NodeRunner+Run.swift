@@ -53,9 +53,13 @@ extension NodeRunner {
         let outcome: RunOutcome
         let start = ContinuousClock.now
         do {
-            outcome = try await watched(place) { [request] in
+            outcome = try await watched(place) { [request, freeSpace] in
                 try await agents.serve {
-                    try await runtime.run(request) { kind, bytes in lines.append(bytes, isError: kind.isError) }
+                    try await runtime.run(request) { kind, bytes in
+                        lines.append(bytes, isError: kind.isError)
+                    } beforeCleanup: {
+                        freeSpace.sample()
+                    }
                 }
             }
         } catch SandboxError.image(let text) {

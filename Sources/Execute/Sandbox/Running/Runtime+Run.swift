@@ -10,17 +10,21 @@ extension Runtime {
 
     /// Runs `request` to its end. `output` is called on one thread of the run's own and may block: the step then waits.
     /// Cancellation of the task kills the container first and then throws `CancellationError`. In every case the
-    /// container, its mounts and the mount points it needed are gone when this returns.
+    /// container, its mounts and the mount points it needed are gone when this returns. `beforeCleanup` is called
+    /// after the command has ended and before those are deleted.
     package func run(
-        _ request: RunRequest, output: @escaping @Sendable (StepOutput, [UInt8]) -> Void
+        _ request: RunRequest, output: @escaping @Sendable (StepOutput, [UInt8]) -> Void,
+        beforeCleanup: @escaping @Sendable () -> Void = {}
     ) async throws -> RunOutcome {
         try request.check()
         try Task.checkCancellation()
-        return try await onOwnThread { stop in try self.runBlocking(request, stop: stop, output: output) }
+        return try await onOwnThread { stop in
+            try self.runBlocking(request, stop: stop, output: output, beforeCleanup: beforeCleanup)
+        }
     }
 
     private func runBlocking(
-        _ request: RunRequest, stop: StopSignal, output: (StepOutput, [UInt8]) -> Void
+        _ request: RunRequest, stop: StopSignal, output: (StepOutput, [UInt8]) -> Void, beforeCleanup: () -> Void
     ) throws -> RunOutcome {
         let root = try RootDirectory(path: request.rootfs)
         var stubs = MountStubs(in: root)
@@ -47,6 +51,7 @@ extension Runtime {
                 try supervise(request, control: control, options: $0, files: files, stop: stop, output: output)
             }
         }
+        beforeCleanup()
         if case .nat(let network) = request.network { network.finish() }
         // A step that ran is not undone by an untidy end, but somebody must hear of it.
         do {
