@@ -30,6 +30,8 @@ struct BuildState: Sendable {
     var firstFailure: Scheduler.StageIndex?
     /// Stages that came back from a failure or a lost node: how often, and which node to avoid next.
     var setbacks: [Int32: Setback] = [:]
+    /// Ready stages that wait for a slot on a node where they have not failed.
+    var retryWaiters: [Int] = []
     /// When it last got a slot, for ties between builds.
     var lastServed: UInt64 = 0
     /// The round in which nothing of it could be placed, by class.
@@ -40,6 +42,16 @@ struct BuildState: Sendable {
         var node: Int
         /// How often nodes gave it back because it waited there for too long.
         var recalls = 0
+        /// Also those that did not count as tries.
+        private(set) var failures = 0
+        private(set) var failedNodes = NodeBits()
+
+        init(node: Int) { self.node = node }
+
+        mutating func noteFailure(on node: Int) {
+            (self.node, failures) = (node, failures + 1)
+            failedNodes.set(node, to: true)
+        }
     }
 
     init(id: Scheduler.BuildID, limits: Scheduler.BuildLimits) {
@@ -141,10 +153,13 @@ struct BuildState: Sendable {
     }
 
     /// Counts a try that ended in a retryable failure or with a node that had begun it. Answers whether there may be another.
-    mutating func noteSetback(_ stage: Int, on node: Int) -> Bool {
+    ///
+    /// - Parameter isWithdrawn: the node has stopped accepting work. That is free once for each node, so that a stage
+    ///   gets past any number of broken ones.
+    mutating func noteSetback(_ stage: Int, on node: Int, isWithdrawn: Bool) -> Bool {
         var setback = setbacks[Int32(stage)] ?? Setback(node: node)
-        setback.tries += 1
-        setback.node = node
+        if !isWithdrawn || setback.failedNodes.contains(node) { setback.tries += 1 }
+        setback.noteFailure(on: node)
         setbacks[Int32(stage)] = setback
         return setback.tries < max(limits.attempts, 1)
     }

@@ -89,10 +89,11 @@ extension Scheduler {
     /// Those that may run the shard, now or later, in the order of `nodes`.
     private mutating func warmNodes(for offer: ShardOffer, of build: Int) -> [(node: Int, saving: Int64)] {
         let needs = offer.requirements
-        let avoided = builds[build].setbacks[offer.shard[0].raw]?.node
+        let setback = builds[build].setbacks[offer.shard[0].raw]
         var found: [(node: Int, saving: Int64)] = []
         for (id, saving) in builds[build].graph.savings(of: offer.shard) {
-            guard let node = nodeSlots[id], node != avoided, presentNodes.contains(node), nodes[node].slots(.run) > 0,
+            guard let node = nodeSlots[id], node != setback?.node, setback?.failedNodes.contains(node) != true,
+                presentNodes.contains(node), nodes[node].slots(.run) > 0,
                 dependsOnPlatform(needs) ? !hosts(for: needs).closed.contains(node) : nodes[node].capacity.meets(needs)
             else { continue }
             found.append((node, min(saving, Self.estimateMax)))

@@ -5,6 +5,7 @@ extension Scheduler {
     mutating func dispatch(_ effects: inout [Effect]) {
         if !reservedNodes.isEmpty { assignReserved(&effects) }
         if hasCacheWaiters { wakeCacheWaiters(all: false) }
+        if hasRetryWaiters { wakeRetryWaiters() }
         for slot in SlotClass.allCases where !openNodes[slot.index].isEmpty {
             round += 1
             while !openNodes[slot.index].isEmpty, let build = neediestBuild(slot) {
@@ -49,7 +50,11 @@ extension Scheduler {
         guard open.first(from: 0, notIn: full) != nil, let stage = builds[build].nextReady(slot) else { return false }
         builds[build].dropNext(slot)
         let offer = builds[build].graph.offer(from: stage, common: commonPlatforms)
-        let closed = closedNodes(to: offer.requirements, slot, of: build)
+        var closed = closedNodes(to: offer.requirements, slot, of: build)
+        if !builds[build].setbacks.isEmpty, slot == .run {
+            guard let avoided = closedNodes(toRetry: stage, of: build, beside: closed) else { return true }
+            closed = avoided
+        }
         if var node = place(offer, of: build, notOn: closed) {
             if !builds[build].graph.benefits.isEmpty {
                 guard let warm = placeByCaches(offer, of: build, usual: node, notOn: closed) else { return true }

@@ -126,7 +126,9 @@ extension Scheduler {
     ) {
         guard let head = stages.first else { return }
         // A build that starts nothing more gives up no stage for having tried it too often.
-        let isLastTry = setback && builds[build].stopping == nil && !builds[build].noteSetback(head, on: node)
+        let isLastTry =
+            setback && builds[build].stopping == nil
+            && !builds[build].noteSetback(head, on: node, isWithdrawn: nodes[node].presence == .draining)
         if case .failed(let cause) = builds[build].stopping {
             for stage in stages {
                 builds[build].graph.skip(stage, because: cause.raw)

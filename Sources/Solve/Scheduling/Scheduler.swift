@@ -41,6 +41,7 @@ package struct Scheduler: Sendable {
 
     /// Some build may have `cacheWaiters`.
     var hasCacheWaiters = false
+    var hasRetryWaiters = false
 
     var shards = AssignmentTable()
     /// The latest moment heard of: a clock that steps back doesn't make time go back.
