@@ -116,27 +116,6 @@ def test_without_bash_on_any_node_the_client_builds_or_names_the_package(world):
 
 
 @long
-def test_a_lost_tmp_dir_fails_the_build(world):
-    mesh = Mesh(world, 'ab')
-    _, base, repo = served(mesh)
-    ours = world.project({'werf.yaml': werf(relay('app', base, setup='sleep 1000'))})
-    process = mesh.start_build(ours, *repo)
-
-    def running():
-        return [node for node in mesh.nodes.values() if 'app/setup' in node.titles()]
-
-    wait_until(running, 'setup has begun', 60)
-    [node] = running()
-    node.kill()
-    run = finish(process)
-    assert run.code == 1 and f'tmp_dir of its image, which is on node {node.name}' in run.errors, run
-    assert running() == [node]
-    assert temporary_directories(node.store)
-    node.start()
-    wait_until(lambda: not temporary_directories(node.store), 'the restarted node has removed the directory', 60)
-
-
-@long
 def test_a_node_removes_tmp_dirs_when_their_clients_are_gone(world):
     mesh = Mesh(world, 'a')
     _, base, repo = served(mesh)

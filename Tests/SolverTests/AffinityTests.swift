@@ -1,4 +1,4 @@
-// Where the stages of an image with a `tmp_dir` run, and how the build ends when they cannot.
+// Where the stages of an image with a `tmp_dir` run, and what happens when they cannot.
 import Digests
 import Images
 import MeshSimulation
@@ -27,7 +27,8 @@ private struct ShellBuild {
             name: "app", platform: Platform(os: "linux", architecture: "amd64"), needs: [], isFinal: true,
             configType: .stapel)
         machine = BuildMachine(
-            BuildRequest(targets: [target], mode: .build, repo: "r", beganAt: 0), nodes: [Self.node(0), first],
+            BuildRequest(targets: [target], mode: .build, retries: 1, repo: "r", beganAt: 0),
+            nodes: [Self.node(0), first],
             now: Scheduler.Moment(nanoseconds: 0))
         send(.listed([]))
     }
@@ -52,6 +53,8 @@ private struct ShellBuild {
                 let outcome = PublishOutcome(
                     published: stage, isAdopted: false, layers: [], pulledFrom: nil, duration: .seconds(1))
                 send(.published(job, outcome), at: seconds)
+            case .rejectBroken: send(.rejected(false), at: seconds)
+            case .list: send(.listed([]), at: seconds)
             case .end(let outcome): self.outcome = outcome
             default: break
             }
@@ -80,25 +83,54 @@ private struct ShellBuild {
         return build
     }
 
-    @Test func `wait for the node that has it, while another is idle`() {
+    @Test func `stay on the node that has it, while another is idle`() {
         var build = begun()
-        build.send(.nodeLeft(first, .draining, reason: "it is draining"))
         build.finishStage()
-        build.wait(10)
-        #expect(build.runs.count == 2 && build.outcome == nil)
-        build.send(.nodeJoined(ShellBuild.node(1)), at: 10)
         #expect(build.runs.map(\.job.node) == [first, first, first])
         #expect(build.runs.map(\.order.existingDirectories) == [[], ["t"], ["t"]])
     }
 
-    @Test(arguments: [(Scheduler.Departure.lost, 10 as Int64, "was lost"), (.draining, 70, "no longer accepts work")])
-    func `fail the build when that node is gone`(departure: Scheduler.Departure, seconds: Int64, words: String) {
+    @Test func `wait for a drained node when there is no other`() {
+        var build = ShellBuild(ShellBuild.node(1))
+        build.send(.nodeLeft(first, .draining, reason: "it is draining"))
+        build.finishStage()
+        build.wait(10)
+        build.send(.nodeJoined(ShellBuild.node(1)), at: 10)
+        #expect(build.runs.map(\.order.existingDirectories) == [[], ["t"]])
+    }
+
+    @Test func `finish on a drained node when the last has begun`() {
+        var build = begun()
+        build.finishStage()
+        build.send(.nodeLeft(first, .draining, reason: "it is draining"))
+        build.wait(10)
+        build.finishStage()
+        build.wait(20)
+        #expect(build.runs.count == 3)
+    }
+
+    @Test(arguments: [Scheduler.Departure.lost, .draining])
+    func `start again elsewhere, without the cache, when that node is gone`(departure: Scheduler.Departure) {
         var build = begun()
         build.send(.nodeLeft(first, departure, reason: "a reason"))
         build.finishStage()
-        build.wait(seconds)
-        #expect(build.runs.count == 2)
-        #expect(build.outcome?.failure?.contains("which is on node n1, and that node \(words)") == true)
+        build.send(.tick)
+        for _ in 0..<2 { build.finishStage() }
+        #expect(build.runs.map(\.job.node.raw) == [1, 1, 2, 2, 2])
+        #expect(build.runs.map(\.order.existingDirectories) == [[], ["t"], [], ["t"], ["t"]])
+        #expect(build.runs.map(\.order.ignoresCache) == [false, false, true, true, true])
+    }
+
+    @Test func `start again on an untried node after a failed attempt, a limited number of times`() throws {
+        var build = begun()
+        for node: UInt32 in 3...5 { build.send(.nodeJoined(ShellBuild.node(node))) }
+        for _ in 0..<BuildMachine.attemptsMax {
+            #expect(build.outcome == nil)
+            build.send(.jobFailed(try #require(build.runs.last).job, message: "no space", .retryable))
+            build.finishStage()
+        }
+        #expect(Set(build.runs.map(\.job.node)).count == BuildMachine.attemptsMax)
+        #expect(build.outcome?.failure?.contains("failed there (no space). The image was started 4 times") == true)
     }
 
     @Test func `go elsewhere when the node is lost during the first`() {

@@ -78,6 +78,9 @@ extension BuildMachine {
                 + finished(job, .failed(retryable: true))
         case .missed(let layer): return missed(layer, job, message)
         case .retryable:
+            if let restart = restartImage(after: job, message) {
+                return [.report(.stageStopped(title))] + restart + finished(job, .stopped)
+            }
             troubles[job.vertex] = message
             let place = nodeNames[job.node].map { $0.isEmpty ? "" : " on \($0)" } ?? ""
             return [.report(.stageStopped(title)), .report(.warning("\(title)\(place): \(message)"))]

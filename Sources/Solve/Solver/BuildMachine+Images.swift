@@ -62,6 +62,8 @@ extension BuildMachine {
             repos.replaced.insert(removed)
             effects.append(.report(.warning(text)))
         }
+        var expansion = expansion
+        temporaries.disableCache(in: &expansion, of: image, after: images[image].stages)
         images[image].append(expansion)
         images[image].nameStages()
         grounds[image] = nil

@@ -68,7 +68,7 @@ extension BuildMachine {
                 ?? StepOrigins(platform: stage.rule.platform, below: [], sources: [:]),
             holders: places.holders(of: [parent] + sources.values), awaited: awaited)
         order.ignoresCache = stage.ignoresCache
-        order.existingDirectories = stage.work.temporaryDirectories.filter { temporaryHosts[$0] != nil }
+        order.existingDirectories = temporaries.existingDirectories(of: stage.work, in: index.image)
         return order
     }
 
@@ -111,7 +111,7 @@ extension BuildMachine {
         }
         let next = follower.map(begun) ?? []
         let stage = images[index.image].stages[index.number]
-        pin(stage.work, to: job.node)
+        temporaries.noteRun(of: stage, in: index.image, on: job.node, named: nodeNames[job.node] ?? "")
         images[index.image].states[index.number].result = result
         images[index.image].states[index.number].node = result.isCached ? "" : nodeNames[job.node] ?? ""
         let report = Effect.report(

@@ -132,7 +132,7 @@ extension BuildMachine {
     static let missesMax = 2
 
     mutating func tick() -> [Effect] {
-        let effects = schedule(.tick)
+        let effects = restartStrandedImages() + schedule(.tick)
         guard phase == .building, let progress = scheduler.progress(of: Self.build), progress.ready > 0,
             progress.assigned == 0
         else {

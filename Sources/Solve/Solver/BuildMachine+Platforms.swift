@@ -38,7 +38,7 @@ extension BuildMachine {
                 + "(see `weft mesh status`), or allow local builds with `work.here`"
         }
         let problem = "\(title) runs programs for \(platform), which "
-        let isLocal = hasFixedNodes || capabilities(for: stage.work).contains(.client)
+        let isLocal = hasFixedNodes || capabilities(for: stage.work, in: index.image).contains(.client)
         guard !isLocal else {
             return problem + "this host can neither run nor emulate: install the package qemu-user-static"
                 + (hasFixedNodes ? "" : ", and check `work.emulate` in the mesh config")

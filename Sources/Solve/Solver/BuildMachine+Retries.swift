@@ -45,10 +45,11 @@ extension BuildMachine {
     }
 
     private mutating func startOver() -> [Effect] {
+        abandonUnusableTemporaries()
         var next = BuildMachine(
             request, nodes: arrivals.values.sorted { $0.id.raw < $1.id.raw }, hasFixedNodes: hasFixedNodes, now: now)
         (next.round, next.startedAt, next.superseded, next.measured) = (round + 1, startedAt, superseded, measured)
-        (next.openQuestions, next.temporaryHosts, next.spareRounds) = (0, temporaryHosts, spareRounds)
+        (next.openQuestions, next.temporaries, next.spareRounds) = (0, temporaries, spareRounds)
         self = next
         return [.report(.warning("retrying the build without the rejected or lost stages")), .list]
     }

@@ -68,8 +68,7 @@ package struct BuildMachine: Sendable {
     let hasFixedNodes: Bool
     /// Why a stage that was just planned will never run.
     var platformFailure: String?
-    /// By the id of a `tmp_dir`, the node that has it. It is kept when the build starts over.
-    var temporaryHosts: [String: (node: Scheduler.NodeID, name: String)] = [:]
+    var temporaries = TemporaryHosts()
     /// Since when stages are ready and no node takes them; nil while one does.
     var idleSince: Scheduler.Moment?
     /// Times that a layer could not be had although nodes should have it.

@@ -59,11 +59,11 @@ extension BuildMachine {
             hasOtherNodes && stage.publicity == .step && (expected > 0 ? expected : emulated) <= Self.chainedMax
         var work = Scheduler.StageWork(
             slot: .run, expected: expected, bytes: ground(below: index).bytes,
-            place: pinnedNode(of: stage.work).map { .node($0) } ?? .anywhere,
+            place: temporaries.pinnedNode(of: stage.work, in: index.image).map { .node($0) } ?? .anywhere,
             home: images[index.image].caches.warmest ?? home(of: index),
             chainable: isChained, movable: !stage.work.hasSecrets && !stage.work.isStateful,
             version: stage.protocolVersion,
-            capabilities: capabilities(for: stage.work).rawValue)
+            capabilities: capabilities(for: stage.work, in: index.image).rawValue)
         (work.platforms, work.expectedEmulated) = (platformBits(of: index), emulated)
         // No vertex publishes it yet.
         if images[index.image].early != nil { work.after = expectedAfterImages[index.image] }
