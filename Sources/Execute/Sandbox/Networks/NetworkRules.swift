@@ -75,7 +75,7 @@ struct NetworkRules {
                     ip daddr \(Self.resolver) meta l4proto { tcp, udp } th dport 53 accept
                     ip daddr @refused4 meta l4proto tcp reject with tcp reset
                     ip daddr @refused4 reject with icmp type admin-prohibited
-                    ip6 daddr { fe80::/10, ff02::/16 } meta l4proto ipv6-icmp accept
+                    ip6 daddr { fe80::/10, ff02::/16 } meta l4proto icmpv6 accept
                     ip6 daddr @refused6 meta l4proto tcp reject with tcp reset
                     ip6 daddr @refused6 reject with icmpv6 type admin-prohibited
                 }
