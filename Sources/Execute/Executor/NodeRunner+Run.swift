@@ -1,12 +1,12 @@
 // RUN: the process in its container.
 import BlobStore
-import Digests
 import Fetching
 import Linux
 import Reports
 import Sandbox
 import Solver
 import Stages
+import Synchronization
 import SystemPackage
 
 extension NodeRunner {
@@ -14,12 +14,10 @@ extension NodeRunner {
         _ work: RunWork, _ order: StageOrder, _ merged: String, _ place: StagePlace, adding extra: [StepMount] = [],
         report: @escaping @Sendable (BuildEvent) -> Void
     ) async throws {
-        let runtime = try runtimes.runtime()
-        await runtime.warmUp(
-            workDirectory: store.work.path.string, stateRoot: stateRoot, cache: RuntimeChoice.filterFolder)
+        let runtime = try await warmRuntime()
         let bundle = try place.makeFolder("bundle")
         var request = RunRequest(
-            rootfs: merged, workDirectory: try place.seen(bundle), stateRoot: stateRoot, id: identifier(place),
+            rootfs: merged, workDirectory: try place.seen(bundle), stateRoot: stateRoot, id: place.containerID,
             arguments: work.arguments)
         request.environment = work.environment + work.proxies
         request.workingDirectory = work.workingDirectory
@@ -51,6 +49,7 @@ extension NodeRunner {
             return (ForeignProgramHint.text(for: output, in: order.programPlatform) ?? limit).map { " (\($0))" } ?? ""
         }
         let outcome: RunOutcome
+        let hasNetwork = Mutex(true)
         let start = ContinuousClock.now
         do {
             outcome = try await watched(place) { [request, freeSpace] in
@@ -59,6 +58,7 @@ extension NodeRunner {
                         lines.append(bytes, isError: kind.isError)
                     } beforeCleanup: {
                         freeSpace.sample()
+                        if case .nat(let network) = request.network { hasNetwork.withLock { $0 = network.isAlive } }
                     }
                 }
             }
@@ -67,8 +67,18 @@ extension NodeRunner {
         }
         record(mounts.writtenCaches, duration: outcome.exitCode == 0 ? start.duration(to: .now) : nil)
         withExtendedLifetime(mounts) {}
+        if outcome.exitCode != 0, !hasNetwork.withLock({ $0 }) {
+            throw HostFault("the step's network went down, and the command failed: \(order.title.text)")
+        }
         try check(outcome, order, hint: hint(lines.lastErrors))
         for lease in mounts.temporaries { lease.commit() }
+    }
+
+    func warmRuntime() async throws -> Runtime {
+        let runtime = try runtimes.runtime()
+        await runtime.warmUp(
+            workDirectory: store.work.path.string, stateRoot: stateRoot, cache: RuntimeChoice.filterFolder)
+        return runtime
     }
 
     private func network(for work: RunWork) async throws -> RunRequest.Network {
@@ -76,7 +86,7 @@ extension NodeRunner {
         switch policy.network {
         case .host: return .host
         case .none: return .none
-        case .own(let pool): return .nat(try await pool.take())
+        case .own(let pool): return try await pool.takeForStep()
         case .ownOrHost: return try await ownNetworks(for: work)?.take() ?? .host
         }
     }
@@ -121,12 +131,6 @@ extension NodeRunner {
         throw BuildingError("the command \(reason): \(order.title.text)\(hint())")
     }
 
-    /// Unique on this host: the work area and the stage's folder in it are.
-    private func identifier(_ place: StagePlace) -> String {
-        let name = BlobDigest(of: Array(place.path.string.utf8))
-        return "weft-" + name.hex.prefix(24)
-    }
-
     /// `host:address`; the address may itself hold colons.
     private static func host(_ text: String) throws -> ExtraHost {
         guard let colon = text.utf8.firstIndex(of: UInt8(ascii: ":")) else {
@@ -140,6 +144,13 @@ extension NodeRunner {
 /// Not the command's fault: with fewer beside it, or elsewhere, there may be enough.
 struct FullMemory: RetryableFailure, CustomStringConvertible {
     let description = "the memory limit shared by all stages on this host was reached"
+}
+
+extension NetworkPool {
+    /// Throws `HostFault` or `CancellationError`.
+    func takeForStep() async throws -> RunRequest.Network {
+        do { return .nat(try await take()) } catch  where !(error is CancellationError) { throw HostFault("\(error)") }
+    }
 }
 
 extension StepOutput {

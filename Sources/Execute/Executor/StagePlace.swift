@@ -1,5 +1,6 @@
 // The folders of one stage while it is made; everything in them is gone when the stage ends.
 import BlobStore
+import Digests
 import Fetching
 import Glibc
 import Linux
@@ -33,6 +34,9 @@ final class StagePlace: Sendable {
         // The root of an image is open to everybody, whoever made the folder.
         try HostFolder.setMode(upper, 0o755)
     }
+
+    /// Unique on this host: the work area and the stage's directory in it are.
+    var containerID: String { "weft-" + BlobDigest(of: Array(path.string.utf8)).hex.prefix(24) }
 
     /// A path that nothing bears yet; what is made there goes with the stage.
     func unusedPath(_ kind: String) -> FilePath {

@@ -1,7 +1,16 @@
 // A stage that failed through something else than its command's own word: on a node, another try may do.
 import BlobStore
+import Linux
 import Registry
 import Solver
+import SystemPackage
+
+/// Something that the host owes a step was not there.
+struct HostFault: Error, CustomStringConvertible {
+    let description: String
+
+    init(_ description: String) { self.description = description }
+}
 
 /// Where there is one host only it is a failure like any other.
 package struct StageTrouble: Error, CustomStringConvertible {
@@ -12,6 +21,8 @@ package struct StageTrouble: Error, CustomStringConvertible {
         /// A file or layer on the disk was damaged; it was removed.
         case damage
         case missedLayer
+        /// The network or the disk of the host failed.
+        case host
     }
 
     package let cause: Cause
@@ -23,6 +34,9 @@ package struct StageTrouble: Error, CustomStringConvertible {
         case is RegistryError: cause = .base
         case let error as StoreError where error.isDiskFull: cause = .fullDisk
         case StoreError.corrupt, StoreError.absentBlob: cause = .damage
+        case is HostFault, StoreError.system(_, _, .ioError), StoreError.system(_, _, .readOnlyFileSystem):
+            cause = .host
+        case let error as SystemError where error.reason == .ioError: cause = .host
         case is any RetryableFailure: cause = .missedLayer
         default: return nil
         }

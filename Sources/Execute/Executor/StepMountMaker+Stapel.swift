@@ -10,9 +10,9 @@ extension StepMountMaker {
     func addTemporary(_ id: String, at target: String, to set: inout StepMountSet) throws {
         let key = TemporaryDirectories.Key(buildClass: runner.scope.buildClass, id: id)
         guard let lease = try runner.temporaries.take(key, mustExist: order.existingDirectories.contains(id)) else {
-            throw BuildingError(
+            throw HostFault(
                 "the tmp_dir at \(target), with what earlier stages wrote to it, was lost in a restart, a disconnect "
-                    + "or a failed attempt of this stage: build again")
+                    + "or a failed attempt of this stage")
         }
         set.temporaries.append(lease)
         try bind(lease.path.string, at: target, to: &set)

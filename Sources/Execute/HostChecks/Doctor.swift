@@ -40,6 +40,15 @@ package struct Doctor: Sendable {
         return HostReport(build: build, node: await node.run(trial: Rootless.isActive ? nil : trial))
     }
 
+    /// Throws why a node with these settings would be unhealthy here.
+    package func requireTrialStep() async throws {
+        guard NodeChecks(settings: settings).runsSteps, StepChecks.privileges().status != .failed else { return }
+        let trial = try TrialContainer(in: HostProbes.nearestExisting(store))
+        defer { trial.remove() }
+        guard let failure = await containers(in: trial).first(where: { $0.status == .failed }) else { return }
+        throw SandboxError.host(failure.detail + (failure.fix.map { "\nTo fix it: \($0)" } ?? ""))
+    }
+
     /// A host without privileges is in order as the client of a mesh.
     private func thinClient() -> CheckResult? {
         let privileges = StepChecks.privileges()
@@ -68,10 +77,14 @@ package struct Doctor: Sendable {
         }
         let reserve = Int64(settings?.capacity.reserve ?? CapacitySettings.defaultReserve)
         let disk = StepChecks.diskSpace(trial.freeBytes, reserve: reserve, isRequired: settings != nil)
+        return [disk] + (await containers(in: trial))
+    }
+
+    private func containers(in trial: TrialContainer) async -> [CheckResult] {
         let preferred = environment["WEFT_OCI_RUNTIME"].flatMap { $0.isEmpty ? nil : $0 }
         let (result, runtime) = await StepChecks.runtime(preferred: preferred, trial: trial)
-        guard let runtime else { return [disk, result, .skipped("network", needs: "a runtime")] }
-        var results = [disk, result, StepChecks.devices(runtime)]
+        guard let runtime else { return [result, .skipped("network", needs: "a runtime")] }
+        var results = [result, StepChecks.devices(runtime)]
         if settings?.classes.contains(where: { $0.network == .nat }) ?? true {
             results.append(await StepChecks.network(runtime, trial: trial, isRequired: settings != nil))
         }

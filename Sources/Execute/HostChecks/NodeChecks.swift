@@ -6,8 +6,7 @@ import Settings
 struct NodeChecks {
     let settings: NodeSettings?
 
-    /// A standalone registry runs no steps.
-    var runsSteps: Bool { settings.map { $0.peers != nil } ?? true }
+    var runsSteps: Bool { settings?.runsSteps ?? true }
 
     var isVoter: Bool {
         guard let settings, case .voters(_, let own) = settings.ledger else { return false }
@@ -21,11 +20,12 @@ struct NodeChecks {
             if settings.tls != nil { results.append(await certificates(settings)) }
             results.append(ListenCheck.run(settings))
         }
-        guard runsSteps else { return results }
-        if settings?.classes.contains(where: { $0.users != .host }) ?? true {
+        if runsSteps, settings?.classes.contains(where: { $0.users != .host }) ?? true {
             results.append(trial.map(userNamespaces) ?? .skipped("user namespaces", needs: "root and a usable store"))
         }
-        results.append(trial == nil ? .skipped("cgroups", needs: "root and a usable store") : cgroups())
+        if runsSteps {
+            results.append(trial == nil ? .skipped("cgroups", needs: "root and a usable store") : cgroups())
+        }
         if settings == nil || isVoter { results.append(await ProgramChecks.etcd(isRequired: isVoter)) }
         return results
     }

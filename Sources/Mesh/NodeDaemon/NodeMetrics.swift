@@ -1,6 +1,7 @@
 // Numbers of a node for Prometheus, and whether it is well: plain HTTP on an address of its own.
 import BlobExchange
 import Claims
+import Executor
 import Gossip
 import HTTPMessages
 import HTTPTypes
@@ -42,6 +43,7 @@ struct NodeMetrics: HTTPService {
         case "/health":
             let card = sources.host.card()
             if card.isDraining { return MetricsPage.answer(.serviceUnavailable, "draining\n") }
+            if !card.fault.isEmpty { return MetricsPage.answer(.serviceUnavailable, "unhealthy: \(card.fault)\n") }
             return card.isFull
                 ? MetricsPage.answer(.serviceUnavailable, "the disk is full\n") : MetricsPage.answer(.ok, "ok\n")
         case "/metrics": return MetricsPage.answer(.ok, await page())
@@ -73,6 +75,12 @@ struct NodeMetrics: HTTPService {
         page.gauge("weft_stages_running", "Running stages.", Double(card.running))
         page.gauge("weft_stages_waiting", "Stages waiting for a slot.", Double(card.waiting))
         page.gauge("weft_draining", "1 if the node is draining.", card.isDraining ? 1 : 0)
+        page.gauge("weft_node_healthy", "0 while trial steps fail on this node.", card.fault.isEmpty ? 1 : 0)
+        if !card.fault.isEmpty {
+            page.gauge(
+                "weft_node_fault", "1 for the part of an unhealthy node that fails: runtime, network or disk.", 1,
+                ["component": HostTrial.component(of: card.fault).rawValue])
+        }
         page.gauge(
             "weft_certificate_end_seconds", "Unix time at which the node's certificate expires.",
             Double(sources.certificateEnd()))

@@ -76,6 +76,18 @@ extension NodeProcess {
             threads: threads, stateRoot: RuntimeState.root(of: store.work.path), witness: verdicts)
     }
 
+    static func health(_ runner: NodeRunner, _ bounds: StepBounds, _ logger: Logger) -> NodeHealth {
+        let trial = HostTrial(runner, policies: bounds.distinctPolicies)
+        let world = NodeHealth.World(
+            clock: MeshClock(ContinuousClock(), timerMax: MeshClock.realTimerMax), trial: { try await trial.run() },
+            suspectsFault: { await trial.isStoreUnwritable() },
+            changed: { fault in
+                guard let fault else { return logger.notice("a trial step passed: the node is healthy again") }
+                logger.error("the node is unhealthy and accepts no work", metadata: ["reason": "\(fault)"])
+            })
+        return NodeHealth(world)
+    }
+
     static func surroundings(
         _ settings: NodeSettings, _ view: MeshView, _ gossip: NodeGossip, _ trust: NodeTrust, _ bounds: StepBounds,
         _ claims: ClaimKeeper, _ ledger: NodeLedger, _ refusals: Refusals, _ store: Store

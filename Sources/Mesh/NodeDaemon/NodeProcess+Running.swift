@@ -34,14 +34,17 @@ extension NodeProcess {
         let (stopped, stop) = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
         let (signals, reloads) = (StopSignals(hangsUp: false), ReloadSignals())
         signals.call { stop.finish() }
-        logger.notice(
-            "weft node \(settings.name) is up",
-            metadata: [
-                "peers": "\(peers.listen)", "registry": "\(settings.registry.listen)", "store": "\(settings.store)",
-                "slots": "\(settings.capacity.slots)",
-            ])
-        gossip.member.tell(.join(peers.join.map(\.description)))
         await withDiscardingTaskGroup { group in
+            group.addTask { await keepNetworks() }
+            // Before the first request, so that a broken host is never reported as healthy.
+            await host.health.check()
+            logger.notice(
+                "weft node \(settings.name) is up",
+                metadata: [
+                    "peers": "\(peers.listen)", "registry": "\(settings.registry.listen)", "store": "\(settings.store)",
+                    "slots": "\(settings.capacity.slots)",
+                ])
+            gossip.member.tell(.join(peers.join.map(\.description)))
             for listener in listeners.all { group.addTask { await listener.run() } }
             group.addTask { await links.run() }
             group.addTask { await gossip.member.run() }
@@ -53,7 +56,7 @@ extension NodeProcess {
             group.addTask { await host.expireTemporaries() }
             group.addTask { await ledger.run() }
             group.addTask { await locks?.run() }
-            group.addTask { await keepNetworks() }
+            group.addTask { await host.health.run() }
             group.addTask { await bounds.room.run() }
             group.addTask { await cleaning.run() }
             group.addTask { await HeapTrimming.run(on: threads) }
@@ -83,10 +86,12 @@ extension NodeProcess {
         }
     }
 
+    private static let networksRetryInterval = Duration.seconds(5)
+
+    /// While the pool is down its error fails the trial steps, and is reported with them.
     private func keepNetworks() async {
-        do {
-            try await bounds.networks?.serve()
-        } catch { logger.error("cannot create isolated networks for steps", metadata: ["reason": "\(error)"]) }
+        guard let networks = bounds.networks else { return }
+        repeat { try? await networks.serve() } while (try? await Task.sleep(for: Self.networksRetryInterval)) != nil
     }
 
     /// Between two looks at what came to the store, or went; more where a look takes long, as when events were lost.

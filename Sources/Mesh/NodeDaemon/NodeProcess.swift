@@ -63,7 +63,7 @@ package struct NodeProcess {
                 "the config has only one of `tls` and `peers`: a mesh node needs both, a standalone registry neither")
         }
         (self.settings, self.peers, self.logger) = (settings, peers, logger)
-        try HostProbes.requireForSteps(store: settings.store)
+        if settings.runsSteps { try HostProbes.requireForSteps(store: settings.store) }
         let facts = try Self.facts(settings, peers)
         try FileManager.default.createDirectory(atPath: settings.store, withIntermediateDirectories: true)
         let trust = try NodeTrust(settings, tls, logger)
@@ -109,12 +109,14 @@ package struct NodeProcess {
         let world = NodeVoter.World(view, links) { [card = gossip.card] votes in card.change { $0.isVoter = votes } }
         ledger = NodeLedger(settings, peers, world, logger)
         locks = try NodeLocks(settings, ledger, logger)
+        let runner = Self.runner(store, bases, threads, layers, trust.verdicts, logger)
         host = NodeHost(
-            facts, store: store,
-            runner: Self.runner(store, bases, threads, layers, trust.verdicts, logger), layers: layers,
+            facts, store: store, runner: runner, layers: layers,
             contexts: PeerContexts(store: store, links: links, nodes: { view.nearest }), threads: threads,
+            health: Self.health(runner, bounds, logger),
             surroundings: Self.surroundings(settings, view, gossip, trust, bounds, claims, ledger, refusals, store),
             logger: logger)
+        host.restoreDrain()
         desk = NodeDesk.open(host, on: system)
     }
 }

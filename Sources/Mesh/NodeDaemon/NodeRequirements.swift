@@ -10,7 +10,7 @@ package enum NodeRequirements {
     /// Throws the first thing that the host lacks, with the cure. A standalone registry runs no steps.
     package static func check(_ settings: NodeSettings) throws {
         guard settings.peers != nil else { return }
-        try HostProbes.requireForSteps(store: settings.store)
+        if settings.runsSteps { try HostProbes.requireForSteps(store: settings.store) }
         _ = try platforms(settings.platforms)
         if case .voters(_, .some) = settings.ledger { _ = try EtcdProgram.find() }
     }

@@ -20,7 +20,7 @@ package enum NodeUsers {
         -> Bool
     {
         let classes = settings.classes.filter { $0.users != .host }
-        guard !classes.isEmpty else { return false }
+        guard !classes.isEmpty, settings.capacity.slots > 0 else { return false }
         do {
             try StepUsers.trial(settings.capacity.userMap, in: folder)
             return true

@@ -30,7 +30,7 @@ struct StepBounds {
         var ready = NetworkPool.Configuration(size: min(settings.capacity.slots, NetworkPool.sizeMax))
         if users != nil { ready.hidden = NodeUsers.place }
         networks =
-            try settings.classes.contains { $0.network == .nat }
+            try settings.runsSteps && settings.classes.contains { $0.network == .nat }
             ? NetworkPool(ready, warn: { logger.warning("\($0)") }) : nil
         do {
             memory = try StepsGroup(
@@ -39,6 +39,14 @@ struct StepBounds {
             logger.warning("cannot enforce `capacity.memory` across stages", metadata: ["reason": "\(error)"])
             memory = nil
         }
+    }
+
+    /// One for each combination of network and users that a class has.
+    var distinctPolicies: [StepPolicy] {
+        let classes = settings.runsSteps ? settings.classes : []
+        return classes.enumerated().filter { number, one in
+            !classes.prefix(number).contains { $0.network == one.network && $0.users == one.users }
+        }.compactMap { policy(of: $0.element.name) }
     }
 
     /// Nil for a class that may build nothing here.

@@ -9,13 +9,26 @@ extension NodeHost {
     package func drain(_ reason: String, for peer: PeerIdentity) async throws {
         try requireRight(peer)
         drain("\(reason) (\(peer.name))")
+        // A node whose disk has failed can still be drained.
+        do { try DrainFile(in: store).create() } catch {
+            logger.warning("the drain will end at the next restart", metadata: ["reason": "\(error)"])
+        }
+    }
+
+    /// Called before the node accepts requests.
+    package func restoreDrain() {
+        guard DrainFile(in: store).exists else { return }
+        drain("it was drained before its start: `weft mesh drain \(facts.name) --undo` ends that")
     }
 
     package func resume(_ reason: String, for peer: PeerIdentity) async throws {
         try requireRight(peer)
-        let isResumed = isDraining.withLock { isDraining in
+        let isResumed = try isDraining.withLock { isDraining in
             guard !isEnding.withLock({ $0 }) else { return false }
             guard isDraining else { return true }
+            do { try DrainFile(in: store).remove() } catch {
+                throw CallError.refused(peer: facts.name, reason: "it cannot end its drain: \(error)")
+            }
             logger.notice("accepting work again", metadata: ["peer": "\(peer.name)", "reason": "\(reason)"])
             isDraining = false
             admission.open()

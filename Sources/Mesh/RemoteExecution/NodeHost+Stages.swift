@@ -77,6 +77,8 @@ extension NodeHost {
             return .refused(reason: "\(facts.name) has less than \(facts.reserveBytes) bytes of free disk space")
         }
         guard !isDraining.withLock({ $0 }) else { return .refused(reason: "\(facts.name) is draining") }
+        guard facts.slots > 0 else { return .refused(reason: "\(facts.name) has no slots") }
+        if let fault = health.history.fault { return .refused(reason: "\(facts.name) is unhealthy: \(fault)") }
         let runner = runner.taking(
             ShippedInputs(order, store: store, voice: voice), under: policy, scope: surroundings.scope(order.buildClass)
         )
@@ -120,7 +122,7 @@ extension NodeHost {
         _ order: ShippedOrder, _ voice: StageVoice,
         _ execute: @Sendable () async throws -> StageResult
     ) async -> StageOutcome {
-        let title = "\(order.order.title)"
+        let (title, trials) = ("\(order.order.title)", health.history)
         do {
             let memory = order.order.work.runsProgram ? surroundings.share(order.buildClass) : 0
             let result = try await admission.run(order.build, memory: memory) {
@@ -135,17 +137,30 @@ extension NodeHost {
         } catch is CancellationError {
             logger.info("stage stopped", metadata: ["stage": "\(title)"])
             return .stopped
-        } catch let trouble as StageTrouble {
+        } catch {
+            // Before the trial, during which the step's files are deleted.
+            let isFull = room < max(Self.roomMin, facts.reserveBytes)
+            guard (error as? StageTrouble)?.cause != .base, let fault = await health.fault(since: trials) else {
+                return outcome(of: title, error, isFull: isFull)
+            }
+            logger.warning("stage could not run", metadata: ["stage": "\(title)", "reason": "\(error)"])
+            let reason = "\(facts.name) is unhealthy: \(fault)"
+            voice.add(.warning("\(title): \(reason)"))
+            return .refused(reason: reason)
+        }
+    }
+
+    /// Of a step that failed on a healthy host.
+    private func outcome(of title: String, _ error: any Error, isFull: Bool) -> StageOutcome {
+        if let trouble = error as? StageTrouble {
             logger.warning("stage could not run", metadata: ["stage": "\(title)", "reason": "\(trouble)"])
             return trouble.cause == .base
                 ? .unsupplied(message: "\(trouble)")
                 : .failed(message: "\(trouble)", isRetryable: true)
-        } catch {
-            logger.info("stage failed", metadata: ["stage": "\(title)", "reason": "\(error)"])
-            let isFull = room < max(Self.roomMin, facts.reserveBytes)
-            return .failed(
-                message: isFull ? "\(error) (and the disk of \(facts.name) is nearly full)" : "\(error)",
-                isRetryable: isFull || error is any RetryableFailure)
         }
+        logger.info("stage failed", metadata: ["stage": "\(title)", "reason": "\(error)"])
+        return .failed(
+            message: isFull ? "\(error) (and the disk of \(facts.name) is nearly full)" : "\(error)",
+            isRetryable: isFull || error is any RetryableFailure)
     }
 }

@@ -122,6 +122,7 @@ package final class NodeHost: NodeServices {
     let importAdmission = Admission(slots: NodeHost.importSlots)
     /// Runs as long as the node: without it nothing is made.
     package let lasting: LastingStages
+    package let health: NodeHealth
     let surroundings: Surroundings
     let logger: Logger
     /// As they were when the node started.
@@ -136,7 +137,7 @@ package final class NodeHost: NodeServices {
 
     package init(
         _ facts: Facts, store: Store, runner: NodeRunner, layers: PeerLayers, contexts: PeerContexts,
-        threads: BlockingThreads, surroundings: Surroundings, logger: Logger
+        threads: BlockingThreads, health: NodeHealth, surroundings: Surroundings, logger: Logger
     ) {
         self.facts = facts
         self.store = store
@@ -144,6 +145,7 @@ package final class NodeHost: NodeServices {
         self.layers = layers
         self.contexts = contexts
         self.threads = threads
+        self.health = health
         self.surroundings = surroundings
         self.logger = logger
         lasting = LastingStages(MeshClock(ContinuousClock(), timerMax: MeshClock.realTimerMax)) {
@@ -155,14 +157,18 @@ package final class NodeHost: NodeServices {
 
     package func card() -> NodeCard {
         let counts = admission.counts
+        let fault = health.history.fault
+        // Clients of earlier releases do not read `fault`.
+        let classSlots = facts.classSlots.map { fault == nil ? $0 : ClassSlots(buildClass: $0.buildClass, slots: 0) }
         var card = NodeCard(
             name: facts.name, version: facts.version, zone: facts.zone, peerAddress: facts.peerAddress,
             registryAddress: facts.registryAddress, slots: facts.slots, transfers: facts.transfers,
             memoryBytes: facts.memoryBytes, isDraining: isDraining.withLock { $0 }, isFull: room < facts.reserveBytes,
             running: counts.running, waiting: counts.waiting, ledger: surroundings.ledgerWord(),
-            classSlots: facts.classSlots, locksAddress: facts.locksAddress)
+            classSlots: classSlots, locksAddress: facts.locksAddress)
         (card.interpreters, card.platforms) = (interpreters, facts.platforms)
         card.successor = clients.successorForCaller()
+        card.fault = fault ?? ""
         return card
     }
 

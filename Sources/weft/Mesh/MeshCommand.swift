@@ -82,6 +82,8 @@ private struct StatusRow: Encodable {
     let draining: Bool
     /// It takes no work until its disk has room.
     let full: Bool
+    /// Why it cannot run steps; empty for a healthy node.
+    let fault: String
     /// Empty for a node that keeps no ledger.
     let ledger: String
     /// The ledger's records will soon fill its quota there.
@@ -91,6 +93,8 @@ private struct StatusRow: Encodable {
     /// Its own first.
     let nativePlatforms: [String]
     let emulatedPlatforms: [String]
+
+    var summary: String { draining ? "draining" : !fault.isEmpty ? "unhealthy" : full ? "full" : state }
 }
 
 struct MeshStatusCommand: AsyncParsableCommand {
@@ -109,7 +113,7 @@ struct MeshStatusCommand: AsyncParsableCommand {
         guard !flags.json else { return try flags.show(rows) }
         let table = rows.map { row in
             [
-                row.name, row.draining ? "draining" : row.full ? "full" : row.state, "\(row.running)/\(row.slots)",
+                row.name, row.summary, "\(row.running)/\(row.slots)",
                 "\(row.waiting)",
                 row.ledger, row.address, row.registry, row.zone, row.version,
                 row.protocolVersion == 0 ? "" : "\(row.protocolVersion)", row.platform,
@@ -121,6 +125,7 @@ struct MeshStatusCommand: AsyncParsableCommand {
             "PLATFORM", "EMULATES",
         ]
         Output.line(TextTable.lines([heads] + table).joined(separator: "\n"))
+        for row in rows where !row.fault.isEmpty { Failure.note("Warning: \(row.name) is unhealthy: \(row.fault)") }
     }
 
     private static func row(_ member: MemberRow, _ client: MeshClient) async -> StatusRow {
@@ -138,7 +143,7 @@ struct MeshStatusCommand: AsyncParsableCommand {
             protocolVersion: card == nil ? 0 : client.protocolVersion(of: member.name) ?? 0,
             slots: card?.slots ?? member.slots, running: card?.running ?? 0,
             waiting: card?.waiting ?? 0, draining: card?.isDraining ?? member.isDraining, full: card?.isFull ?? false,
-            ledger: card?.ledger ?? "", ledgerShort: voter?.isShort ?? false,
+            fault: card?.fault ?? "", ledger: card?.ledger ?? "", ledgerShort: voter?.isShort ?? false,
             platform: platforms?.host.description ?? "",
             nativePlatforms: platforms?.withoutEmulation.all.map(\.description) ?? [],
             emulatedPlatforms: platforms?.emulated.map(\.description) ?? [])

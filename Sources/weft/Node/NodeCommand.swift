@@ -1,5 +1,7 @@
 // `weft node`: runs a node of a mesh until it is asked to end.
 import ArgumentParser
+import FoundationEssentials
+import HostChecks
 import Logging
 import MeshAccess
 import NodeDaemon
@@ -24,7 +26,7 @@ struct NodeCommand: AsyncParsableCommand {
     @Option(help: ArgumentHelp("Node config file.", valueName: "file"), completion: .file())
     var config: String
 
-    @Flag(help: "Validate the config, the certificates and the host's sandbox support, then exit.")
+    @Flag(help: "Validate the config and the certificates, run a trial step, then exit.")
     var check = false
 
     @Flag(help: "End the steps that a killed node left running, then exit. A running node is not affected.")
@@ -41,6 +43,9 @@ struct NodeCommand: AsyncParsableCommand {
             let own = try NodeUsers.areOwn(settings, tryingIn: HostProbes.nearestExisting(settings.store)) {
                 logger.warning("\($0)")
             }
+            try await Doctor(
+                store: settings.store, node: settings, repo: nil, environment: ProcessInfo.processInfo.environment
+            ).requireTrialStep()
             Output.line(
                 "\(config) is valid: node \(settings.name), peers \(settings.peers.map { "\($0.listen)" } ?? "none"), "
                     + "\(settings.capacity.slots) slots, store \(settings.store), "

@@ -73,9 +73,10 @@ package final class NetworkPool: Sendable {
     }
 
     /// Keeps the pool until the task is cancelled. Throws when no keeper can be started, or when one is lost whose steps are
-    /// trusted: those have this host's network to go on with.
+    /// trusted: those have this host's network to go on with. May be called again after it has thrown.
     package func serve() async throws {
         var failure: any Error = SandboxError.host("the network pool is shut down")
+        state.withLock { $0.reopen() }
         defer { close(failure) }
         while !Task.isCancelled {
             do {

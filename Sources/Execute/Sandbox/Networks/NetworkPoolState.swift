@@ -89,6 +89,8 @@ struct NetworkPoolState {
         return ready
     }
 
+    mutating func reopen() { failure = nil }
+
     mutating func close(_ failure: any Error) -> (waiting: [Continuation], dropped: [PooledNetwork]) {
         self.failure = failure
         defer { (waiting, ready) = ([], []) }

@@ -33,6 +33,8 @@ package struct NodeCard: Hashable, Sendable {
     package var platforms: PlatformSupport?
     /// Of a stopping node: the peer that has taken over the results of its running builds; "" before that.
     package var successor = ""
+    /// Why its host cannot run steps; "" for a healthy node.
+    package var fault = ""
 
     /// Stages of a class that it runs at once.
     package func slots(of buildClass: String) -> Int {
@@ -50,6 +52,8 @@ package struct NodeCard: Hashable, Sendable {
     /// Why it takes no stages of a class; nil when it does.
     package func refusal(of buildClass: String) -> String? {
         if isDraining { return "it is draining" }
+        if !fault.isEmpty { return "it is unhealthy: \(fault)" }
+        if slots == 0 { return "it has no slots" }
         if isFull { return "its disk is full" }
         return slots(of: buildClass) == 0 ? "it does not build class \(buildClass)" : nil
     }
@@ -141,6 +145,7 @@ extension NodeCard: Message {
         fields.count(16, interpreters.rawValue)
         fields.message(17, platforms)
         fields.text(18, successor)
+        fields.text(19, fault)
     }
 
     package init(from fields: inout FieldReader) throws(MessageError) {
@@ -162,6 +167,7 @@ extension NodeCard: Message {
         interpreters = Capabilities(rawValue: try fields.count(16, "interpreters")).intersection(.interpreters)
         platforms = try fields.optionalMessage(17, "platforms")
         successor = try fields.text(18, "successor", max: WireName.nodeBytesMax)
+        fault = try fields.text(19, "fault")
     }
 }
 

@@ -111,7 +111,7 @@ extension PeerSettings {
 }
 
 extension CapacitySettings {
-    private static let slotRange = 1...4_096
+    private static let slotRange = 0...4_096
     private static let transferRange = 1...4_096
     /// Bytes.
     static let memoryRange = (16 << 20)...(1 << 46)

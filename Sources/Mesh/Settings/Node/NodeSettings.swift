@@ -126,3 +126,8 @@ package struct LogSettings: Equatable, Sendable {
 
     package init(level: Level, format: Format) { (self.level, self.format) = (level, format) }
 }
+
+extension NodeSettings {
+    /// False for a standalone registry, and for a node without slots.
+    package var runsSteps: Bool { peers != nil && capacity.slots > 0 }
+}
