@@ -20,6 +20,8 @@ import Testing
 
     @Test(.tags(.slow)) func `of mixed platforms run steps only where they may`() { Self.check(.mixedMesh) }
 
+    @Test(.tags(.slow)) func `fail no build for broken hosts and full disks`() { Self.check(.brokenNodes) }
+
     @Test(.tags(.slow)) func `lose a node at any moment`() { Self.check(.killedNode) }
 
     @Test(.tags(.slow)) func `build on for a client whose network was away`() { Self.check(.awayClient) }

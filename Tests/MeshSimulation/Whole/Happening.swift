@@ -15,6 +15,8 @@ package struct Happening: Sendable, CustomStringConvertible {
         /// The disk takes so many layers more, for so long.
         case fullDisk(node: Int, layers: Int, seconds: Double)
         case rot(node: Int)
+        /// Every step fails on the host, for so long.
+        case broken(node: Int, seconds: Double)
     }
 
     package enum Moment: Hashable, Sendable {
@@ -41,6 +43,7 @@ package struct Happening: Sendable, CustomStringConvertible {
             case .fullDisk(let node, let layers, let seconds):
                 "the disk of n\(node) has room for \(layers) layers only, for \(seconds) s"
             case .rot(let node): "some layers of n\(node) have wrong bytes"
+            case .broken(let node, let seconds): "n\(node) can run no step for \(seconds) s"
             }
         return switch moment {
         case .seconds(let seconds): "after \(seconds) s \(words)"
@@ -59,13 +62,14 @@ extension Happening {
             return number < nodes ? "n\(number)" : "c\(number - nodes)"
         }
         let what: What =
-            switch random.below(10) {
+            switch random.below(11) {
             case 0..<3: .kill(node: node, seconds: length)
             case 3: .powerLoss(node: node, seconds: length)
             case 4, 5: .stall(from: name(), to: "n\(node)", seconds: length)
             case 6: .cut(name(), "n\(node)")
             case 7: .clockJump(node: node, seconds: length * 4)
             case 8: .fullDisk(node: node, layers: random.below(5), seconds: length)
+            case 9: .broken(node: node, seconds: length)
             default: .rot(node: node)
             }
         return Happening(at: time, what)
@@ -100,6 +104,10 @@ extension WholeMesh {
             nodes[node].disk.setRoom(layers)
             try? await world.clock.sleep(for: .seconds(seconds))
             nodes[node].disk.setRoom(nil)
+        case .broken(let node, let seconds):
+            nodes[node].faults.withLock { $0 += 1 }
+            try? await world.clock.sleep(for: .seconds(seconds))
+            nodes[node].faults.withLock { $0 -= 1 }
         case .rot(let node):
             let rotten = world.state.withLock { nodes[node].disk.rot(&$0.random) }
             world.say("\(nodes[node].name) has other bytes in the layers \(rotten.map(\.short))")

@@ -18,6 +18,8 @@ package final class HostedNode: Sendable {
     let disk: SimulatedDisk
     let clock: JumpingClock
     let mesh: WholeMesh
+    /// Faults of the host that are in force: with any, no step runs.
+    let faults = Mutex(0)
     private let state = Mutex(State())
 
     init(_ name: NodeName, slots: Int, in mesh: WholeMesh) {
@@ -63,6 +65,11 @@ package final class HostedNode: Sendable {
         noteTrouble(for: duration)
         mesh.network.end(name.text, isDark: isDark)
         life.kill()
+    }
+
+    /// The error looks like a step's own, and is none for which a build may fail.
+    func requireWorkingHost() throws {
+        if faults.withLock({ $0 > 0 }) { throw SimulatedFault(description: "the runtime of \(name) exited with 1") }
     }
 
     // MARK: Quiet

@@ -21,6 +21,7 @@ final class NodeLife: NodeServices {
     private let availability: AvailabilityKeeper
     let admission: Admission
     private let lasting: LastingStages
+    let health: NodeHealth
     private let maker: StageMaker
     private let desk = Mutex<NodeDesk?>(nil)
     private let killed: AsyncStream<Void>
@@ -56,6 +57,10 @@ final class NodeLife: NodeServices {
         self.claims = claims
         admission = Admission(slots: node.slots)
         lasting = LastingStages(MeshClock(clock)) { await claims.isAwaited($0) }
+        health = NodeHealth(
+            NodeHealth.World(
+                clock: MeshClock(clock), trial: { try node.requireWorkingHost() }, suspectsFault: { false },
+                changed: { world.say("\(name) is \($0 == nil ? "healthy" : "unhealthy")") }))
         maker = StageMaker(
             host: name.text, world: world, disk: node.disk,
             layers: LayerFetcher(
@@ -108,6 +113,7 @@ final class NodeLife: NodeServices {
             group.addTask { await self.availability.run() }
             group.addTask { await self.claims.run() }
             group.addTask { await self.lasting.run() }
+            group.addTask { await self.health.run() }
             group.addTask { await self.tellHoldings() }
         }
     }
@@ -137,8 +143,10 @@ final class NodeLife: NodeServices {
         var card = NodeCard(
             name: node.name.text, version: "1", zone: "", peerAddress: DialledLinks.address(node.name.text).description,
             registryAddress: "", slots: node.slots, transfers: 1, memoryBytes: nil,
-            isDraining: isEnding.withLock { $0 } || node.disk.isFull, running: counts.running, waiting: counts.waiting)
+            isDraining: isEnding.withLock { $0 }, isFull: node.disk.isFull, running: counts.running,
+            waiting: counts.waiting)
         card.platforms = node.mesh.platforms?.nodes[node.name.text]
+        card.fault = health.history.fault ?? ""
         return card
     }
 
@@ -227,6 +235,7 @@ extension NodeLife {
         let (title, world) = (order.order.title, node.mesh.world)
         guard !node.disk.isFull else { return .refused(reason: "\(node.name) has no room") }
         guard !isEnding.withLock({ $0 }) else { return .refused(reason: "\(node.name) takes no more work") }
+        if let fault = health.history.fault { return .refused(reason: fault) }
         guard let want = order.want else { return await make(order, voice) }
         do {
             return try await claims.once(want) { holder in
@@ -258,9 +267,11 @@ extension NodeLife {
     }
 
     private func make(_ order: ShippedOrder, _ voice: StageVoice) async -> StageOutcome {
+        let trials = health.history
         do {
             let result = try await admission.run(order.build) {
                 voice.begin()
+                try node.requireWorkingHost()
                 let start = node.mesh.starts.begin(order, at: self)
                 var isMade = false
                 defer { node.mesh.starts.end(start, isMade: isMade) }
@@ -272,6 +283,9 @@ extension NodeLife {
             return result.map { .made($0) } ?? .refused(reason: "\(node.name) takes no more work")
         } catch is CancellationError {
             return .stopped
-        } catch { return .failed(message: "\(error)", isRetryable: error is any RetryableFailure) }
+        } catch {
+            if let fault = await health.fault(since: trials) { return .refused(reason: fault) }
+            return .failed(message: "\(error)", isRetryable: error is any RetryableFailure)
+        }
     }
 }

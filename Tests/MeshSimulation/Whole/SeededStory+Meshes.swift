@@ -69,6 +69,24 @@ extension SeededStory {
         return world
     }
 
+    /// All nodes but one break or fill up, until the builds have ended. None of those may fail.
+    package static let brokenNodes = SeededStory { seed in
+        var random = SeededGenerator(seed: seed)
+        var story = WholeStory()
+        story.nodes = 3 + random.below(5)
+        story.happenings = (1..<story.nodes).map { node in
+            let isFull = node <= 2 && random.chance(50)
+            return Happening(
+                at: Double(random.below(60)) / 10,
+                isFull
+                    ? .fullDisk(node: node, layers: random.below(3), seconds: 600) : .broken(node: node, seconds: 600))
+        }
+        let world = try story.told(seed: seed)
+        let failure = world.lines.first { $0.contains(" ended after ") && !$0.hasSuffix("all done") }
+        world.require(failure == nil, "a build failed beside a healthy node: \(failure ?? "")")
+        return world
+    }
+
     /// Of fifty nodes; as long as hundreds of the others.
     package static let greatMesh = SeededStory { seed in
         var random = SeededGenerator(seed: seed)

@@ -67,6 +67,7 @@ package final class WholeMesh: Sendable {
     func checkLeaks() {
         for node in nodes {
             guard let life = node.life, life.isUp else { continue }
+            world.require(life.health.history.fault == nil, "\(node.name) is still unhealthy")
             let counts = life.admission.counts
             world.require(
                 life.claims.openCount == 0, "\(node.name) keeps \(life.claims.openCount) claims without any build")

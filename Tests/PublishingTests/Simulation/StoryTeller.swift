@@ -15,7 +15,7 @@ enum StoryTeller {
         "Mesh": [
             inTurn(
                 .wildMesh, .calmMesh, .wildMesh, .killedNode, .wildMesh, .awayClient, .recordedMesh, .branchedMesh,
-                .mixedMesh)
+                .mixedMesh, .brokenNodes)
         ],
         "Publishing": [
             .publishing, .publishingVariants, .publishingBranches, .publishingInWildMesh, .cleanupBesideBuilds,
