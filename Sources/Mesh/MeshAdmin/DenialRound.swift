@@ -1,19 +1,25 @@
-// Tells a mesh whom it denies: from the authority's folder to every node that answers, and they tell the others.
+// `weft ca deny`: merges the nodes' revocation lists with the CA's, signs the next one, and sends it to the nodes.
 import CommandSupport
 import Logging
 import MeshAccess
+import MeshProtocol
 import NodeState
 package import PKI
 import PeerConnections
+import RPC
 import Settings
 import SystemPackage
 import TLS
+import Tasks
 
-package struct DenialRound {
-    /// Nodes by name.
-    package struct Outcome {
-        package var told: [String] = []
-        package var silent: [String] = []
+package struct DenialRound: Sendable {
+    package struct Outcome: Sendable {
+        /// Entries of the new list.
+        package let count: Int
+        /// Nodes by name.
+        package let told: [String]
+        package let silent: [String]
+        package let voters: VoterEviction.Outcome
     }
 
     /// Calls that go on at once.
@@ -22,56 +28,97 @@ package struct DenialRound {
     private static let certificateSeconds: Int64 = 300
     private static let name = "weft-ca"
 
-    package let files: AuthorityFolder
-    package let authority: MeshAuthority
+    private let files: AuthorityFolder
+    private let authority: MeshAuthority
+    private let denied: DeniedPeers
+    private let links: PeerLinks
 
-    package init(files: AuthorityFolder, authority: MeshAuthority) {
+    package init(files: AuthorityFolder) throws {
         self.files = files
-        self.authority = authority
-    }
-
-    /// Nodes that are denied are not told.
-    package func tell(_ list: SignedDenyList) async throws -> Outcome {
-        let context = try TLSContext(
-            .peers(.client, identity: identity(), authorities: Array(authority.certificate.pem.utf8)))
-        let nodes = files.entries().filter { entry in
-            entry.role == .node && (try? entry.files.read()).map { list.list.isDenied($0) == nil } ?? false
-        }
+        authority = try files.authority()
         var logger = Logger(label: "mesh")
         logger.logLevel = .error
-        var outcome = Outcome()
-        for start in stride(from: 0, to: nodes.count, by: Self.callsMax) {
-            await withTaskGroup(of: (String, Bool).self) { group in
-                for node in nodes[start..<min(start + Self.callsMax, nodes.count)] {
-                    group.addTask { [logger] in
-                        for address in Self.addresses(of: node) {
-                            if await DenialNews.hand(list, to: address, context, logger) { return (node.name, true) }
-                        }
-                        return (node.name, false)
-                    }
-                }
-                for await (name, isTold) in group {
-                    if isTold { outcome.told.append(name) } else { outcome.silent.append(name) }
-                }
-            }
-        }
-        return Outcome(told: outcome.told.sorted(), silent: outcome.silent.sorted())
+        denied = DeniedPeers(authority.certificate, memory: nil, logger: logger)
+        let context = try CurrentTLSContext(
+            .peers(.client, identity: Self.identity(authority), authorities: Array(authority.certificate.pem.utf8)))
+        let system = MeshSystem(
+            name: Self.name, program: "weft-" + Program.version,
+            clock: MeshClock(ContinuousClock(), timerMax: MeshClock.realTimerMax))
+        links = PeerLinks(system: system, context: context, denied: denied, logger: logger)
     }
 
-    private func identity() throws -> TLSSettings.Identity {
+    /// Revoked nodes are not told.
+    package func run(_ edit: Revocations.Edit?) async throws -> Outcome {
+        try await withThrowingTaskGroup(of: Void.self) { group in
+            group.addTask { await links.run() }
+            defer { group.cancelAll() }
+            return try await apply(edit)
+        }
+    }
+
+    private func apply(_ edit: Revocations.Edit?) async throws -> Outcome {
+        // The CA's own list is not sent before it is merged: the directory may be a restored backup.
+        let asked = nodes(notIn: try DenyList(file: files.denied))
+        let reached = try await exchange(with: asked)
+        let eviction = await VoterEviction(links, nodes: reached)
+        let list = try CertificateFiles.withLock(files.path.appending("denied.lock")) { try sign(edit) }
+        denied.take(list.text)
+        let valid = nodes(notIn: list.list)
+        let told = try await exchange(with: valid.filter { reached[$0] != nil || !asked.contains($0) })
+        let voters = try await eviction.outcome { name in
+            list.list.isDenied(name: name) || files.certificate(.node, name).flatMap(list.list.isDenied) != nil
+        }
+        return Outcome(
+            count: list.list.count, told: told.keys.sorted(), silent: valid.filter { told[$0] == nil }, voters: voters)
+    }
+
+    private func sign(_ edit: Revocations.Edit?) throws -> SignedDenyList {
+        let old = try CertificateFiles.readIfPresent(files.denied) ?? DenyList.heading
+        guard let list = try denied.signed.next(after: old, edit, by: authority, now: Clock.seconds) else {
+            let subject = if case .lift(let subject) = edit { subject } else { "" }
+            throw UsageError("`\(subject)` is not revoked: it is not listed in \(files.denied).")
+        }
+        try CertificateFiles.write(list.text, to: files.denied, isSecret: false, replaces: true)
+        try files.spreadDenied()
+        return list
+    }
+
+    private func nodes(notIn list: DenyList) -> [String] {
+        files.entries().filter { entry in
+            entry.role == .node && (try? entry.files.read()).map { list.isDenied($0) == nil } ?? false
+        }.map(\.name)
+    }
+
+    /// The nodes that answered.
+    private func exchange(with nodes: [String]) async throws -> [String: PeerAddress] {
+        let news = DenialNews(denied, links) { [] }
+        let found = try await mapBounded(nodes, atOnce: Self.callsMax) { name -> [(String, PeerAddress)] in
+            for address in addresses(of: name) where await news.compare(with: address) { return [(name, address)] }
+            return []
+        }
+        return Dictionary(found.joined()) { first, _ in first }
+    }
+
+    private static func identity(_ authority: MeshAuthority) throws -> TLSSettings.Identity {
         let key = NodeKey()
         let issued = try authority.issue(
-            CertificateSubject(name: Self.name, role: .client), to: key.publicKey, seconds: Self.certificateSeconds,
+            CertificateSubject(name: name, role: .client), to: key.publicKey, seconds: certificateSeconds,
             now: Clock.seconds)
         return TLSSettings.Identity(certificates: Array(issued.pem.utf8), key: Array(try key.pem().utf8))
     }
 
-    /// As its config says, where that is beside its certificate; otherwise as the certificate does, at the usual port.
-    private static func addresses(of node: AuthorityFolder.Entry) -> [PeerAddress] {
-        if let peers = (try? SettingsFile.node(node.folder.appending("node.yaml").string))?.peers {
-            return [PeerAddress(host: peers.advertise.host, port: peers.advertise.port)]
+    /// From the config beside the node's certificate while that covers it; otherwise from the certificate, at the port of
+    /// the first node, whose directory contains the CA's.
+    private func addresses(of name: String) -> [PeerAddress] {
+        func advertised(in folder: FilePath) -> Endpoint? {
+            (try? SettingsFile.node(folder.appending("node.yaml").string))?.peers?.advertise
         }
-        let peer = try? node.files.read()
-        return ((peer?.ipAddresses ?? []) + (peer?.dnsNames ?? [])).map { PeerAddress(host: $0, port: MeshPorts.peers) }
+        let peer = files.certificate(.node, name)
+        let hosts = (peer?.ipAddresses ?? []) + (peer?.dnsNames ?? [])
+        let own = advertised(in: files.entry(.node, name).folder)
+        if let own, hosts.contains(own.host) { return [PeerAddress(host: own.host, port: own.port)] }
+        let port = (own ?? advertised(in: files.path.appending("..")))?.port ?? MeshPorts.peers
+        let ports = own != nil || port == MeshPorts.peers ? [port] : [port, MeshPorts.peers]
+        return hosts.flatMap { host in ports.map { PeerAddress(host: host, port: $0) } }
     }
 }

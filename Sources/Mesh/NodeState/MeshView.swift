@@ -113,6 +113,9 @@ package final class MeshView: Sendable {
     /// Who is dead is not called: its silence would take its time.
     func isPresent(_ name: String) -> Bool { state.withLock { $0.seen(name)?.state.isPresent == true } }
 
+    /// DER; also of a node that is revoked.
+    package func certificate(of name: String) -> [UInt8]? { state.withLock { $0.rows[name]?.card.key } }
+
     package func address(of name: String) -> PeerAddress? {
         state.withLock { $0.seen(name) }.flatMap { PeerAddress($0.card.peerAddress) }
     }

@@ -3,7 +3,7 @@ import Digests
 package import SystemPackage
 
 /// A line each: `serial HEX REASON…` or `name NAME REASON…`; blanks and lines that begin with `#` are passed over.
-/// A name is denied with every certificate that bears it, those to come too, until the line is taken away; a serial number
+/// A name is denied with every certificate that bears it, those to come too, until that is lifted; a serial number
 /// with all certificates of its lineage: who stole a key may have renewed its certificate since.
 package struct DenyList: Equatable, Sendable {
     package static let fileName = "denied"
@@ -58,6 +58,21 @@ package struct DenyList: Equatable, Sendable {
 
     package var count: Int { serials.count + names.count }
 
+    /// Reasons by `serial LINEAGE` or `name NAME`.
+    var entries: [String: String] {
+        let pairs = serials.map { ("serial \($0.key)", $0.value) } + names.map { ("name \($0.key)", $0.value) }
+        return Dictionary(pairs) { first, _ in first }
+    }
+
+    init(entries: [String: String]) {
+        for (key, reason) in entries {
+            let subject = Self.subject(of: key)
+            if key.hasPrefix("serial ") { serials[subject] = reason } else { names[subject] = reason }
+        }
+    }
+
+    static func subject(of key: String) -> String { String(key.drop { $0 != " " }.dropFirst()) }
+
     /// Whom either denies.
     package func joined(with other: DenyList) -> DenyList {
         var both = self
@@ -82,6 +97,8 @@ package struct DenyList: Equatable, Sendable {
     package func isDenied(_ peer: CertifiedPeer) -> String? {
         serials[CertificateShape.lineage(of: peer.serial)] ?? names[peer.name]
     }
+
+    package func isDenied(name: String) -> Bool { names[name] != nil }
 
     /// The line that denies `subject`, a serial number's 40 digits or a name.
     package static func line(for subject: String, reason: String) throws(AuthorityError) -> String {

@@ -5,7 +5,7 @@ import Digests
 /// stands before the line. Readers who know nothing of signatures pass over it.
 package struct SignedDenyList: Equatable, Sendable {
     package let list: DenyList
-    /// Of two lists the one with the greater number counts.
+    /// Orders the changes of `RevocationLog`.
     package let number: Int64
     /// The whole, as it lies in a file.
     package let text: String
@@ -22,15 +22,23 @@ package struct SignedDenyList: Equatable, Sendable {
         (self.list, self.number, self.text) = (list, number, text)
     }
 
+    /// The lists that `text` concatenates; none unless all are signed.
+    static func all(in text: String, by authority: AuthorityCertificate) -> [Self] {
+        var (lists, rest) = ([Self](), text[...])
+        for line in text.split(separator: "\n") where line.hasPrefix(start) && line.endIndex < text.endIndex {
+            guard let list = Self(String(rest[...line.endIndex]), by: authority) else { return [] }
+            if !lists.contains(list) { lists.append(list) }
+            rest = text[text.index(after: line.endIndex)...]
+        }
+        return rest.isEmpty ? lists : []
+    }
+
+    var log: RevocationLog { RevocationLog(list, text: text, number: number) }
+
     /// Signs what `text` denies.
-    /// - Parameters:
-    ///   - old: the list that this one follows.
-    ///   - now: Unix seconds. Numbers are at least as great: a list that was begun anew counts more than the one that was lost.
-    package init(
-        signing text: String, after old: String = "", by authority: MeshAuthority, now: Int64
-    ) throws(AuthorityError) {
+    /// - Parameter number: at least the Unix time, so that a list of a restored CA follows those that it has lost.
+    package init(signing text: String, by authority: MeshAuthority, now number: Int64) throws(AuthorityError) {
         let body = Self.unsigned(text)
-        let number = max(now, Self.greatestNumber(in: old) + 1)
         let signature = Hexadecimal.text(try authority.sign(Self.message(body, number)))
         list = try DenyList(body)
         self.number = number
@@ -47,7 +55,7 @@ package struct SignedDenyList: Equatable, Sendable {
     }
 
     /// Whoever edits a list by hand may leave its signature anywhere.
-    private static func greatestNumber(in text: String) -> Int64 {
+    static func greatestNumber(in text: String) -> Int64 {
         text.split(separator: "\n").filter { $0.hasPrefix(start) }
             .compactMap { $0.dropFirst(start.count).split(separator: " ").first.flatMap { Int64($0) } }.max() ?? 0
     }

@@ -1,18 +1,18 @@
 // How the newest deny list comes to everybody: peers compare the numbers of theirs, and who has the older one gets the other.
 package import HTTPMessages
 import HTTPTypes
-package import Logging
 package import NodeState
-package import PKI
-package import TLS
+import PKI
 import Transport
 
 /// One request to `PeerPath.denied`: its head says the number of the caller's list, its body may be the list; the answer says
 /// the number of the peer's, and is the list when that is newer. Nobody is believed: lists are signed by the mesh's authority.
 /// Who keeps a newer one to himself keeps it from nobody who asks another, too.
+/// Peers that both send `Revocations.digest` exchange all their lists when it differs.
 package struct DenialNews: Sendable {
     /// Between two questions of one node, each to another peer.
     package static let interval = Duration.seconds(5)
+    private static let meetingInterval = Duration.milliseconds(200)
     /// Peers that are told at once; each of them tells as many.
     private static let toldMax = 16
     /// Peers of which one is asked each time: a connection to each stays open.
@@ -33,6 +33,11 @@ package struct DenialNews: Sendable {
         denied.hear { sender.yield() }
         await withDiscardingTaskGroup { group in
             group.addTask {
+                // A node that was down or restored catches up as soon as it has met a peer.
+                if nodes().isEmpty {
+                    while nodes().isEmpty, (try? await Task.sleep(for: Self.meetingInterval)) != nil {}
+                    sender.yield()
+                }
                 while (try? await Task.sleep(for: Self.interval)) != nil {
                     // Hashes differ from process to process: each has peers of its own that it asks.
                     let asked = nodes().sorted { $0.hashValue < $1.hashValue }.prefix(Self.askedMax)
@@ -63,65 +68,73 @@ package struct DenialNews: Sendable {
         }
     }
 
-    /// A peer that can't be asked, or does not know what this is, is no hindrance.
-    private func compare(with node: PeerAddress) async {
-        guard let connection = try? await links.stream(to: node) else { return }
-        _ = try? await Self.compare(denied, over: connection)
-    }
-
-    private static func compare(_ denied: DeniedPeers, over connection: PeerConnection) async throws {
-        let own = denied.newest
-        let (number, text) = try await ask(over: connection, own?.number ?? 0, nil)
-        if let text { denied.take(text) }
-        if let own, number < own.number { _ = try await ask(over: connection, own.number, own.text) }
-    }
-
-    /// Hands a list to a node; false when it does not have it then.
-    package static func hand(
-        _ list: SignedDenyList, to node: PeerAddress, _ context: TLSContext, _ logger: Logger
-    ) async -> Bool {
+    /// False when the node can't be asked, or lacks the newest list afterwards.
+    @discardableResult
+    package func compare(with node: PeerAddress) async -> Bool {
         do {
-            let connection = try await PeerConnection.connect(
-                to: node.host, port: node.port, tls: PeerTLS(context: context, name: node.tlsName),
-                deadline: PeerPatience.connectTimeMax, logger: logger)
-            defer { connection.close() }
-            return try await ask(over: connection, list.number, list.text).number >= list.number
+            let connection = try await links.stream(to: node)
+            let peer = try await ask(over: connection, sending: nil)
+            let own = denied.signed
+            guard let text = peer.missing(from: own) else { return true }
+            return try await ask(over: connection, sending: text).number >= own.newest?.number ?? 0
         } catch { return false }
     }
 
-    private static func ask(
-        over connection: PeerConnection, _ number: Int64, _ text: String?
-    ) async throws -> (number: Int64, text: String?) {
+    /// What a peer says that it has.
+    private struct Summary {
+        let number: Int64
+        /// Nil from a peer that keeps only the newest list.
+        let digest: String?
+
+        init(_ fields: HTTPFields) {
+            (number, digest) = (fields[.denialNumber].flatMap { Int64($0) } ?? 0, fields[.denialDigest])
+        }
+
+        static func write(_ own: Revocations, to fields: inout HTTPFields) {
+            fields[.denialNumber] = String(own.newest?.number ?? 0)
+            fields[.denialDigest] = own.digest
+        }
+
+        func missing(from own: Revocations) -> String? {
+            guard let newest = own.newest else { return nil }
+            guard let digest else { return newest.number > number ? newest.text : nil }
+            return digest == own.digest ? nil : own.text
+        }
+    }
+
+    private func ask(over connection: PeerConnection, sending text: String?) async throws -> Summary {
         var head = HTTPRequest.peer(.post, PeerPath.denied)
-        head.headerFields[.denialNumber] = String(number)
+        Summary.write(denied.signed, to: &head.headerFields)
         let (answer, body) = try await connection.exchange(
             head, body: text.map { Body(Array($0.utf8)) }, deadline: PeerPatience.questionTimeMax)
         guard answer.status == .ok else {
             throw NodeTrouble(await PeerLinks.text(of: body, answer))
         }
-        let bytes = try await body.bytes(atMost: CertificateFiles.bytesMax)
-        let known = answer.headerFields[.denialNumber].flatMap { Int64($0) } ?? 0
-        return (known, bytes.isEmpty ? nil : String(decoding: bytes, as: UTF8.self))
+        let bytes = try await body.bytes(atMost: Revocations.bytesMax)
+        if !bytes.isEmpty { denied.take(String(decoding: bytes, as: UTF8.self)) }
+        return Summary(answer.headerFields)
     }
 
     // MARK: The other side
 
-    /// Takes the list that came, and gives the newest one to who has an older.
+    /// Takes the lists that came, and gives those that the caller may lack.
     package static func answer(_ request: ServedRequest, _ denied: DeniedPeers) async -> ServedResponse {
-        let asked = request.head.headerFields[.denialNumber].flatMap { Int64($0) } ?? 0
+        let caller = Summary(request.head.headerFields)
         do {
-            let bytes = try await request.body.bytes(atMost: CertificateFiles.bytesMax)
+            let limit = caller.digest == nil ? CertificateFiles.bytesMax : Revocations.bytesMax
+            let bytes = try await request.body.bytes(atMost: limit)
             if !bytes.isEmpty { denied.take(String(decoding: bytes, as: UTF8.self)) }
         } catch { return .text(.contentTooLarge, "\(error)") }
-        let newest = denied.newest
+        let own = denied.signed
         var head = HTTPResponse(status: .ok)
-        head.headerFields[.denialNumber] = String(newest?.number ?? 0)
-        guard let newest, newest.number > asked else { return ServedResponse(head) }
-        return ServedResponse(head, body: .bytes(Array(newest.text.utf8)))
+        Summary.write(own, to: &head.headerFields)
+        guard let text = caller.missing(from: own) else { return ServedResponse(head) }
+        return ServedResponse(head, body: .bytes(Array(text.utf8)))
     }
 }
 
 extension HTTPField.Name {
     /// The number of a deny list; 0: none is known.
     static let denialNumber = HTTPField.Name("weft-denial-number") ?? .expires
+    static let denialDigest = HTTPField.Name("weft-denial-digest") ?? .eTag
 }

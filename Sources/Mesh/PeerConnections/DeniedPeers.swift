@@ -1,4 +1,4 @@
-// Who is denied: as this host's own file says, and as the newest list that the mesh's authority signed, whoever brought it.
+// Who is denied: as this host's own file says, and as the lists that the mesh's authority signed, whoever brought them.
 package import Logging
 import NodeState
 package import PKI
@@ -12,7 +12,7 @@ package final class DeniedPeers: DeniedNodes {
     private struct State {
         /// Of this host's file, where nobody has signed it: it counts here, whatever the mesh says.
         var own = DenyList()
-        var signed: SignedDenyList?
+        var signed = Revocations()
         /// Whom either denies.
         var all = DenyList()
         var listeners: [@Sendable () -> Void] = []
@@ -22,12 +22,20 @@ package final class DeniedPeers: DeniedNodes {
     private let memory: FilePath?
     private let logger: Logger
     private let state = Mutex(State())
+    /// Held while lists are merged and saved, so that handshakes don't wait for that.
+    private let merging = Mutex(())
 
     /// - Parameter memory: where the newest list of the mesh lies for the next start; nil: nowhere.
     package init(_ authority: AuthorityCertificate, memory: FilePath?, logger: Logger) {
         (self.authority, self.memory, self.logger) = (authority, memory, logger)
-        if let memory, let text = try? CertificateFiles.readIfPresent(memory) { take(text) }
+        guard let memory else { return }
+        let texts = [memory, Self.earlier(memory)].compactMap { try? CertificateFiles.readIfPresent($0) }
+        state.withLock { state in for text in texts { state.signed.merge(text, by: authority) } }
+        changed()
     }
+
+    /// Older programs expect one list in `memory`.
+    private static func earlier(_ memory: FilePath) -> FilePath { FilePath(memory.string + ".earlier") }
 
     /// Calls `listener` after each change; it returns soon.
     package func hear(_ listener: @escaping @Sendable () -> Void) { state.withLock { $0.listeners.append(listener) } }
@@ -49,30 +57,45 @@ package final class DeniedPeers: DeniedNodes {
     }
 
     /// The newest list of the mesh that is known here.
-    package var newest: SignedDenyList? { state.withLock { $0.signed } }
+    package var newest: SignedDenyList? { signed.newest }
 
-    /// Takes a list that the authority signed, if it is newer than the one that is known.
+    /// What holds for the whole mesh.
+    package var signed: Revocations { state.withLock { $0.signed } }
+
+    /// Merges lists that the authority signed; false when they bring nothing new.
     @discardableResult
     package func take(_ text: String) -> Bool {
-        guard let list = SignedDenyList(text, by: authority) else { return false }
-        let isNews = state.withLock { state in
-            guard list.number > state.signed?.number ?? 0 else { return false }
-            state.signed = list
-            return true
+        let merged = merging.withLock { _ -> Revocations? in
+            var merged = signed
+            guard merged.merge(text, by: authority) else { return nil }
+            state.withLock { [merged] in $0.signed = merged }
+            do { try save(merged) } catch {
+                logger.warning("failed to save the revocation list", metadata: ["reason": "\(error)"])
+            }
+            return merged
         }
-        guard isNews else { return false }
-        do {
-            if let memory { try CertificateFiles.write(text, to: memory, isSecret: false, replaces: true) }
-        } catch { logger.warning("failed to save the revocation list", metadata: ["reason": "\(error)"]) }
+        guard let merged else { return false }
         logger.notice(
-            "revocation list updated", metadata: ["count": "\(list.list.count)", "number": "\(list.number)"])
+            "revocation list updated",
+            metadata: ["count": "\(merged.current.count)", "number": "\(merged.newest?.number ?? 0)"])
         changed()
         return true
     }
 
+    /// In an order in which a crash loses no revocation.
+    private func save(_ merged: Revocations) throws {
+        guard let memory, let newest = merged.newest else { return }
+        let earlier = merged.lists.dropLast().map(\.text).joined()
+        if !earlier.isEmpty {
+            try CertificateFiles.write(earlier, to: Self.earlier(memory), isSecret: false, replaces: true)
+        }
+        try CertificateFiles.write(newest.text, to: memory, isSecret: false, replaces: true)
+        if earlier.isEmpty { CertificateFiles.remove(Self.earlier(memory)) }
+    }
+
     private func changed() {
         let listeners = state.withLock { state in
-            state.all = state.own.joined(with: state.signed?.list ?? DenyList())
+            state.all = state.own.joined(with: state.signed.current)
             return state.listeners
         }
         for listener in listeners { listener() }

@@ -40,7 +40,7 @@ package final class PeerLinks: NodeLinks {
 
     package let system: MeshSystem
     private let context: CurrentTLSContext
-    private let denied: DeniedPeers
+    package let denied: DeniedPeers
     private let limits: LinkLimits
     private let logger: Logger
     private let dialled: AsyncStream<Dialled>

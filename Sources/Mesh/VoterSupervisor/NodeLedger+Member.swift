@@ -162,8 +162,13 @@ extension NodeLedger {
                 "the current voters differ from the initial voters in the config",
                 metadata: ["voters": "\(names.joined(separator: " "))"])
         }
+        guard member.leader != 0 else { return }
+        let isRevoked = voter.world.isRevoked
+        for repair in MembershipRepair.due(among: members, own: member.member, url: voter.url, isRevoked: isRevoked) {
+            await repair.apply(client, logger)
+        }
         guard member.leader == member.member else { return }
-        for learner in members where learner.isLearner {
+        for learner in members where learner.isLearner && !isRevoked(learner.name) {
             do {
                 try await client.promoteMember(learner.id)
                 logger.notice("learner promoted to voter", metadata: ["voter": "\(learner.name)"])

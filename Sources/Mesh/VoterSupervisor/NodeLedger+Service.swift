@@ -5,6 +5,7 @@ package import LedgerRPC
 import Ledgers
 import MeshProtocol
 package import NodeState
+import PKI
 package import PeerConnections
 package import Settings
 import Synchronization
@@ -68,6 +69,11 @@ extension NodeVoter.World {
                     if case .status(let status) = answer, !status.members.isEmpty { statuses.append(status) }
                 }
                 return statuses
-            }, votes: votes)
+            }, votes: votes,
+            isRevoked: { name in
+                let list = links.denied.signed.current
+                let peer = view.certificate(of: name).flatMap { try? CertifiedPeer(der: $0) }
+                return list.isDenied(name: name) || peer.flatMap(list.isDenied) != nil
+            })
     }
 }

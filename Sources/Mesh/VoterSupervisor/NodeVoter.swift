@@ -13,6 +13,8 @@ package struct NodeVoter: Sendable {
         let voters: @Sendable ([String]) async throws -> [VoterStatus]
         /// Told when this node gets a vote, and when it loses it.
         let votes: @Sendable (Bool) -> Void
+        /// By a list that the CA signed: one host's own file removes no voter.
+        let isRevoked: @Sendable (String) -> Bool
     }
 
     let name: String

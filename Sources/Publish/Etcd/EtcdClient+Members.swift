@@ -38,6 +38,15 @@ extension EtcdClient {
         }
     }
 
+    /// Changes where the other members reach one.
+    package func updateMember(_ id: UInt64, peerURL: String) async throws {
+        let body = RequestFields.message { fields in
+            fields.number(1, id)
+            fields.data(2, present: peerURL.utf8)
+        }
+        try await perform(EtcdCall("member update", "Cluster/MemberUpdate", body, isWrite: true))
+    }
+
     /// Gives a learner a vote; refused until it has nearly all data.
     package func promoteMember(_ id: UInt64) async throws {
         try await perform(EtcdCall("member promote", "Cluster/MemberPromote", Self.naming(id), isWrite: true))

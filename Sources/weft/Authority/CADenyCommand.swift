@@ -13,12 +13,12 @@ struct CADenyCommand: AsyncParsableCommand {
               weft ca deny ann --reason 'left the team'
               weft ca deny 4c1f… --reason 'lost laptop'   serial from weft ca list --json
               weft ca deny ann --undo
-              weft ca deny                    resend the revocation list to the mesh
+              weft ca deny                    sync the revocation list with the mesh
 
             Revoking a name revokes all its certificates, including future ones. Revoking a serial number revokes \
             that certificate and all its renewals, whoever renewed it; `weft ca issue --force` issues a valid \
             replacement. The revocation list is signed with the CA key and sent to every reachable node. Nodes pass \
-            it on to each other and to their clients within seconds.
+            it on to each other and to their clients within seconds. A revoked voter is removed from the ledger.
             """)
 
     @Argument(help: "Name of a node or client, or a certificate's serial number.")
@@ -40,11 +40,8 @@ struct CADenyCommand: AsyncParsableCommand {
 
     func run() async throws {
         let files = authority.files
-        let signer = try files.authority()
-        let old = try CertificateFiles.readIfPresent(files.denied) ?? DenyList.heading
-        let list = try SignedDenyList(signing: try changed(old), after: old, by: signer, now: Clock.seconds)
-        try CertificateFiles.write(list.text, to: files.denied, isSecret: false, replaces: true)
-        try files.spreadDenied()
+        let edit = subject.map { undo ? Revocations.Edit.lift($0) : .revoke($0, reason: reason) }
+        let outcome = try await DenialRound(files: files).run(edit)
         if let subject,
             !files.entries().contains(where: {
                 $0.name == subject || (try? $0.files.read().isOfLineage(subject)) == true
@@ -52,29 +49,21 @@ struct CADenyCommand: AsyncParsableCommand {
         {
             Failure.note("Warning: no node or client `\(subject)` found in \(files.path).")
         }
-        let outcome = try await DenialRound(files: files, authority: signer).tell(list)
-        if authority.json {
-            return Output.line(
-                try JSONText.of(Row(denied: list.list.count, told: outcome.told, silent: outcome.silent)))
-        }
-        Output.line("Revoked entries in \(files.denied): \(list.list.count). \(Self.words(outcome))")
+        defer { outcome.voters.advice.forEach(Failure.note) }
+        let row = Row(
+            denied: outcome.count, told: outcome.told, silent: outcome.silent, removedVoters: outcome.voters.removed,
+            pendingVoters: outcome.voters.pending)
+        if authority.json { return Output.line(try JSONText.of(row)) }
+        Output.line("Revoked entries in \(files.denied): \(outcome.count). \(Self.words(outcome))")
     }
 
     private struct Row: Encodable {
         let denied: Int
         let told: [String]
         let silent: [String]
-    }
-
-    /// The text of the list, with the subject's line or without it.
-    private func changed(_ old: String) throws -> String {
-        let text = SignedDenyList.unsigned(old)
-        guard let subject else { return text }
-        guard undo else { return text + (try DenyList.line(for: subject, reason: reason)) }
-        guard let rest = DenyList.text(text, without: subject) else {
-            throw UsageError("`\(subject)` is not revoked: it is not listed in \(authority.files.denied).")
-        }
-        return rest
+        let removedVoters: [String]
+        /// Revoked, and not removed yet.
+        let pendingVoters: [String]
     }
 
     private static func words(_ outcome: DenialRound.Outcome) -> String {
