@@ -205,6 +205,7 @@ extension MessageDrawing {
         var status = VoterStatus()
         (status.word, status.url) = (random.pick(["", "leader"]), "https://h:1")
         (status.agrees, status.hasFiles) = (flag(), flag())
+        status.isCandidate = status.hasFiles && status.word.isEmpty
         (status.databaseBytes, status.usedBytes, status.quotaBytes) = (count(), count(), count())
         (status.alarms, status.members) = (list { $0.word() }, list { $0.member() })
         return status

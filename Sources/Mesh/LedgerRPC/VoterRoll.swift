@@ -57,6 +57,27 @@ package struct VoterRoll: Hashable, Sendable {
             + "not respond: bring the failed voters back, or replace them: `weft mesh voter replace \(first) NODE`"
     }
 
+    /// Among all nodes, the voters of a restored ledger. A voter that joined with a token forgets with its store that it was
+    /// one, so candidates fill up to the size that the ledger would grow to.
+    package var successors: [Row] {
+        let known = rows.filter { $0.status?.word.isEmpty == false }
+        let all = known + rows.filter { $0.status?.isCandidate == true }
+        return Array(all.prefix(max(known.count, [5, 3, 1].first { $0 <= all.count } ?? 0)))
+    }
+
+    /// What to run after a restore, for a ledger that tolerates a failure.
+    package func adviceAfterRestore(spares: [String]) -> [String] {
+        let absent = rows.filter { !$0.agrees }.map {
+            "\($0.name) does not vote: start its node and run `weft mesh voter replace \($0.name)`"
+        }
+        guard rows.count < 3 else { return absent + [advice].compactMap(\.self) }
+        let commands = (spares + ["NODE"]).prefix(3 - rows.count).map { "`weft mesh voter add \($0)`" }
+        return absent + [
+            "the ledger needs three voters to survive the loss of one: start the other nodes and run "
+                + commands.joined(separator: " and ")
+        ]
+    }
+
     /// What is to be said of their number; nil for 1, 3, 5 and 7.
     package var advice: String? {
         let count = rows.count { $0.hasVote }

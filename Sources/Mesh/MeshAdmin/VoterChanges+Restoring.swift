@@ -9,7 +9,8 @@ extension VoterChanges {
     ///
     /// - Parameter discards: those that have data and no majority begin anew, too.
     package func beginAnew(discards: Bool) async throws {
-        let found = try await rows(of: nodes.map(\.name)).filter { $0.status?.isPart == true }
+        let voters = VoterRoll(try await rows(of: nodes.map(\.name))).successors
+        let found = voters.filter { $0.status?.isPart == true }
         if let well = found.first(where: { $0.status?.agrees == true }) {
             guard well.status?.word == "not made" else {
                 throw UsageError(
@@ -20,7 +21,10 @@ extension VoterChanges {
         }
         let lost = found.filter { $0.status?.word == "lost" }
         let others = found.filter { $0.status?.word != "lost" }
-        guard !lost.isEmpty || discards else { return }
+        guard !lost.isEmpty || discards || found.isEmpty && !voters.isEmpty else { return }
+        guard !voters.isEmpty else {
+            throw UsageError("no running node has a ledger certificate: start the former voters, or join a new one")
+        }
         let silent = try await roll().rows.filter { $0.status == nil }
         let doubtful = Set((others + silent).map(\.name)).sorted()
         guard doubtful.isEmpty || discards else {
@@ -29,12 +33,29 @@ extension VoterChanges {
                     + "`weft mesh voter replace` for those that lost it. If they can never form a quorum again, pass "
                     + "--discard to reset all voters")
         }
-        let members = found.map { row in
+        let members = voters.map { row in
             LedgerMember(name: row.name, id: 0, url: row.status?.url ?? "", isLearner: false, isStarted: false)
         }
         let token = "weft-ledger-" + EpochKey.draw()
-        for row in found { try await order(VoterOrder(members: members, files: nil, token: token), to: row.name) }
-        Failure.note("starting a new ledger on \(found.map(\.name).joined(separator: ", "))")
+        for row in voters { try await order(VoterOrder(members: members, files: nil, token: token), to: row.name) }
+        Failure.note("starting a new ledger on \(voters.map(\.name).joined(separator: ", "))")
+    }
+
+    /// For the last voters to catch up: a majority was enough for the restore.
+    private static let catchUpTime = Duration.seconds(10)
+
+    /// The voters of the restored ledger, and what to run for those that it lacks. Nothing for an external etcd.
+    package func reportAfterRestore() async throws -> [String] {
+        let deadline = ContinuousClock.now + Self.catchUpTime
+        let all = try await rows(of: nodes.map(\.name))
+        guard all.contains(where: { $0.status?.url.isEmpty == false }) else { return [] }
+        var roll = try await roll()
+        while roll.rows.contains(where: { $0.status?.agrees == false }), .now < deadline {
+            try await Task.sleep(for: Self.pause)
+            roll = try await self.roll()
+        }
+        let spares = all.filter { $0.status?.hasFiles == true && roll[$0.name] == nil }.map(\.name)
+        return ["the ledger's voters: \(roll.names.joined(separator: ", "))"] + roll.adviceAfterRestore(spares: spares)
     }
 }
 

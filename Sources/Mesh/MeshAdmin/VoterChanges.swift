@@ -19,7 +19,7 @@ package struct VoterChanges {
     private let limit: Duration
     private let start = ContinuousClock.now
 
-    private static let pause = Duration.milliseconds(300)
+    static let pause = Duration.milliseconds(300)
     /// Nodes that are asked at the same time.
     private static let asksMax = 16
 

@@ -15,6 +15,7 @@ extension NodeLedger {
         status.agrees = health.agrees
         status.url = voter?.url ?? ""
         status.hasFiles = voter?.folder.hasFiles ?? true
+        status.isCandidate = health.part == .none && voter?.folder.hasFiles == true
         status.databaseBytes = health.member?.databaseBytes ?? 0
         status.usedBytes = health.member?.databaseBytesInUse ?? 0
         status.quotaBytes = Int64(voter?.own.quota ?? 0)

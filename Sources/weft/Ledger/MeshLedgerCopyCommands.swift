@@ -89,11 +89,18 @@ struct MeshLedgerRestoreCommand: AsyncParsableCommand {
         let (file, discard, limit) = (file, discard, Duration.seconds(voters.timeout))
         // Looked at before anything is changed.
         _ = try LedgerCopyReader(FilePath(file))
-        let (epoch, count) = try await voters.flags.ask { client, desk in
+        let (epoch, count, notes) = try await voters.flags.ask { client, desk in
             let changes = try await VoterChanges(client, desk, limit: limit)
             try await changes.beginAnew(discards: discard)
-            return try await Self.restore(try LedgerCopyReader(FilePath(file)), changes)
+            do {
+                let (epoch, count) = try await Self.restore(try LedgerCopyReader(FilePath(file)), changes)
+                return (epoch, count, (try? await changes.reportAfterRestore()) ?? [])
+            } catch LedgerError.unavailable(let reason) where !discard {
+                throw UsageError(
+                    "\(LedgerError.unavailable(reason))\nStart all voters. If one is gone or revoked, pass --discard")
+            }
         }
+        defer { notes.forEach(Failure.note) }
         if voters.flags.json { return try voters.flags.show(["epoch": epoch]) }
         Output.line("ledger restored with \(count) publications: its epoch is \(epoch)")
     }

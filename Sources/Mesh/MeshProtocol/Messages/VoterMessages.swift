@@ -31,6 +31,8 @@ package struct VoterStatus: Hashable, Sendable {
     package var url = ""
     /// It has certificates of the ledger.
     package var hasFiles = false
+    /// It has them, and its store does not say that it is or was a voter: a spare, or a voter with a new disk.
+    package var isCandidate = false
     /// Bytes of the database's file, of what is in use of it, and at which nothing is written any more.
     package var databaseBytes: Int64 = 0
     package var usedBytes: Int64 = 0
@@ -109,6 +111,7 @@ extension VoterStatus: Message {
         fields.texts(7, alarms)
         fields.messages(8, members)
         fields.flag(9, agrees)
+        fields.flag(10, isCandidate)
     }
 
     package init(from fields: inout FieldReader) throws(MessageError) {
@@ -121,6 +124,7 @@ extension VoterStatus: Message {
         alarms = try fields.texts(7, "alarms", max: Self.alarmsMax)
         members = try fields.messages(8, "members", max: LedgerLimits.membersMax)
         agrees = try fields.flag(9, "agrees")
+        isCandidate = try fields.flag(10, "isCandidate")
     }
 }
 
