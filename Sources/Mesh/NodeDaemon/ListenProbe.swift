@@ -30,7 +30,7 @@ package struct ListenProbe {
         }
     }
 
-    private static func tryBinding(_ endpoint: Endpoint) -> Outcome {
+    package static func tryBinding(_ endpoint: Endpoint) -> Outcome {
         var hints = unsafe addrinfo()
         unsafe hints.ai_socktype = CInt(SOCK_STREAM.rawValue)
         var list: UnsafeMutablePointer<addrinfo>? = nil

@@ -1,9 +1,11 @@
 // `weft node`: runs a node of a mesh until it is asked to end.
 import ArgumentParser
+import CommandSupport
 import FoundationEssentials
 import HostChecks
 import Logging
 import MeshAccess
+import MeshSetup
 import NodeDaemon
 import Sandbox
 import Settings
@@ -37,11 +39,18 @@ struct NodeCommand: AsyncParsableCommand {
         let log = settings.log
         let logger = Logger(label: "weft") { NodeLog(label: $0, log) }
         if reap { return try NodeReaping.run(settings, logger) }
+        let moved = AddressChange(settings, config: config)
         if check {
+            if let moved, !moved.preventsStart { throw moved }
             try await NodeCertificates.check(settings)
             try NodeRequirements.check(settings)
             let own = try NodeUsers.areOwn(settings, tryingIn: HostProbes.nearestExisting(settings.store)) {
                 logger.warning("\($0)")
+            }
+            if let moved {
+                // Without a store, the config may be checked for another host.
+                guard HostProbes.nearestExisting(settings.store) != settings.store else { throw moved }
+                Failure.note("Warning: \(moved)")
             }
             try await Doctor(
                 store: settings.store, node: settings, repo: nil, environment: ProcessInfo.processInfo.environment
@@ -51,6 +60,10 @@ struct NodeCommand: AsyncParsableCommand {
                     + "\(settings.capacity.slots) slots, store \(settings.store), "
                     + "stages run \(own ? "in user namespaces" : "without user namespaces")")
             return
+        }
+        if let moved {
+            guard !moved.preventsStart else { throw moved }
+            logger.error("\(moved)")
         }
         try await NodeMain.run(settings, logger)
     }
