@@ -22,7 +22,7 @@ struct AdmissionRule {
         let name = try name(grant, wanted, isFixed)
         let role = grant.role.certified
         let subject = try CertificateSubject(
-            name: name, role: role, classes: [grant.buildClass], addresses: role == .node ? host.map { [$0] } ?? [] : []
+            name: name, role: role, classes: grant.classes, addresses: role == .node ? host.map { [$0] } ?? [] : []
         )
         for address in subject.addresses {
             guard let other = hosts[address.description], other != name else { continue }

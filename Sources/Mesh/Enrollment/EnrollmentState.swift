@@ -10,6 +10,10 @@ package struct JoinGrant: Codable, Hashable, Sendable {
     package let name: String?
     /// Lifetime of the certificate; nil: that of a node's.
     package let certificateDays: Int?
+    /// Further classes of the identity that it replaces.
+    package var otherClasses: [String]?
+
+    package var classes: [String] { [buildClass] + (otherClasses ?? []) }
 
     package init(role: JoinRole, buildClass: String, name: String? = nil, certificateDays: Int? = nil) {
         (self.role, self.buildClass, self.name, self.certificateDays) = (role, buildClass, name, certificateDays)
@@ -65,6 +69,12 @@ package struct EnrollmentState: Codable, Equatable, Sendable {
         let count = tokens.count
         tokens.removeAll { $0.id == id }
         return tokens.count < count
+    }
+
+    /// Gives their IDs.
+    package mutating func revokeAll() -> [String] {
+        defer { tokens = [] }
+        return tokens.map(\.id)
     }
 
     /// Hashes are compared, so the time that this takes says nothing about a secret.

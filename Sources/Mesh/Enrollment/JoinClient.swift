@@ -8,7 +8,7 @@ import Logging
 package import NodeState
 package import PKI
 import PeerConnections
-import Settings
+package import Settings
 import TLS
 import Transport
 
@@ -30,6 +30,7 @@ package struct JoinClient {
     package let authority: AuthorityCertificate
     /// This host's address, as the node says that it saw it.
     package let ownAddress: String
+    private let canProbe: Bool
 
     /// Fetches the CA certificate that the token pins. The token's secret is not sent.
     package init(_ node: PeerAddress, _ token: JoinToken) async throws {
@@ -41,7 +42,19 @@ package struct JoinClient {
         else {
             throw UsageError("cannot join \(node): its CA is not the one that the token pins. The token was not sent")
         }
-        (self.authority, ownAddress) = (authority, found.caller)
+        (self.authority, ownAddress, canProbe) = (authority, found.caller, found.probes == true)
+    }
+
+    /// The ports of a planned node that the first node can't connect to; nil when that is too old to try.
+    package func closedPorts(of settings: NodeSettings, at host: HostAddress) async throws -> [Int]? {
+        guard canProbe, let peers = settings.peers else { return nil }
+        let ledger: Endpoint? = if case .voters(_, let voter) = settings.ledger { voter?.listen } else { nil }
+        return try await PortProbe.listening(on: [peers.listen, ledger].compactMap(\.self), as: host) { issuer in
+            let request = ProbeRequest(
+                token: token.text, host: host.description, port: peers.advertise.port, ledgerPort: ledger?.port,
+                authority: issuer)
+            return try await Self.post(request, to: node, JoinPath.probe, trusting: authority)
+        }.closed
     }
 
     /// - Parameter address: a node's peer address.

@@ -4,6 +4,7 @@ package import TLS
 enum JoinPath {
     /// Asked over a connection that is not verified yet, so the query holds no secret.
     static let authority = "/weft/join/authority"
+    static let probe = "/weft/join/probe"
     static let enroll = "/weft/join/enroll"
     static let requestBytesMax = 64 << 10
     static let responseBytesMax = 1 << 20
@@ -18,6 +19,23 @@ struct AuthorityResponse: Codable {
     let authority: String
     /// The address that the query came from.
     let caller: String
+    /// Whether the node has `JoinPath.probe`; nil from older ones.
+    var probes: Bool?
+}
+
+/// Asks the first node to connect to the joining one. It needs the token of a node or voter, and does not use it up.
+struct ProbeRequest: Codable {
+    let token: String
+    let host: String
+    let port: Int
+    let ledgerPort: Int?
+    /// PEM: the issuer of the certificate that the host presents there.
+    let authority: String
+}
+
+struct ProbeResponse: Codable {
+    /// Ports at which the joining host did not answer.
+    let closed: [Int]
 }
 
 struct EnrollRequest: Codable {

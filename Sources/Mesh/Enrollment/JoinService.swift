@@ -1,6 +1,7 @@
 // What the first node answers to hosts without a certificate: its CA certificate, and certificates for join tokens.
 import CommandSupport
 import FoundationEssentials
+import Gossip
 package import HTTPMessages
 import HTTPTypes
 import Linux
@@ -34,6 +35,7 @@ package struct JoinService: HTTPService {
         do {
             switch (request.head.method, String(request.path)) {
             case (.post, JoinPath.authority): return try authority(await Self.body(of: request), request.caller)
+            case (.post, JoinPath.probe): return try await probe(Self.body(of: request))
             case (.post, JoinPath.enroll): return try await enroll(Self.body(of: request), request.caller)
             default: throw JoinRejection(.certificateMissing, "a client certificate is required")
             }
@@ -48,16 +50,29 @@ package struct JoinService: HTTPService {
 
     private func authority(_ query: AuthorityQuery, _ caller: Caller) throws -> ServedResponse {
         try requireOwn(query.fingerprint)
-        return try Self.json(AuthorityResponse(authority: enroller.authority.certificate.pem, caller: caller.host))
+        return try Self.json(
+            AuthorityResponse(authority: enroller.authority.certificate.pem, caller: caller.host, probes: true))
     }
 
-    private func enroll(_ request: EnrollRequest, _ caller: Caller) async throws -> ServedResponse {
-        guard let token = try? JoinToken(request.token) else {
+    private func check(_ text: String) throws -> (token: JoinToken, record: TokenRecord) {
+        guard let token = try? JoinToken(text) else {
             throw JoinRejection(.tokenUnknown, "the join token is malformed")
         }
         try requireOwn(token.fingerprint)
+        return (token, try enroller.directory.read().check(token, now: Clock.seconds))
+    }
+
+    private func probe(_ request: ProbeRequest) async throws -> ServedResponse {
+        guard try check(request.token).record.grant.role != .client else {
+            throw JoinRejection(.role, "a client has no port to connect to")
+        }
+        let isVoter = enroller.view.rows.contains { $0.name.text == enroller.settings.name && $0.card.isVoter }
+        return try Self.json(await PortProbe.answer(request, isVoter: isVoter))
+    }
+
+    private func enroll(_ request: EnrollRequest, _ caller: Caller) async throws -> ServedResponse {
         // Without the lock first: only the holder of a good token gets a thread.
-        let record = try enroller.directory.read().check(token, now: Clock.seconds)
+        let (token, record) = try check(request.token)
         let (response, peer) = try await onOwnThread { [enroller] _ in try enroller.enroll(request, with: token) }
         logger.notice(
             "a host joined with a token",

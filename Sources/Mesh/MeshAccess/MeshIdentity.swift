@@ -25,8 +25,10 @@ package struct MeshIdentity: Codable {
     package func text() throws -> String { Self.prefix + (try JSONEncoder().encode(self).base64EncodedString()) }
 
     static func advice(_ client: CertifiedPeer) -> String {
-        "replace $\(ClientSettings.Identity.variable): run `weft mesh token create client --name \(client.name)` on the "
-            + "first node, then `weft mesh join --print-identity`"
+        "replace $\(ClientSettings.Identity.variable): run `weft mesh token create client --name \(client.name)"
+            // A CA that was restored from a backup may not know the name.
+            + (client.classes.count == 1 ? " --class \(client.classes[0])" : "")
+            + "` on the first node, then `weft mesh join --print-identity`"
     }
 
     /// Nil without the variable. The key stays in memory: the paths are those of this process's descriptors.

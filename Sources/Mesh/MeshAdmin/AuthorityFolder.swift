@@ -28,6 +28,15 @@ package struct AuthorityFolder {
     /// Nil for who has none, and where it can't be read.
     package func certificate(_ role: PeerRole, _ name: String) -> CertifiedPeer? { try? entry(role, name).files.read() }
 
+    /// The certificate whose classes a new one keeps. Throws where it is damaged: the default class may have more rights.
+    package func predecessor(_ role: PeerRole, _ name: String) throws -> CertifiedPeer? {
+        let files = entry(role, name).files
+        guard CertificateFiles.exists(files.certificate) else { return nil }
+        do { return try files.read() } catch {
+            throw UsageError("cannot tell the class of `\(name)`, so state it explicitly: \(error)")
+        }
+    }
+
     /// Who has a certificate here, nodes first, by name.
     package func entries() -> [Entry] {
         PeerRole.allCases.flatMap { role in

@@ -32,6 +32,21 @@ package struct FirstNode {
         (enrollment, address) = (EnrollmentDirectory(FilePath(path)), peers.advertise.description)
     }
 
+    /// - Parameter buildClass: nil: the classes that `name` has now, or the default class for a new name.
+    package func grant(_ role: JoinRole, buildClass: String?, name: String?, days: Int?) throws -> JoinGrant {
+        var classes = [buildClass ?? PeerOperand.usualClass]
+        if buildClass == nil, let name {
+            try MeshName.check(name)
+            classes = try enrollment.files.predecessor(role.certified, name)?.classes ?? classes
+        }
+        guard let first = classes.first else {
+            throw UsageError("`\(name ?? "")` has no class, and a token always gives one: choose it with --class")
+        }
+        var grant = JoinGrant(role: role, buildClass: first, name: name, certificateDays: days)
+        if classes.count > 1 { grant.otherClasses = Array(classes.dropFirst()) }
+        return grant
+    }
+
     package func createToken(
         _ grant: JoinGrant, uses: Int, lifetime: Duration
     ) throws -> (token: JoinToken, record: TokenRecord) {

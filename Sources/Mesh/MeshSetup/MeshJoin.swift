@@ -74,7 +74,8 @@ package struct MeshJoin {
         let client = try await JoinClient(node, token)
         let host = try NodeInstallation(options, host: given ?? Self.ownAddress(seenAs: client.ownAddress))
         let (wanted, isVoter) = (options.name ?? HostNetwork.hostName, token.role == .voter)
-        _ = try await host.check(host.configText(name: wanted, isVoter: isVoter, [:]))
+        let planned = try await host.check(host.configText(name: wanted, isVoter: isVoter, [:]))
+        try await requireReachable(host, planned, client)
         try ClientConfig.prepare(host.directory)
         let enrolled = try await client.enroll(name: wanted, isNameFixed: options.name != nil, address: host.address)
         try write(enrolled, client.authority, to: host)
@@ -95,6 +96,26 @@ package struct MeshJoin {
                         ? "`systemctl restart weft-node`" : "`weft node --config \(host.config)`"))
         }
         return (enrolled.issued.peer, host.address, service)
+    }
+
+    private func requireReachable(_ host: NodeInstallation, _ planned: NodeSettings, _ client: JoinClient) async throws
+    {
+        guard let closed = try await client.closedPorts(of: planned, at: host.host) else {
+            return Failure.note(
+                "Warning: the weft of \(node) is too old to test whether it can connect to \(host.address).")
+        }
+        guard !closed.isEmpty else { return }
+        let ports = closed.map { "TCP port \($0) to " + ($0 == host.port ? "all nodes and clients" : "the voters") }
+        let problem =
+            "the first node cannot connect to this host at \(closed.map(host.host.endpoint).joined(separator: " and ")). "
+            + "Open \(ports.joined(separator: " and "))"
+        // The node may be meant to run elsewhere, as in a container whose ports are not published yet.
+        guard host.service.kind != .manual else {
+            return Failure.note("Warning: \(problem) before you start the node.")
+        }
+        throw UsageError(
+            "cannot join \(node): \(problem), or pass the address at which they reach it with --address. Then run this "
+                + "command again: the token was not used")
     }
 
     /// The text is from a connection that was not verified: it only chooses among this host's own addresses.

@@ -55,6 +55,7 @@ struct CAIssueCommand: AsyncParsableCommand {
 
         func run() async throws {
             let (files, operand) = (authority.files, try PeerOperand(node))
+            if force, classes.isEmpty, !usual.onlyClientsBuild { _ = try files.predecessor(.node, operand.name) }
             let old = force ? files.certificate(.node, operand.name) : nil
             let mesh = try MeshPlan(of: files, with: operand)
             let subject = try subject(operand, old?.subject, mesh)
@@ -104,6 +105,7 @@ struct CAIssueCommand: AsyncParsableCommand {
 
         func run() async throws {
             let operand = try PeerOperand(client)
+            if force, operand.details.isEmpty { _ = try authority.files.predecessor(.client, operand.name) }
             let old = force ? authority.files.certificate(.client, operand.name) : nil
             let subject = try operand.details.isEmpty ? old?.subject ?? operand.client() : operand.client()
             try CAIssueCommand.issue(subject, authority, seconds: lifetime.seconds ?? old?.lifetime, replaces: force)

@@ -5,6 +5,7 @@ import Enrollment
 import MeshAdmin
 import MeshSetup
 import Settings
+import SystemPackage
 
 extension NodeService.Kind: ExpressibleByArgument {}
 
@@ -110,7 +111,7 @@ struct MeshInitCommand: AsyncParsableCommand {
               weft mesh join \(row.address) \(row.clientToken)
 
             The tokens expire at \(row.expires). For more, run here: weft mesh token create voter|node|client
-            Back up \(first.enrollment.files.path): it has the CA key.
+            Back up \(first.enrollment.files.path.removingLastComponent()): it has the CA key, and this node's config and keys.
             """)
     }
 }

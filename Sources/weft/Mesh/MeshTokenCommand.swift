@@ -57,8 +57,10 @@ struct MeshTokenCommand: AsyncParsableCommand {
         @Argument(help: "A voter is a node that may keep the ledger; a node never does.")
         var role: JoinRole
 
-        @Option(name: .customLong("class"), help: "Build class of the client, or of builds on the node's host.")
-        var buildClass = PeerOperand.usualClass
+        @Option(
+            name: .customLong("class"),
+            help: "Build class of the client, or of builds on the node's host. (default: that of --name, else default)")
+        var buildClass: String?
 
         @Option(help: "The only name that the holder may take. It replaces a node or client of that name.")
         var name: String?
@@ -92,13 +94,14 @@ struct MeshTokenCommand: AsyncParsableCommand {
                     "--ttl=\(ttl): must be 1s to \(TimeSpan(EnrollmentState.lifetimeMax)), as in 30m.")
             }
             let first = try FirstNode(directory: flags.directory)
-            let grant = JoinGrant(role: role, buildClass: buildClass, name: name, certificateDays: days)
+            let grant = try first.grant(role, buildClass: buildClass, name: name, days: days)
             let (token, record) = try first.createToken(grant, uses: uses, lifetime: lifetime)
             var row = Row(record)
             (row.token, row.address) = (token.text, first.address)
             guard !flags.json else { return Output.line(try JSONText.of(row)) }
             Failure.note(
-                "Token \(row.id) is valid for \(uses == 1 ? "one host" : "\(uses) hosts") until \(row.expires).")
+                "Token \(row.id) is valid for \(uses == 1 ? "one host" : "\(uses) hosts") until \(row.expires), "
+                    + "and gives the class \(grant.classes.joined(separator: ", ")).")
             Output.line("weft mesh join \(first.address) \(token.text)")
         }
     }
@@ -123,11 +126,23 @@ struct MeshTokenCommand: AsyncParsableCommand {
             commandName: "revoke", abstract: "Revoke a join token. Hosts that have joined with it stay.")
 
         @Argument(help: "ID of the token, from `weft mesh token list`.")
-        var id: String
+        var id: String?
+
+        @Flag(help: "Revoke all tokens, as after restoring the first node from a backup.")
+        var all = false
 
         @OptionGroup var flags: Flags
 
+        func validate() throws {
+            guard all != (id != nil) else { throw ValidationError("Specify either a token's ID or --all.") }
+        }
+
         func run() async throws {
+            guard let id else {
+                let ids = try FirstNode(directory: flags.directory).enrollment.update { $0.revokeAll() }
+                return Output.line(
+                    flags.json ? try JSONText.of(ids.map { ["revoked": $0] }) : "All tokens are revoked.")
+            }
             guard try FirstNode(directory: flags.directory).enrollment.update({ $0.revoke(id) }) else {
                 throw UsageError("no join token has that ID: see `weft mesh token list`")
             }
