@@ -163,7 +163,8 @@ let modules: [Target] = [
         uses: [
             "BlobExchange", "BlobStore", "Claims", "Digests", "DockerfileFrontend", "Executor", "Fetching", "FileTrees",
             "Git", "GoCompat", "Gossip", "HTTPMessages", "Images", "Layers", "LedgerRPC", "Linux", "MeshProtocol",
-            "NodeState", "PKI", "PeerConnections", "RPC", "Reports", "Scheduling", "Solver", "Stages", "Tasks",
+            "NodeState", "PKI", "PeerConnections", "RPC", "Reports", "Sandbox", "Scheduling", "Solver", "Stages",
+            "Tasks",
             "Transport",
             .httpTypes, .logging, .system,
         ]),
@@ -185,7 +186,7 @@ let modules: [Target] = [
         "MeshAccess", in: .mesh,
         uses: [
             "CommandSupport", "Ledgers", "Linux", "MeshProtocol", "NodeState", "PKI", "PeerConnections", "RPC",
-            "RemoteExecution", "Settings", "TLS", "Tasks", "YAML", .logging, .system,
+            "RemoteExecution", "Sandbox", "Settings", "TLS", "Tasks", "YAML", .logging, .system,
         ]),
     module(
         "BuildDriver", in: .solve,

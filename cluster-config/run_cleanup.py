@@ -55,6 +55,7 @@ def _kill_all() -> set[Path]:
 
 
 def _step_groups(process: int) -> list[Path]:
-    """The process's cgroups below /weft, with their parents."""
+    """The process's cgroups that weft created: those below /weft, and from a `weft.*` on."""
     return [CGROUPS.joinpath(tree, *path.parts[:end]) for tree, path in cgroups_of(process).items()
-            if path.parts[:1] == ('weft',) for end in range(2, len(path.parts) + 1)]
+            for end in range(2, len(path.parts) + 1)
+            if path.parts[0] == 'weft' or any(part.startswith('weft.') for part in path.parts[:end])]

@@ -425,8 +425,10 @@ class Mesh:
                     pass
             time.sleep(0.05)
         # A node that was killed leaves the control group of its steps to the next one on its store: there is none.
+        own = [line.rstrip().split(':', 2) for line in open('/proc/self/cgroup')]
+        prefixes = ['weft/', '*/weft/', *(f'{tree}{path.removesuffix("/init")}/weft.' for _, tree, path in own)]
         for number in self.started:
-            for path in glob.glob(f'/sys/fs/cgroup/weft/{number}-*') + glob.glob(f'/sys/fs/cgroup/*/weft/{number}-*'):
+            for path in [found for prefix in prefixes for found in glob.glob(f'/sys/fs/cgroup/{prefix}{number}-*')]:
                 try:
                     os.rmdir(path)
                 except OSError:

@@ -79,7 +79,7 @@ private let controllers = Set(Cgroup.controllers()).union(LegacyGroups.controlle
         request.limits.memory = 64 << 20
         request.limits.within = group
         _ = try StepControl(request, runtime: .crun) { Issue.record("\($0)") }
-        #expect(StepsGroup.members(of: group.name) == ["ended"])
+        #expect(StepsGroup.members(of: group.name, below: .own) == ["ended"])
         #expect(try Runtime.reap(stateRoot: stateRoot) == [])
         #expect(!Cgroup(id: group.name).exists)
         #expect(LegacyGroups.remaining(id: group.name) == [])

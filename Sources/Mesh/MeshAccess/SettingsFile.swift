@@ -1,6 +1,7 @@
 // Config files of nodes and clients on this host: found, read, and checked against the files that they name.
 import FoundationEssentials
 import PKI
+import Sandbox
 package import Settings
 import SystemPackage
 import YAML
@@ -69,9 +70,10 @@ package enum SettingsFile {
         _ path: String,
         exists: @escaping @Sendable (String) -> Bool = { FileManager.default.isReadableFile(atPath: $0) }
     ) -> SettingsSource {
-        let host = ProcessInfo.processInfo
+        let (host, limits) = (ProcessInfo.processInfo, CgroupLimits.own)
         return SettingsSource(
-            file: path, folder: FilePath(path).removingLastComponent().string, cores: host.activeProcessorCount,
-            memory: Int(clamping: host.physicalMemory), exists: exists)
+            file: path, folder: FilePath(path).removingLastComponent().string,
+            cores: min(host.activeProcessorCount, limits.cores ?? .max),
+            memory: min(Int(clamping: host.physicalMemory), limits.memory ?? .max), exists: exists)
     }
 }

@@ -25,7 +25,9 @@ extension BuildSession {
     /// eight would limit the build to about ten images a second.
     private static let meshTransfersMax = 32
 
-    private static var slots: Int { max(4, ProcessInfo.processInfo.activeProcessorCount * 2) }
+    private static var slots: Int {
+        max(4, min(ProcessInfo.processInfo.activeProcessorCount, CgroupLimits.own.cores ?? .max) * 2)
+    }
 
     /// What the solver runs on.
     struct Backend {

@@ -1,10 +1,7 @@
 // Ends an emulated step whose first process got a fatal signal.
-import CLinux
 import Glibc
 import Linux
 import Synchronization
-
-// Safety: a list of descriptors is passed to its shim for the length of the call only.
 
 /// When its program dies of a signal, QEMU restores the default action, sends itself the signal and waits in sigsuspend(2)
 /// with all others blocked (`dump_core_and_abort` in linux-user/signal.c). The kernel drops that signal for process 1 of a
@@ -14,6 +11,7 @@ final class CrashWatch: Sendable {
     private static let intervalMilliseconds: CInt = 250
 
     private let pidFile: String
+    private let previous = Mutex<Int32?>(nil)
     private let found = Mutex<Int32?>(nil)
 
     /// - Parameter pidFile: where the runtime is to write the ID of the first process.
@@ -26,28 +24,17 @@ final class CrashWatch: Sendable {
 
     /// Runs `body`; meanwhile another thread calls `kill` for as long as the process hangs.
     func during<Value>(_ body: () throws -> Value, kill: @escaping @Sendable () -> Void) throws -> Value {
-        let stop = try StopSignal()
-        guard let thread = WorkerThread({ self.poll(until: stop, kill) }) else {
-            throw SystemError(call: "start a thread", path: "", code: EAGAIN)
-        }
-        defer {
-            stop.raise()
-            thread.join()
-        }
-        return try body()
+        try Polling.every(milliseconds: Self.intervalMilliseconds, { self.poll(kill) }, during: body)
     }
 
-    private func poll(until stop: StopSignal, _ kill: () -> Void) {
-        var previous: Int32?
-        while unsafe linux_wait_readable([stop.handle.raw], 1, Self.intervalMilliseconds) <= 0 {
-            let current = awaitedSignal()
-            // Twice, because the files of a thread are not read at one instant.
-            if current != nil, current == previous {
-                found.withLock { $0 = current }
-                kill()
-            }
-            previous = current
+    private func poll(_ kill: () -> Void) {
+        let current = awaitedSignal()
+        // Twice, because the files of a thread are not read at one instant.
+        if current != nil, current == previous.withLock({ $0 }) {
+            found.withLock { $0 = current }
+            kill()
         }
+        previous.withLock { $0 = current }
     }
 
     /// Any thread may have crashed, while the others go on.

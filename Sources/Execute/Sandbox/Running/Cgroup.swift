@@ -4,9 +4,9 @@ import Linux
 
 // Safety: paths are passed to access(2) for the length of the call only.
 
-/// cgroup v2 at /sys/fs/cgroup, below one folder of weft's. Of v1 trees there only the runtime knows the groups.
+/// cgroup v2 at /sys/fs/cgroup, where `CgroupParents` says. Of v1 trees there only the runtime knows the groups.
 struct Cgroup {
-    private static let root = "/sys/fs/cgroup"
+    static let root = "/sys/fs/cgroup"
     /// Bytes of a control file that are read.
     private static let fileBytesMax = 64 << 10
 
@@ -15,13 +15,19 @@ struct Cgroup {
     /// The same group on this host.
     let folder: String
 
-    init(id: String) { self.init(id, in: Self.root) }
+    /// The existing group that weft's are below.
+    private let parent: String
+
+    init(id: String) { self.init(id, .own, in: Self.root) }
 
     /// One that may be looked for before `HostMounts.prepareForRuntime`: hybrid hosts have the v2 tree below the v1 trees.
-    init(leftBehind id: String) { self.init(id, in: HostMounts.needsPlainCgroup ? Self.root + "/unified" : Self.root) }
+    init(leftBehind id: String, below parents: CgroupParents) {
+        self.init(id, parents, in: HostMounts.needsPlainCgroup ? Self.root + "/unified" : Self.root)
+    }
 
-    private init(_ id: String, in root: String) {
-        path = "/weft/" + id
+    private init(_ id: String, _ parents: CgroupParents, in root: String) {
+        path = parents.path(of: id, in: CgroupParents.unified)
+        parent = parents.parent(in: CgroupParents.unified)
         folder = root + path
     }
 
@@ -50,17 +56,17 @@ struct Cgroup {
     /// A group above the container's own, which the runtime removes: its counters outlive the container.
     func prepareWatch() throws { for folder in folders { try Kernel.ensureDirectory(folder, mode: 0o755) } }
 
-    /// The group's folder and those above it, from the root's on.
+    /// The group's folder and those above it, up to its parent.
     private var folders: [String] {
-        let parts = [Self.root] + path.split(separator: "/").map(String.init)
+        let parts = [Self.root + parent] + path.dropFirst(parent.count).split(separator: "/").map(String.init)
         return parts.indices.dropFirst().map { parts[...$0].joined(separator: "/") }
     }
 
     /// Makes the group with a limit of memory for all below it.
     func hold(memory: Int64) throws {
-        try Self.share("memory")
-        for (above, folder) in zip([Self.root] + folders, folders) {
-            if above != Self.root { try Self.write("+memory", to: above + "/cgroup.subtree_control") }
+        try Self.share("memory", below: parent)
+        for (above, folder) in zip([Self.root + parent] + folders, folders) {
+            try Self.write("+memory", to: above + "/cgroup.subtree_control")
             try Kernel.ensureDirectory(folder, mode: 0o755)
         }
         try Self.write("\(memory)", to: folder + "/memory.max")
@@ -68,20 +74,23 @@ struct Cgroup {
         try? Self.write("0", to: folder + "/memory.swap.max")
     }
 
-    /// Times that processes are moved out of the root: others may start meanwhile.
+    /// Times that processes are moved out of a parent: others may start meanwhile.
     private static let shareTriesMax = 3
 
-    /// Lets groups below the root have a controller. In a container the root holds all processes, and can't share while it
+    /// Lets groups below `parent` have a controller. That of a service or container holds processes, and can't share while it
     /// does (cgroups(7), "no internal processes"): they go into a group of their own, as Docker's dind script has it.
-    static func share(_ controller: String) throws {
+    static func share(_ controller: String, below parent: String) throws {
+        let root = Self.root + parent
         for left in (0..<shareTriesMax).reversed() {
             do {
                 return try write("+" + controller, to: root + "/cgroup.subtree_control")
             } catch let error as SystemError where error.code == EBUSY && left > 0 {
-                try Kernel.ensureDirectory(root + "/init", mode: 0o755)
+                try Kernel.ensureDirectory(root + CgroupParents.leaf, mode: 0o755)
                 let processes = text(root + "/cgroup.procs")?.split(separator: "\n") ?? []
                 // Some have ended since.
-                for process in processes { try? write(String(process), to: root + "/init/cgroup.procs") }
+                for process in processes {
+                    try? write(String(process), to: root + CgroupParents.leaf + "/cgroup.procs")
+                }
             }
         }
     }
@@ -93,12 +102,18 @@ struct Cgroup {
     /// True when the kernel killed something in the group for want of memory.
     var ranOutOfMemory: Bool { events("oom_kill") > 0 }
 
-    /// Bytes: what a group above takes itself, beside those below.
-    private static let tolerance: Int64 = 1 << 20
-
     /// True when the group's own limit was hit, and not one above it. Where both are the same, the one above is hit first.
     func reached(memory limit: Int64) -> Bool {
-        events("oom") > 0 || number("memory.peak").map { $0 + Self.tolerance >= limit } ?? false
+        events("oom") > 0 || number("memory.peak").map { Self.isAtLimit($0, limit) } ?? false
+    }
+
+    /// The kernel charges in batches, and a group above also holds kernel memory of steps that have ended.
+    static func isAtLimit(_ peak: Int64, _ limit: Int64) -> Bool { peak + max(1 << 20, limit / 16) >= limit }
+
+    /// Bytes that the kernel cannot reclaim without swap.
+    var residentMemory: Int64 {
+        let text = Self.text(folder + "/memory.stat") ?? ""
+        return Int64(Self.count("anon", in: text) + Self.count("shmem", in: text))
     }
 
     /// Nil where the kernel has no such file.
@@ -142,7 +157,7 @@ struct Cgroup {
         }
     }
 
-    private static func text(_ path: String) -> String? {
+    static func text(_ path: String) -> String? {
         guard let name = try? FileName(path), let file = try? Kernel.open(name, flags: O_RDONLY),
             let bytes = try? Kernel.readAll(file, limit: fileBytesMax)
         else { return nil }

@@ -11,6 +11,8 @@ import Synchronization
 struct LegacyGroups {
     /// The runtime's own processes and threads are counted beside the step's: crun has one, runc (Go) about a dozen.
     static let allowance: [Runtime.Kind: Int64] = [.crun: 1, .runc: 16]
+    /// The controllers in whose trees weft creates groups.
+    static let used = ["memory", "pids", "cpu"]
     /// Bytes of a control file that are read.
     private static let fileBytesMax = 64 << 10
 
@@ -53,14 +55,16 @@ struct LegacyGroups {
         }
     }
 
-    private func name(_ rest: String = "") throws -> FileName { try FileName("weft/\(id)\(rest)") }
+    private func name(_ rest: String = "", in controller: String) throws -> FileName {
+        try FileName("." + CgroupParents.own.path(of: id, in: controller) + rest)
+    }
 
     /// Makes the group in the tree of `controller` and sets its files; those marked optional are not everywhere.
     mutating func hold(
         _ controller: String, with names: [String], _ settings: [(file: String, value: Int64, optional: Bool)]
     ) throws {
         let tree = try Self.tree(controller, with: names)
-        let parts = ["weft"] + id.split(separator: "/").map(String.init)
+        let parts = CgroupParents.own.path(of: id, in: controller).split(separator: "/").map(String.init)
         let folders = try parts.indices.map { try FileName(parts[...$0].joined(separator: "/")) }
         for folder in folders where try Kernel.status(folder, at: tree) == nil {
             do {
@@ -73,15 +77,18 @@ struct LegacyGroups {
         held.append((controller, tree))
         for setting in settings {
             do {
-                try write(String(setting.value), setting.file, tree)
+                try write(String(setting.value), setting.file, controller, tree)
+            } catch let error as SystemError where error.code == EINVAL && setting.file == "cpu.cfs_quota_us" {
+                // A group above has a lower quota, which holds for this one too.
+                continue
             } catch {
                 if !setting.optional { throw error }
             }
         }
     }
 
-    private func write(_ text: String, _ file: String, _ tree: Handle) throws {
-        let file = try Kernel.open(try name("/" + file), at: tree, flags: O_WRONLY)
+    private func write(_ text: String, _ file: String, _ controller: String, _ tree: Handle) throws {
+        let file = try Kernel.open(try name("/" + file, in: controller), at: tree, flags: O_WRONLY)
         try Kernel.writeAll(Array(text.utf8), to: file)
     }
 
@@ -90,20 +97,14 @@ struct LegacyGroups {
         guard !isEmpty else { return try body() }
         let before = try held.map { try place(of: $0.controller) }
         defer { for (group, path) in zip(held, before) { try? join(path, group.tree) } }
-        for group in held { try write("0", "tasks", group.tree) }
+        for group in held { try write("0", "tasks", group.controller, group.tree) }
         return try body()
     }
 
     /// The calling thread's group below the tree's root.
     private func place(of controller: String) throws -> String {
         let text = try RootDirectory(path: "/proc").read("thread-self/cgroup", limit: Self.fileBytesMax) ?? []
-        for line in String(decoding: text, as: UTF8.self).split(separator: "\n") {
-            let parts = line.split(separator: ":", maxSplits: 2, omittingEmptySubsequences: false)
-            if parts.count == 3, parts[1].split(separator: ",").contains(Substring(controller)) {
-                return String(parts[2].drop { $0 == "/" })
-            }
-        }
-        return ""
+        return String((CgroupParents.paths(in: String(decoding: text, as: UTF8.self))[controller] ?? "").dropFirst())
     }
 
     private func join(_ path: String, _ tree: Handle) throws {
@@ -120,15 +121,20 @@ struct LegacyGroups {
     var reachedOwnLimit: Bool {
         func bytes(_ file: String) -> Int64 { Int64(text(of: file, "memory").prefix { $0.isNumber }) ?? 0 }
         let most = max(bytes("memory.max_usage_in_bytes"), bytes("memory.memsw.max_usage_in_bytes"))
-        return most + Self.chargeBytes >= bytes("memory.limit_in_bytes")
+        let limit = bytes("memory.limit_in_bytes")
+        return limit > 0 && Cgroup.isAtLimit(most, limit)
     }
 
-    /// The kernel counts memory in batches: so much may be missing at a limit that was hit.
-    private static let chargeBytes: Int64 = 1 << 20
+    /// Bytes that the kernel cannot reclaim without swap.
+    var residentMemory: Int64 {
+        let text = text(of: "memory.stat", "memory")
+        return Int64(Cgroup.count("total_rss", in: text) + Cgroup.count("total_shmem", in: text))
+    }
 
     /// A control file; empty where there is none.
     private func text(of file: String, _ controller: String) -> String {
-        guard let group = held.first(where: { $0.controller == controller }), let name = try? name("/" + file),
+        guard let group = held.first(where: { $0.controller == controller }),
+            let name = try? name("/" + file, in: controller),
             let opened = try? Kernel.open(name, at: group.tree, flags: O_RDONLY),
             let text = try? Kernel.readAll(opened, limit: Self.fileBytesMax)
         else { return "" }
@@ -137,13 +143,16 @@ struct LegacyGroups {
 
     /// Removes the groups; busy ones are left to `Runtime.reap`.
     func remove() {
-        for group in held { try? Kernel.remove(try name(), at: group.tree, directory: true) }
+        for group in held { try? Kernel.remove(try name(in: group.controller), at: group.tree, directory: true) }
     }
 
     /// The groups of a run of which only the id is known, as they are now.
-    private static func known(_ id: String) -> [(controller: String, tree: Handle, name: FileName)] {
-        controllers().filter { ["memory", "pids", "cpu"].contains($0.key) }.compactMap { controller, names in
-            guard let tree = try? tree(controller, with: names), let name = try? FileName("weft/" + id),
+    private static func known(_ id: String, _ parents: CgroupParents) -> [(
+        controller: String, tree: Handle, name: FileName
+    )] {
+        controllers().filter { used.contains($0.key) }.compactMap { controller, names in
+            guard let tree = try? tree(controller, with: names),
+                let name = try? FileName("." + parents.path(of: id, in: controller)),
                 let status = try? Kernel.status(name, at: tree), status.kind == .directory
             else { return nil }
             return (controller, tree, name)
@@ -151,15 +160,15 @@ struct LegacyGroups {
     }
 
     /// Names of the groups below it, in all trees.
-    static func members(of id: String) -> [String] {
-        known(id).flatMap { group in
+    static func members(of id: String, below parents: CgroupParents) -> [String] {
+        known(id, parents).flatMap { group in
             (try? Kernel.openDirectory(group.name, at: group.tree)).map { Cgroup.groups(in: $0) } ?? []
         }
     }
 
-    static func remaining(id: String) -> [String] { known(id).map(\.controller) }
+    static func remaining(id: String) -> [String] { known(id, .own).map(\.controller) }
 
-    static func remove(id: String) {
-        for group in known(id) { try? Kernel.remove(group.name, at: group.tree, directory: true) }
+    static func remove(id: String, below parents: CgroupParents) {
+        for group in known(id, parents) { try? Kernel.remove(group.name, at: group.tree, directory: true) }
     }
 }

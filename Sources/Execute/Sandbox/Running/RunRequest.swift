@@ -137,6 +137,8 @@ package struct StepLimits: Sendable {
     package var time: Duration?
     /// What it shares with others, if it has a limit of memory itself; made for the same state root.
     package var within: StepsGroup?
+    /// Measures a step that has a limit of memory.
+    package var meter: MemoryMeter?
 
     package init(
         memory: Int64? = nil, processes: Int64? = nil, processors: Double? = nil, time: Duration? = nil,

@@ -11,16 +11,16 @@ extension Runtime {
     /// Ends every container listed in `stateRoot`, which belonged to a process that is dead or at its end, and removes
     /// `stateRoot`. The caller holds that process's lock, so that nobody starts there. Gives the ids of what was ended.
     package static func reap(stateRoot: String, searchPath: String? = nil) throws -> [String] {
-        let shared = StepsGroup.name(of: stateRoot)
-        defer { StepsGroup.remove(shared) }
-        let ended = try endContainers(in: stateRoot, shared, searchPath)
+        let (shared, parents) = (StepsGroup.name(of: stateRoot), CgroupParents.recorded(in: stateRoot))
+        defer { StepsGroup.remove(shared, below: parents) }
+        let ended = try endContainers(in: stateRoot, shared, parents, searchPath)
         // Of a step that ended without its weft the runtime keeps nothing, and its groups stay.
-        for id in StepsGroup.members(of: shared) { try endGroup(shared + "/" + id) }
+        for id in StepsGroup.members(of: shared, below: parents) { try endGroup(shared + "/" + id, parents) }
         return ended
     }
 
     private static func endContainers(
-        in stateRoot: String, _ shared: String, _ searchPath: String?
+        in stateRoot: String, _ shared: String, _ parents: CgroupParents, _ searchPath: String?
     ) throws -> [String] {
         guard try Kernel.status(try FileName(stateRoot), at: Kernel.workingDirectory) != nil else { return [] }
         var ended: [String] = []
@@ -32,7 +32,7 @@ extension Runtime {
             let runtime = ids.isEmpty ? nil : try? probe(preferred: kind.rawValue, searchPath: searchPath)
             for id in ids.prefix(containersMax) {
                 runtime?.reap(id, stateRoot: stateRoot)
-                for group in [id, shared + "/" + id] { try endGroup(group) }
+                for group in [id, shared + "/" + id] { try endGroup(group, parents) }
                 ended.append(id)
             }
         }
@@ -42,13 +42,13 @@ extension Runtime {
 
     /// Sends SIGKILL to every container of `stateRoot`, and removes nothing.
     static func killContainers(in stateRoot: String) {
-        let shared = StepsGroup.name(of: stateRoot)
-        Cgroup(leftBehind: shared).kill()
+        let (shared, parents) = (StepsGroup.name(of: stateRoot), CgroupParents.recorded(in: stateRoot))
+        Cgroup(leftBehind: shared, below: parents).kill()
         for kind in Kind.allCases {
             let names = try? Kernel.names(in: Kernel.openDirectory(FileName(stateRoot + "/" + kind.rawValue)))
             for id in (names ?? []).map(\.text).filter({ !$0.hasPrefix(".") }).prefix(containersMax) {
                 // The runtime's own way serves kernels without `cgroup.kill`.
-                guard ![id, shared + "/" + id].contains(where: { Cgroup(leftBehind: $0).kill() }),
+                guard ![id, shared + "/" + id].contains(where: { Cgroup(leftBehind: $0, below: parents).kill() }),
                     let runtime = try? probe(preferred: kind.rawValue)
                 else { continue }
                 _ = try? ChildProcess.run(runtime.command(stateRoot: stateRoot) + ["kill", id, "KILL"])
@@ -65,9 +65,9 @@ extension Runtime {
     }
 
     /// What the runtime's own state no longer told of still sits in its group.
-    private static func endGroup(_ id: String) throws {
-        defer { LegacyGroups.remove(id: id) }
-        let group = Cgroup(leftBehind: id)
+    private static func endGroup(_ id: String, _ parents: CgroupParents) throws {
+        defer { LegacyGroups.remove(id: id, below: parents) }
+        let group = Cgroup(leftBehind: id, below: parents)
         let clock = ContinuousClock()
         let deadline = clock.now.advanced(by: reapLimit)
         while group.exists {

@@ -152,7 +152,7 @@ extension Runtime {
             guard request.userNamespace != nil, case .nat(let network) = request.network else { return try start() }
             return try network.inside(start)
         }
-        let watched = Result {
+        let (watched, wasAlone) = control.measuring {
             try child.watch(stop: stop, timeout: request.limits.time) { source, bytes in
                 output(source == .output ? .output : .error, Array(bytes))
             } stopping: { child, elapsed in
@@ -170,9 +170,12 @@ extension Runtime {
         if ended.status.code != 0, !outOfMemory, let failure = try failure(files.log, program: request.arguments[0]) {
             throw failure
         }
-        return RunOutcome(
-            exitCode: ended.status.code, outOfMemory: outOfMemory, outOfSharedMemory: control.ranOutOfSharedMemory,
+        let outcome = RunOutcome(
+            exitCode: ended.status.code, outOfMemory: outOfMemory,
+            outOfSharedMemory: control.ranOutOfSharedMemory(wasAlone: wasAlone),
             outOfProcesses: control.ranOutOfProcesses)
+        request.limits.meter?.note(outcome, limit: request.limits.memory)
+        return outcome
     }
 
     /// One attempt to end the container. The group's kill switch works at once; the runtime's own, a tenth of a second

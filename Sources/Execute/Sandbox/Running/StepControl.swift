@@ -8,12 +8,16 @@ struct StepControl {
     let watched: Cgroup?
     private let limits: StepLimits
 
+    private static var parent: String { CgroupParents.own.parent(in: CgroupParents.unified) }
+
     init(_ request: RunRequest, runtime: Runtime.Kind, warn: (String) -> Void) throws {
         limits = request.limits
         groups = LegacyGroups(id: request.group)
         let counts = limits.memory != nil || limits.processes != nil
         watched = counts && Cgroup.isUnified ? Cgroup(id: request.group) : nil
-        guard counts || limits.processors != nil else { return }
+        let hasLimits = counts || limits.processors != nil
+        if hasLimits || !Self.parent.isEmpty { try CgroupParents.own.record(in: request.stateRoot) }
+        guard hasLimits else { return }
         do {
             try hold(runtime, warn: warn)
         } catch {
@@ -43,7 +47,7 @@ struct StepControl {
     private func isShared(_ controller: String, _ what: String, _ warn: (String) -> Void) -> Bool {
         guard Cgroup.isUnified else { return true }
         do {
-            try Cgroup.share(controller)
+            try Cgroup.share(controller, below: Self.parent)
             return true
         } catch {
             warn("the step's limit of \(what) is not enforced: \(error)")
@@ -58,9 +62,24 @@ struct StepControl {
     }
 
     /// It was the limit of all steps together that was hit: the step itself may have been modest.
-    var ranOutOfSharedMemory: Bool {
-        limits.within != nil && ranOutOfMemory && watched?.reached(memory: limits.memory ?? 0) != true
-            && !groups.reachedOwnLimit
+    func ranOutOfSharedMemory(wasAlone: Bool) -> Bool {
+        guard let shared = limits.within, let own = limits.memory, ranOutOfMemory else { return false }
+        // Its peak proves nothing here: the page cache may have filled the group before the others began.
+        if !wasAlone, own >= shared.memory { return true }
+        return watched?.reached(memory: own) != true && !groups.reachedOwnLimit
+    }
+
+    /// Runs the step while its memory is measured, and says whether it had the shared limit to itself.
+    func measuring<Value>(_ step: () throws -> Value) -> (value: Result<Value, any Error>, wasAlone: Bool) {
+        func measured() throws -> Value {
+            guard let meter = limits.meter else { return try step() }
+            let sample: @Sendable () -> Void = { [watched, groups] in
+                meter.sample(max(watched?.residentMemory ?? 0, groups.residentMemory))
+            }
+            return try Polling.every(milliseconds: MemoryMeter.intervalMilliseconds, sample, during: step)
+        }
+        guard let shared = limits.within else { return (Result { try measured() }, true) }
+        return shared.hosting { Result { try measured() } }
     }
 
     /// The step was refused a process or thread.

@@ -72,9 +72,13 @@ extension KeyTable {
         DocumentedKey("registry.upstreams[].allow", "['library/**']", "Patterns of repos that may be fetched."),
 
         DocumentedKey("capacity", "", "Limits on the resources that builds use on this host."),
-        DocumentedKey("capacity.slots", "4", "Maximum concurrent stages. Default: the number of cores."),
+        DocumentedKey(
+            "capacity.slots", "4", "Maximum concurrent stages. Default: the number of cores, or the cgroup's CPU quota."
+        ),
         DocumentedKey("capacity.transfers", "16", "Maximum concurrent layer downloads from other nodes."),
-        DocumentedKey("capacity.memory", "12GiB", "Total memory for all stages. Default: 80% of the host's."),
+        DocumentedKey(
+            "capacity.memory", "12GiB",
+            "Total memory for all stages. Default: 80% of the host's, or of the cgroup's limit."),
         DocumentedKey("capacity.disk", "200GiB", "Store size limit; least used data is evicted. Default: unlimited."),
         DocumentedKey(
             "capacity.reserve", "5GiB",
