@@ -51,6 +51,7 @@ import Testing
             diary.write("\(try await desk.certificate(CertificateQuery(request: [], certificate: [], signature: [])))")
             diary.write("\(try await desk.ledger(LedgerQuery(.repos)))")
             diary.write("\(try await desk.takeOver(GoldenMessages.handoverRequest).layers.count)")
+            _ = try await desk.report(BuildDemand(build: "b", backlog: 1, runningElsewhere: 2))
             try await desk.drain(DrainReason("because"))
             try await desk.resume(DrainReason("it is over"))
             let watcher = BuildWatcher.open("ear", on: pair.left) { _ in }

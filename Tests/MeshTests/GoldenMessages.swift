@@ -292,6 +292,8 @@ enum GoldenMessages {
                 StageEvents([.warning("w")], made: [StageResult(layer: layer, pulledFrom: nil, duration: .seconds(1))])
             ),
             ("outcome.shard", ShardOutcome([outcomes[0].1, .stopped])),
+            ("outcome.outOfMemory", StageOutcome.outOfMemory(message: "m", memory: 7)),
+            ("demand", BuildDemand(build: "b", backlog: 2, runningElsewhere: 3)), ("slots", BuildSlots(running: 4)),
             ("outcome.alone", ShardOutcome([outcomes[0].1])),
             ("claim.query", claimQuery), ("claim.answers", claimAnswers), ("claim.refresh", claimRefresh),
             ("claim.releases", claimReleases), ("claim.awaited", awaitedClaim),

@@ -120,8 +120,9 @@ extension NodeRunner {
     }
 
     private func check(_ outcome: RunOutcome, _ order: StageOrder, hint: @autoclosure () -> String) throws {
-        guard outcome.exitCode != 0 else { return }
+        // Also with exit code 0: a script may go on without the process that was killed.
         guard !outcome.outOfSharedMemory else { throw FullMemory() }
+        guard outcome.exitCode != 0 else { return }
         let reason =
             outcome.outOfMemory
             ? "ran out of memory"

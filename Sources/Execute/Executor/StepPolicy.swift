@@ -13,7 +13,7 @@ package struct StepPolicy: Sendable {
     }
 
     package let network: Network
-    package let limits: StepLimits
+    package private(set) var limits: StepLimits
     /// Nil: a step's root is the host's.
     package let users: StepUsers?
     /// Nil: a step may fill the disk.
@@ -24,6 +24,13 @@ package struct StepPolicy: Sendable {
         self.limits = limits
         self.users = users
         self.room = room
+    }
+
+    /// The same with a new meter, for one step.
+    package func metered() -> StepPolicy {
+        var policy = self
+        policy.limits.meter = MemoryMeter()
+        return policy
     }
 
     /// For whoever runs weft on the host itself.

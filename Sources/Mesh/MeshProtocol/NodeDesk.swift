@@ -29,6 +29,8 @@ package distributed actor NodeDesk {
 
     package distributed func card() async -> NodeCard { await services.card() }
 
+    package distributed func report(_ demand: BuildDemand) async -> BuildSlots { await services.report(demand) }
+
     package distributed func members() async -> MemberRows { await services.members() }
 
     package distributed func gossip(_ packet: GossipPacket) async throws -> GossipPacket {
@@ -137,6 +139,8 @@ extension NodeDesk {
     static let targets = [
         target("node.card/1", "C4cardAA0C4CardVyYaKFTE", [.node, .client], .seconds(10))
             .inlined(on: NodeDesk.self) { desk, _ in try await desk.card() },
+        target("node.report/1", "C6reportyAA10BuildSlotsVAA0F6DemandVYaKFTE", [.node, .client], .seconds(10))
+            .inlined(on: NodeDesk.self) { try await $0.report($1.decodeNextArgument()) },
         target("node.members/1", "C7membersAA10MemberRowsVyYaKFTE", [.node, .client], .seconds(10))
             .inlined(on: NodeDesk.self) { desk, _ in try await desk.members() },
         target("node.gossip/1", "C6gossipyAA12GossipPacketVAFYaKFTE", [.node], .seconds(10))

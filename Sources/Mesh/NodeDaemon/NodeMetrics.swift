@@ -74,6 +74,9 @@ struct NodeMetrics: HTTPService {
         page.gauge("weft_slots", "Maximum number of concurrent stages.", Double(card.slots))
         page.gauge("weft_stages_running", "Running stages.", Double(card.running))
         page.gauge("weft_stages_waiting", "Stages waiting for a slot.", Double(card.waiting))
+        page.gauge(
+            "weft_stages_backlog", "This node's share of the ready stages that wait in clients.",
+            Double(sources.host.demands.backlog))
         page.gauge("weft_draining", "1 if the node is draining.", card.isDraining ? 1 : 0)
         page.gauge("weft_node_healthy", "0 while trial steps fail on this node.", card.fault.isEmpty ? 1 : 0)
         if !card.fault.isEmpty {

@@ -53,6 +53,7 @@ extension NodeProcess {
             group.addTask { await tellHoldings() }
             group.addTask { await claims.run() }
             group.addTask { await host.lasting.run() }
+            group.addTask { await host.demands.run() }
             group.addTask { await host.expireTemporaries() }
             group.addTask { await ledger.run() }
             group.addTask { await locks?.run() }

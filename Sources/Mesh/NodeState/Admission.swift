@@ -27,6 +27,14 @@ package final class Admission: Sendable {
         state.withLock { ($0.queue.runningCount, $0.queue.waitingCount) }
     }
 
+    package func running(of build: String) -> Int { state.withLock { $0.queue.runningCount(of: build) } }
+
+    /// See `SlotQueue.tick`.
+    package func tick(runningElsewhere: [String: Int] = [:]) {
+        state.withLock { $0.queue.tick(runningElsewhere: runningElsewhere) }
+        grant()
+    }
+
     /// Nothing new begins; what waits is refused.
     package func close() {
         let waiters = state.withLock { state in

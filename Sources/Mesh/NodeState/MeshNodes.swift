@@ -37,6 +37,8 @@ package final class MeshNodes: Sendable {
         var asked: Set<PeerAddress> = []
         /// The address, as text, up to which it was everybody's turn.
         var lastAsked = ""
+        /// Nil where nodes get no reports.
+        var demand: DemandShares?
 
         var coverage: MeshCoverage {
             nodes.values.filter { $0.isPresent && $0.refusal == nil }.reduce(into: MeshCoverage()) {
@@ -54,6 +56,7 @@ package final class MeshNodes: Sendable {
     private struct Answer {
         let name: String
         let address: PeerAddress
+        let desk: NodeDesk
         let card: NodeCard
         let version: UInt32
         let others: [PeerAddress]
@@ -116,6 +119,12 @@ package final class MeshNodes: Sendable {
     /// The coordinator's own process beside the nodes that are there now; nil unless `whenAlone` was told.
     package var own: NodeArrival? { state.withLock { $0.ownArrival } }
 
+    /// Reports to the nodes from now on; the result is to be told the build's backlog whenever it may have changed.
+    package func reportDemand(of build: String) -> @Sendable (Int) -> Void {
+        state.withLock { $0.demand = DemandShares(build: build) }
+        return { backlog in self.state.withLock { $0.demand?.backlog = backlog } }
+    }
+
     /// The nodes that answer at once, also those that take no work; empty when none does.
     package func start(_ makeWorker: @escaping @Sendable (PeerAddress) -> any WorkerLink) async -> [NodeArrival] {
         links.hear { [weak self] in self?.lose($0.name, $0.reason) }
@@ -150,7 +159,9 @@ package final class MeshNodes: Sendable {
                     group.addTask {
                         let answer = await self.ask(address, isTeller: isTeller)
                         self.state.withLock { _ = $0.asked.remove(address) }
-                        if let answer { self.tell(answer) }
+                        guard let answer else { return }
+                        self.tell(answer)
+                        await self.report(to: answer)
                     }
                 }
             }
@@ -163,6 +174,15 @@ package final class MeshNodes: Sendable {
         if let arrival = meet(answer, tellsOwn: true) { sender.yield(.joined(arrival)) }
     }
 
+    private func report(to node: Answer) async {
+        guard node.version >= BuildDemand.version, let demand = state.withLock({ $0.demand?.report(to: node.name) })
+        else { return }
+        let slots = try? await node.desk.report(demand)
+        state.withLock { state in
+            if state.nodes[node.name]?.isPresent == true { state.demand?.note(slots, from: node.name) }
+        }
+    }
+
     // MARK: Who is there
 
     private func lose(_ name: String, _ reason: String) {
@@ -170,6 +190,7 @@ package final class MeshNodes: Sendable {
             guard let known = state.nodes[name], known.isPresent else { return [] }
             let before = state.coverage
             state.nodes[name]?.isPresent = false
+            state.demand?.note(nil, from: name)
             let handover = state.nodes[known.successor].map { NodeChange.handedOver(known.number, to: $0.number) }
             let own = state.ownArrival(after: before).map(NodeChange.joined)
             return [handover, .left(known.number, .lost, reason: reason), own].compactMap(\.self)
@@ -256,7 +277,7 @@ package final class MeshNodes: Sendable {
             }
             // Without a link it is lost in `meet`.
             let version = links.system.protocolVersion(of: name) ?? ProtocolVersion.oldest
-            return Answer(name: name, address: address, card: card, version: version, others: others)
+            return Answer(name: name, address: address, desk: desk, card: card, version: version, others: others)
         } catch {
             let lost = state.withLock { state in
                 if !Task.isCancelled { state.troubles[address] = error }
@@ -303,7 +324,7 @@ package final class MeshNodes: Sendable {
         return NodeArrival(
             id: number, name: answer.name,
             capacity: .init(
-                run: slots, transfer: 0, busy: card.orders(inSlotsOf: buildClass),
+                run: slots, transfer: 0, memory: card.memoryBytes, busy: card.orders(inSlotsOf: buildClass),
                 versions: ProtocolVersion.oldest...answer.version, capabilities: card.interpreters.rawValue),
             worker: makeWorker(answer.address), platforms: platforms)
     }

@@ -43,7 +43,7 @@ extension NodeHost {
     private func perform(alone order: ShippedOrder, _ events: EventQueue) async -> StageOutcome {
         for layer in order.layers { layers.note(layer.holders, have: layer.diffID) }
         guard let call = IncomingCall.current, call.peer.classes.contains(order.buildClass),
-            let policy = surroundings.policy(order.buildClass)
+            let policy = surroundings.policy(order.buildClass)?.metered()
         else {
             let caller = IncomingCall.current?.peer.name ?? facts.name
             surroundings.refusals.note(.rights, of: caller, "build request for class `\(order.buildClass)`")
@@ -96,7 +96,7 @@ extension NodeHost {
         func cachedOrMade() async -> StageOutcome {
             let outcome = try? await runner.singleFlight(keys) {
                 if let outcome = await cached() { return outcome }
-                return await make(order, voice) {
+                return await make(order, policy, voice) {
                     try await runner.execute(order.order, keys, peers: peers(), report: report)
                 }
             }
@@ -119,13 +119,13 @@ extension NodeHost {
     }
 
     private func make(
-        _ order: ShippedOrder, _ voice: StageVoice,
+        _ order: ShippedOrder, _ policy: StepPolicy, _ voice: StageVoice,
         _ execute: @Sendable () async throws -> StageResult
     ) async -> StageOutcome {
         let (title, trials) = ("\(order.order.title)", health.history)
         do {
-            let memory = order.order.work.runsProgram ? surroundings.share(order.buildClass) : 0
-            let result = try await admission.run(order.build, memory: memory) {
+            let share = surroundings.share(order.buildClass)
+            let result = try await memoryAdmission.run(order, share: share, policy.limits, voice) {
                 logger.info("stage started", metadata: ["stage": "\(title)", "build": "\(order.build)"])
                 voice.begin()
                 return try await execute()
@@ -137,6 +137,9 @@ extension NodeHost {
         } catch is CancellationError {
             logger.info("stage stopped", metadata: ["stage": "\(title)"])
             return .stopped
+        } catch let small as NodeTooSmall {
+            logger.info("stage failed", metadata: ["stage": "\(title)", "reason": "\(small)"])
+            return .outOfMemory(message: "\(small)", memory: small.memory)
         } catch {
             // Before the trial, during which the step's files are deleted.
             let isFull = room < max(Self.roomMin, facts.reserveBytes)

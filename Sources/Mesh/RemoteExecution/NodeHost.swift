@@ -119,6 +119,8 @@ package final class NodeHost: NodeServices {
     let contexts: PeerContexts
     let threads: BlockingThreads
     let admission: Admission
+    let memoryAdmission: MemoryAdmission
+    package let demands: ClientDemands
     let importAdmission = Admission(slots: NodeHost.importSlots)
     /// Runs as long as the node: without it nothing is made.
     package let lasting: LastingStages
@@ -153,6 +155,8 @@ package final class NodeHost: NodeServices {
             await claims?.isAwaited($0) ?? false
         }
         admission = Admission(slots: facts.slots, memory: facts.memoryBytes ?? .max)
+        memoryAdmission = MemoryAdmission(admission, node: facts.name, total: facts.memoryBytes ?? .max, logger: logger)
+        demands = ClientDemands(admission)
     }
 
     package func card() -> NodeCard {
@@ -171,6 +175,8 @@ package final class NodeHost: NodeServices {
         card.fault = fault ?? ""
         return card
     }
+
+    package func report(_ demand: BuildDemand) async -> BuildSlots { demands.note(demand) }
 
     package func members() async -> MemberRows { MemberRows(rows: await surroundings.rows()) }
 

@@ -154,6 +154,7 @@ extension StageOutcome {
         case .made: break
         case .failed(let message, isRetryable: true): throw NodeTrouble(message)
         case .failed(let message, isRetryable: false): throw StageFailure(description: message)
+        case .outOfMemory(let message, let memory): throw NodeTooSmall(message, memory: memory)
         case .stopped: throw NodeTrouble("the node stopped it")
         case .unsupplied(let message): throw NodeTrouble(message)
         case .refused(let reason): throw NodeRefusal(description: reason)

@@ -26,7 +26,7 @@ package final class WorkCounts: Sendable {
         let end =
             switch outcome {
             case .made: "made"
-            case .failed, .unsupplied: "failed"
+            case .failed, .outOfMemory, .unsupplied: "failed"
             case .refused: "refused"
             case .stopped: "stopped"
             }

@@ -83,7 +83,9 @@ struct MeshBuild {
         }
         try checkOutage(isDryRun: isDryRun)
         let first = nodes.own ?? (work == .always ? here : standby)
-        return Coordinator.Nodes([first] + arrivals, changes: nodes.changes) { try await Task.sleep(for: $0) }
+        var all = Coordinator.Nodes([first] + arrivals, changes: nodes.changes) { try await Task.sleep(for: $0) }
+        all.noteBacklog = nodes.reportDemand(of: name)
+        return all
     }
 
     func remoteBuild(_ supply: LayerSupply, _ table: ImageTable) -> RemoteWorker.Build {

@@ -72,6 +72,9 @@ struct BuildState: Sendable {
         if graph.stages[stage].followsParent {
             let parentNode = graph.stages[stage].parentNode
             graph.bind(stage, to: nodes.contains(Int(parentNode)) ? parentNode : -1)
+        } else if graph.stages[stage].bound >= 0, graph.works[stage].place == .anywhere {
+            // It waited for a large node, which may have left since.
+            graph.bind(stage, to: -1)
         }
         push(stage)
     }
@@ -109,13 +112,13 @@ struct BuildState: Sendable {
         return nil
     }
 
-    /// A node left: what was bound to it by its parent's bytes may run anywhere, what was pinned goes on waiting.
+    /// A node left: what was bound to it by bytes or memory may run anywhere, what was pinned goes on waiting.
     mutating func unbind(from node: Int, nodes: NodeBits) {
         for slot in Scheduler.SlotClass.allCases where node * 2 + slot.index < boundQueues.count {
             var kept: [Int] = []
             while let stage = nextReady(slot, boundTo: node) {
                 boundQueues[node * 2 + slot.index].popFirst()
-                guard graph.stages[stage].followsParent else {
+                if case .node = graph.works[stage].place {
                     kept.append(stage)
                     continue
                 }

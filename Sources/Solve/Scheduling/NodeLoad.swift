@@ -19,6 +19,9 @@ struct NodeLoad: Sendable {
     /// so that a stream of small stages can't starve it.
     var reserved: Reservation?
 
+    /// When a stage last ended there, and `runUsed` after it.
+    var freed: (at: Scheduler.Moment, runUsed: Int)?
+
     struct Reservation: Sendable {
         let build: Int
         let stage: Int
@@ -38,6 +41,15 @@ struct NodeLoad: Sendable {
     func slots(_ slot: Scheduler.SlotClass) -> Int { max(slot == .run ? capacity.run : capacity.transfer, 0) }
 
     func hasRoom(_ slot: Scheduler.SlotClass) -> Bool { presence == .present && used(slot) < limit(slot) }
+
+    mutating func noteFreedSlot(at now: Scheduler.Moment) { freed = (now, runUsed) }
+
+    /// Whether it may still hold the slot of a stage that just ended.
+    func holdsSlot(at now: Scheduler.Moment) -> Bool {
+        freed.map { runUsed <= $0.runUsed && now.nanoseconds(since: $0.at) < Scheduler.slotHold } ?? false
+    }
+
+    func isTooSmall(for memory: Int64) -> Bool { memory > capacity.memory ?? .max }
 
     /// An empty node takes a stage of any size: refusing it would make it wait for ever.
     func fits(_ memory: Int64) -> Bool {

@@ -60,8 +60,16 @@ extension Scheduler {
                 guard let warm = placeByCaches(offer, of: build, usual: node, notOn: closed) else { return true }
                 node = warm
             }
+            if offer.memory > 0, nodes[node].isTooSmall(for: offer.memory),
+                bindToLargeNode(stage, of: build, memory: offer.memory)
+            {
+                return true
+            }
             assign(offer, of: build, to: node, &effects)
         } else if let node = roomiestNode(notIn: closed) {
+            if nodes[node].isTooSmall(for: offer.memory), bindToLargeNode(stage, of: build, memory: offer.memory) {
+                return true
+            }
             reserve(node, for: stage, of: build)
         } else {
             builds[build].park(stage)
@@ -72,6 +80,7 @@ extension Scheduler {
     private mutating func assignOrReserve(_ stage: Int, of build: Int, to node: Int, _ effects: inout [Effect]) {
         builds[build].dropNext(builds[build].graph.stages[stage].slot, boundTo: node)
         let offer = offer(from: stage, of: build, to: node)
+        if builds[build].graph.works[stage].place == .anywhere { builds[build].graph.bind(stage, to: -1) }
         if builds[build].graph.stages[stage].slot == .run, !mayRun(stage, of: build, on: node) {
             // The requirements go before the wish for a place.
             builds[build].graph.bind(stage, to: -1)

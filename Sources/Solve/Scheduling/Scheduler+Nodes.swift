@@ -16,6 +16,7 @@ extension Scheduler {
         if hasOtherVersions { countVersions() }
         countPlatforms()
         nodes[node].runByOthers = capacity.busy > 0 ? max(capacity.busy - ownRuns(at: node), 0) : 0
+        if nodes[node].runByOthers > 0 { sharesNodes = true }
         nodes[node].presence = .present
         presentNodes.set(node, to: true)
         refresh(node)

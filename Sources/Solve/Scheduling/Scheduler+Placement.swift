@@ -52,7 +52,10 @@ extension Scheduler {
         let (others, slots) = (load.byOthers(slot), max(load.slots(slot), 1))
         let used = load.used(slot) + others
         var time = fetchTime
-        if used >= slots {
+        if used >= slots, others > 0, load.holdsSlot(at: now) {
+            // Better than another busy node, worse than an idle one: the slot is not held against every build.
+            time = time.clampedSum(Scheduler.waitMax / 2)
+        } else if used >= slots {
             time = time.clampedSum(load.backlog / Int64(slots))
             // Nobody says how long the work of others takes. After this time another node would get the shard.
             if others > 0 { time = time.clampedSum(Scheduler.waitMax) }

@@ -52,7 +52,9 @@ extension Scheduler {
         let offer = builds[build].graph.offer(shard)
         builds[build].avoid(assignment.node, for: head)
         let closed = closedNodes(to: offer.requirements, assignment.slot, of: build)
-        guard let node = place(offer, of: build, notOn: closed), node != assignment.node else { return }
+        guard let node = place(offer, of: build, notOn: closed), node != assignment.node,
+            !nodes[node].isTooSmall(for: offer.memory)
+        else { return }
         assign(offer, of: build, to: node, copied: row, &effects)
     }
 

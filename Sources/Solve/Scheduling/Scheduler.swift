@@ -5,7 +5,7 @@
 /// A stage is assigned exactly once, after all its parents are done, unless its node fails it, leaves, or a copy is asked
 /// for; a node never holds more shards than its capacity, nor more of a build than the build's limit. Between builds
 /// slots are shared by weight; within a build the stage with the longest way to the end goes first. Work is never held
-/// back while a slot that may take it is free, but for a node where its caches are warm; while a node is there that runs
+/// back while a slot that may take it is free, but for a node with warm caches or enough memory; while a node is there that runs
 /// a stage's platform natively, one that emulates it may take the stage only if waiting is slower. The same events give
 /// the same effects, on any machine.
 ///
@@ -16,6 +16,8 @@
 package struct Scheduler: Sendable {
     /// More stages in one build than this cancel it.
     package static let stagesMax = 1 << 24
+    /// Nanoseconds for which a node holds a freed slot for the same build, against builds that have more.
+    package static let slotHold: Int64 = 2_000_000_000
 
     /// Lower in tests.
     var stagesLimit = Scheduler.stagesMax
@@ -50,6 +52,10 @@ package struct Scheduler: Sendable {
     var served: UInt64 = 0
     /// Where the look for free nodes begins, by class.
     var nodeCursors = [0, 0]
+    /// Spreads stages that wait for a large node.
+    var largeNodeTurn = 0
+    /// Some node has had work of other clients.
+    var sharesNodes = false
 
     package init() {}
 
@@ -75,6 +81,7 @@ package struct Scheduler: Sendable {
         case .supply(let build, let node, let attempt, let isUnderWay): noteSupply(build, node, attempt, isUnderWay)
         case .finished(let build, let stage, let node, let attempt, let outcome):
             finish(build, stage, node, attempt, outcome, &effects)
+            if sharesNodes, outcome == .done, let node = nodeSlots[node] { nodes[node].noteFreedSlot(at: now) }
         case .returned(let build, let node, let attempt): takeBack(build, node, attempt, &effects)
         case .overdue(let build, let stage): copy(build, stage, &effects)
         case .lost(let build, let stages, let node):
@@ -88,6 +95,14 @@ package struct Scheduler: Sendable {
             emulateParked(&effects)
             rebalance(&effects)
         }
+    }
+
+    /// Ready stages of class `run` that have no node yet. Looks at all stages: for a timer, not for each event.
+    package func backlog(of id: BuildID) -> Int {
+        guard let build = buildSlots[id], builds[build].stopping == nil, builds[build].graph.counts.ready > 0 else {
+            return 0
+        }
+        return builds[build].graph.stages.count { $0.phase == .ready && $0.slot == .run }
     }
 
     /// How far a build is; nil when it is not known or over.

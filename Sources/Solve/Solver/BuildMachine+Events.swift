@@ -115,6 +115,8 @@ extension BuildMachine {
         case retryable
         /// One of its input layers could not be fetched.
         case missed(BlobDigest)
+        /// All of its node's memory, so many bytes, was not enough.
+        case outOfMemory(Int64)
         /// It was asked to stop.
         case stopped
         /// It was taken back before it began.

@@ -77,6 +77,10 @@ extension BuildMachine {
                 // That takes back what had not begun; what had is tried again.
                 + finished(job, .failed(retryable: true))
         case .missed(let layer): return missed(layer, job, message)
+        case .outOfMemory(let bytes) where scheduler.requireMemory(above: bytes, for: job.vertex, of: Self.build):
+            troubles[job.vertex] = message
+            let text = "\(title) ran out of memory on \(nodeNames[job.node] ?? "a node"): retrying on a larger node"
+            return [.report(.stageStopped(title)), .report(.warning(text))] + finished(job, .failed(retryable: true))
         case .retryable:
             if let restart = restartImage(after: job, message) {
                 return [.report(.stageStopped(title))] + restart + finished(job, .stopped)
@@ -85,7 +89,7 @@ extension BuildMachine {
             let place = nodeNames[job.node].map { $0.isEmpty ? "" : " on \($0)" } ?? ""
             return [.report(.stageStopped(title)), .report(.warning("\(title)\(place): \(message)"))]
                 + finished(job, .failed(retryable: true))
-        case .failed:
+        case .failed, .outOfMemory:
             troubles[job.vertex] = message
             let effects = finished(job, .failed(retryable: false))
             // The end of the build may be among them.

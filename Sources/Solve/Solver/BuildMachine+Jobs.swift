@@ -130,6 +130,7 @@ extension BuildMachine {
         if !result.isCached {
             let key = isEmulated(index, on: job.node) ? DurationKey.emulated(runKey(index)) : runKey(index)
             measured[key] = result.duration.wholeNanoseconds
+            if result.peakMemory > 0 { measured[DurationKey.memory(runKey(index))] = result.peakMemory }
         }
         if hasOtherNodes { measured[DurationKey.bytes(runKey(index))] = result.layer?.byteCount ?? 0 }
         return [report] + next + finished(job, .done) + closeIfFailed(index.image)

@@ -35,6 +35,8 @@ extension Coordinator {
         package let first: [NodeArrival]
         package let changes: AsyncStream<NodeChange>?
         package let sleep: @Sendable (Duration) async throws -> Void
+        /// Told several times a second how many ready stages have no node yet, and 0 at the end.
+        package var noteBacklog: (@Sendable (Int) -> Void)?
 
         /// - Parameter changes: nil where no other node can come or go.
         package init(

@@ -56,6 +56,7 @@ package actor Coordinator {
     package func run() async -> BuildOutcome {
         await withDiscardingTaskGroup(returning: BuildOutcome.self) { group in
             watchNodes(in: &group)
+            defer { world.nodes.noteBacklog?(0) }
             if let outcome = perform(machine.start(), in: &group) { return outcome }
             for await event in inbox {
                 let event = corrected(event)
@@ -166,6 +167,7 @@ package actor Coordinator {
         // With it the rest of its shard has its end.
         case .jobFailed(let job, _, _):
             stoppers.keys.filter { $0.attempt == job.attempt && $0.round == job.round }.forEach(forget)
+        case .tick: world.nodes.noteBacklog?(machine.scheduler.backlog(of: BuildMachine.build))
         case .began(let job): begun.insert(job)
         case .nodeJoined(let node): nodes[node.id] = node
         case .nodeLeft(let node, .lost, _): nodes[node] = nil
@@ -258,6 +260,7 @@ package actor Coordinator {
 private func end(_ error: any Error, isStopped: Bool) -> BuildMachine.JobEnd {
     if isStopped { return .stopped }
     if error is any RefusedOrder { return .refused }
+    if let small = error as? NodeTooSmall { return .outOfMemory(small.memory) }
     if let missed = error as? any MissedLayer { return .missed(missed.layer) }
     return error is any RetryableFailure ? .retryable : .failed
 }

@@ -14,6 +14,8 @@ enum DurationKey {
     static func emulated(_ run: String) -> String { "emulated \(run)" }
     /// Not a duration but bytes: those of the layer that a run made.
     static func bytes(_ run: String) -> String { "bytes of \(run)" }
+    /// Bytes, too: the peak memory of a run.
+    static func memory(_ run: String) -> String { "memory of \(run)" }
 
     /// The stored form of `app/COPY1.2` is `app/COPY1 #2`.
     private static func key(_ word: String, _ title: StageTitle) -> String {
@@ -65,6 +67,9 @@ extension BuildMachine {
             version: stage.protocolVersion,
             capabilities: capabilities(for: stage.work, in: index.image).rawValue)
         (work.platforms, work.expectedEmulated) = (platformBits(of: index), emulated)
+        if hasOtherNodes, stage.work.process != nil {
+            work.memory = durations.expected(DurationKey.memory(runKey(index)))
+        }
         // No vertex publishes it yet.
         if images[index.image].early != nil { work.after = expectedAfterImages[index.image] }
         return work

@@ -58,6 +58,15 @@ package struct NodeMemory: Sendable {
 /// A failure after which the same work may succeed elsewhere, or later.
 package protocol RetryableFailure: Error {}
 
+/// A stage ran out of memory although it had all that its node has for stages.
+package struct NodeTooSmall: Error, CustomStringConvertible {
+    package let description: String
+    /// Bytes.
+    package let memory: Int64
+
+    package init(_ description: String, memory: Int64) { (self.description, self.memory) = (description, memory) }
+}
+
 /// A node that could not be reached.
 package protocol UnreachedNode: Error {
     /// Nobody listens where it was: it did not only fall silent.

@@ -66,6 +66,8 @@ package struct StageResult: Sendable {
     package let statement: StepStatement?
     /// The layer is that of an earlier run.
     package let isCached: Bool
+    /// Bytes that its program needed at most, without the page cache; 0: not measured.
+    package var peakMemory: Int64 = 0
 
     package init(
         layer: LayerName?, pulledFrom: BaseSource?, duration: Duration, statement: StepStatement? = nil,

@@ -100,6 +100,7 @@ struct LinkedWorker: WorkerLink {
         case .made: break
         case .failed(let message, isRetryable: true): throw NodeTrouble(message)
         case .failed(let message, isRetryable: false): throw SimulatedFault(description: message)
+        case .outOfMemory(let message, let memory): throw NodeTooSmall(message, memory: memory)
         case .stopped: throw NodeTrouble("the node stopped it")
         case .unsupplied(let message): throw NodeTrouble(message)
         case .refused(let reason): throw RefusedSimulatedOrder(description: reason)

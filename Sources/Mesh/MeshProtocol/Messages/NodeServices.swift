@@ -4,6 +4,7 @@ package import RPC
 /// The distributed actor `NodeDesk` is a thin shell over it.
 package protocol NodeServices: Sendable {
     func card() async -> NodeCard
+    func report(_ demand: BuildDemand) async -> BuildSlots
     func members() async -> MemberRows
     func gossip(_ packet: GossipPacket, from peer: PeerIdentity) async -> GossipPacket
     func availability(_ query: AvailabilityQuery) async -> AvailabilityAnswer
@@ -28,6 +29,9 @@ package protocol NodeServices: Sendable {
 }
 
 extension NodeServices {
+    /// For a node without slots.
+    package func report(_ demand: BuildDemand) async -> BuildSlots { BuildSlots(running: 0) }
+
     @concurrent package func takeOver(_ request: HandoverRequest, from peer: PeerIdentity) async throws -> Lacking {
         throw CallError.refused(peer: await card().name, reason: "it has no store")
     }

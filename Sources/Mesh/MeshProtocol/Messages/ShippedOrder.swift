@@ -52,6 +52,8 @@ package struct ShardOutcome: Sendable {
 package enum StageOutcome: Sendable {
     case made(StageResult)
     case failed(message: String, isRetryable: Bool)
+    /// All of the node's memory, so many bytes, was not enough. Older clients read it as a failure without a retry.
+    case outOfMemory(message: String, memory: Int64)
     case stopped
     /// The node could not fetch a base: whoever may can send it, and ask again.
     case unsupplied(message: String)
@@ -112,6 +114,11 @@ extension StageOutcome: Message {
                 fields.text(1, message)
                 fields.flag(2, isRetryable)
             }
+        case .outOfMemory(let message, let memory):
+            fields.group(2) { fields in
+                fields.text(1, message)
+                fields.count(8, memory)
+            }
         case .stopped: fields.group(3) { _ in }
         case .refused(let reason): fields.group(4) { $0.text(1, reason) }
         case .unsupplied(let message): fields.group(5) { $0.text(1, message) }
@@ -123,7 +130,11 @@ extension StageOutcome: Message {
         case 1: self = .made(try fields.message(1, "made"))
         case 2:
             self = try fields.group(2, "failed") { fields throws(MessageError) in
-                .failed(message: try fields.text(1, "message"), isRetryable: try fields.flag(2, "isRetryable"))
+                let (message, isRetryable) = (try fields.text(1, "message"), try fields.flag(2, "isRetryable"))
+                let memory: Int64 = try fields.count(8, "memory")
+                return memory > 0
+                    ? .outOfMemory(message: message, memory: memory)
+                    : .failed(message: message, isRetryable: isRetryable)
             }
         case 3: self = try fields.group(3, "stopped") { _ in .stopped }
         case 4:

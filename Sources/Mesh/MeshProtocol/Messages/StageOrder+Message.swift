@@ -130,6 +130,7 @@ extension StageResult: Message {
         fields.count(3, duration.nanoseconds)
         fields.message(4, statement)
         fields.flag(5, isCached)
+        fields.count(6, peakMemory)
     }
 
     package init(from fields: inout FieldReader) throws(MessageError) {
@@ -140,5 +141,6 @@ extension StageResult: Message {
         self.init(
             layer: layer, pulledFrom: source.flatMap(BaseSource.init(rawValue:)), duration: .nanoseconds(nanoseconds),
             statement: try fields.optionalMessage(4, "statement"), isCached: try fields.flag(5, "isCached"))
+        peakMemory = try fields.count(6, "peakMemory")
     }
 }

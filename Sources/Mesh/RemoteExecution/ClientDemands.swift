@@ -1,0 +1,48 @@
+// The latest report of each running build, for fair admission and for the backlog metric.
+import MeshProtocol
+import NodeState
+import RPC
+import Synchronization
+
+package final class ClientDemands: Sendable {
+    /// Reports of further builds are ignored.
+    private static let buildsMax = 10_000
+    /// For a client that stays connected and stops reporting. One reaches 32 nodes a second.
+    private static let lifetime = Duration.seconds(60)
+
+    private struct Report {
+        let demand: BuildDemand
+        let call: IncomingCall
+        let time = ContinuousClock.now
+
+        var isCurrent: Bool { call.disconnectedFor == nil && time.duration(to: .now) < ClientDemands.lifetime }
+    }
+
+    private let admission: Admission
+    private let reports = Mutex<[String: Report]>([:])
+
+    init(_ admission: Admission) { self.admission = admission }
+
+    /// This node's share of the stages that wait in clients.
+    package var backlog: Int { reports.withLock { $0.values.reduce(0) { $0 + $1.demand.backlog } } }
+
+    func note(_ demand: BuildDemand) -> BuildSlots {
+        reports.withLock { reports in
+            guard let call = IncomingCall.current, reports[demand.build] != nil || reports.count < Self.buildsMax
+            else { return }
+            reports[demand.build] = Report(demand: demand, call: call)
+        }
+        return BuildSlots(running: admission.running(of: demand.build))
+    }
+
+    /// Expires reports and held slots until the task is cancelled.
+    package func run() async {
+        repeat {
+            let elsewhere = reports.withLock { reports in
+                reports = reports.filter(\.value.isCurrent)
+                return reports.mapValues(\.demand.runningElsewhere)
+            }
+            admission.tick(runningElsewhere: elsewhere)
+        } while (try? await Task.sleep(for: SlotQueue.tickInterval)) != nil
+    }
+}
