@@ -76,18 +76,6 @@ extension Store {
         #expect((2 * hourly..<5_000).contains(lines.count))
     }
 
-    @Test func `that are leases may be ended early, and what is held stays`() throws {
-        let scratch = try Scratch()
-        let store = scratch.store
-        let (leased, held) = (try store.blob("leased"), try store.blob("held"))
-        try store.pins.leaseBlobs([leased, held])
-        let hold = try store.pins.hold([.blob(held)])
-        try store.pins.endLeases()
-        _ = try StoreCleaner(store).cleanAll()
-        #expect(!store.blobs.contains(leased) && store.blobs.contains(held))
-        withExtendedLifetime(hold) {}
-    }
-
     @Test func `of layers that are made, unpacked or mounted need nobody's call`() throws {
         let scratch = try Scratch()
         let layer = try scratch.adopt(["a": "1"]).diffID

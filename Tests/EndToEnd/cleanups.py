@@ -108,9 +108,8 @@ def test_a_node_without_room_does_not_wait_for_its_leases(world):
     dockerfile = SHELL.replace('FROM scratch', 'FROM scratch AS made') + 'RUN head -c 36m /dev/zero > /big; touch /x\nFROM scratch\nCOPY --from=made /x /x\n'
     ours = world.project({'busybox': busybox(), 'Dockerfile': dockerfile, 'werf.yaml': werf(image('app'))})
     mesh.build(ours)
-    assert mesh.status()['a']['full']
-    age(mesh['a'].store)
-    wait_until(lambda: not mesh.status()['a']['full'], 'room', CLEANING_SECONDS_MAX, pause=1)
+    assert 'stage built' in mesh['a'].log
+    wait_until(lambda: not big_layers(mesh['a']) and not mesh.status()['a']['full'], 'room', CLEANING_SECONDS_MAX, pause=1)
 
 
 @long
@@ -122,9 +121,6 @@ def test_a_node_keeps_its_store_within_its_size(world):
         mesh.build(hollow(world, name), mesh=flags)
     older = big_layers(node)
     assert len(older) == 2, older
-    # For two hours a node counts on what it told clients of: only until it starts anew.
-    node.kill()
-    node.start()
     waiting = ('RUN --mount=type=cache,target=/c touch /c/started; until [ -e /c/go ]; do sleep 0.2; done; '
                'echo $(stat -c %s /big) bytes are left\n')
     process = mesh.start_build(hollow(world, 'three', waiting), mesh=flags)
@@ -132,8 +128,7 @@ def test_a_node_keeps_its_store_within_its_size(world):
     wait_until(lambda: glob.glob(started) or process.poll() is not None, 'the step that waits', 60)
     assert process.poll() is None, finish(process)
     own = big_layers(node) - older
-    assert len(own) == 1 and older < big_layers(node), 'older layers went before their time'
-    age(node.store)
+    assert len(own) == 1, own
     wait_until(lambda: not older <= big_layers(node), 'an older layer goes', CLEANING_SECONDS_MAX, pause=0.5)
     assert own <= big_layers(node), 'the layer below a step that runs is gone'
     with open(os.path.dirname(glob.glob(started)[0]) + '/go', 'w'):

@@ -24,8 +24,12 @@ def small_disks(mesh):
 
 def fill(node):
     """Its disk, to the last page."""
-    subprocess.run(['dd', 'if=/dev/zero', f'of={node.store}/ballast', 'bs=64K', f'count={DISK_MIB * 16}'], capture_output=True)
-    wait_until(lambda: node.mesh.status()[node.name]['full'], f'{node.name} says that its disk is full')
+    def is_full():
+        # Again each time: eviction frees some of it.
+        subprocess.run(['dd', 'oflag=append', 'conv=notrunc', 'if=/dev/zero', f'of={node.store}/ballast', 'bs=64K',
+                        f'count={DISK_MIB * 16}'], capture_output=True)
+        return node.mesh.status()[node.name]['full']
+    wait_until(is_full, f'{node.name} says that its disk is full', 120, pause=0.2)
 
 
 def wrong_clocks(mesh):

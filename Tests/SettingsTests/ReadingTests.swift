@@ -24,7 +24,7 @@ import Testing
                 pull: [RepoRule(repos: [all], who: [.anyone])],
                 upstreams: [], caches: [cache]),
             capacity: CapacitySettings(
-                slots: 4, transfers: 16, memory: 8 << 30, disk: nil, reserve: 5 << 30,
+                slots: 4, transfers: 16, memory: 8 << 30, disk: nil, reserve: nil,
                 users: 1_879_048_192),
             platforms: PlatformSettings(native: nil, emulates: true),
             classes: [

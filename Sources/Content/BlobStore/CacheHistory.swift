@@ -1,5 +1,6 @@
 // Which steps used each cache mount of the store, when, and how long they took.
 package import Digests
+import Layers
 import SystemPackage
 
 package struct CacheHistory: Hashable, Sendable {
@@ -87,6 +88,15 @@ package struct CacheHistories: Sendable {
     }
 
     package func hasCache(_ directory: BlobDigest) -> Bool { Disk.modified(path.appending(directory.hex)) != nil }
+
+    /// Removes the histories of caches that are gone.
+    func removeOrphans() {
+        for name in (try? Directory(path).names()) ?? [] {
+            let parts = String(decoding: name, as: UTF8.self).split(separator: ".")
+            guard parts.count == 2, parts[1] == "history", let key = BlobDigest(hex: parts[0]) else { continue }
+            if read(key) == nil { try? Disk.remove(file(key)) }
+        }
+    }
 
     private func file(_ key: BlobDigest) -> FilePath { path.appending(key.hex + ".history") }
 }

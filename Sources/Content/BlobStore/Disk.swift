@@ -69,6 +69,17 @@ enum Disk {
         }
     }
 
+    /// Replaces the contents in place, which takes no space if they shrink. Readers must be locked out.
+    static func overwrite(_ path: FilePath, with bytes: [UInt8]) throws(StoreError) {
+        do {
+            let file = try FileDescriptor.open(path, .writeOnly, options: [.closeOnExec, .noFollow])
+            try file.closeAfter {
+                _ = try file.writeAll(bytes)
+                try file.resize(to: Int64(bytes.count))
+            }
+        } catch { throw .init(error, "write", path) }
+    }
+
     /// Adds to the end of a file that nobody else writes; it is made where there is none. All of it or nothing.
     static func append(_ bytes: [UInt8], to path: FilePath) throws(StoreError) {
         do {
@@ -184,18 +195,23 @@ enum Disk {
         unsafe path.withPlatformString { unsafe utimensat(AT_FDCWD, $0, nil, AT_SYMLINK_NOFOLLOW) } == 0
     }
 
-    /// With fewer free inodes a file system counts as full: a program that ran out may have deleted some files since.
-    private static let freeInodesMin: fsfilcnt_t = 256
-
     /// Bytes that anybody may still write to the file system of `path`; none when it is almost out of inodes.
-    static func availableBytes(_ path: FilePath) throws(StoreError) -> Int64 {
+    static func availableBytes(_ path: FilePath) throws(StoreError) -> Int64 { try space(path).writableBytes }
+
+    /// Stands for "unlimited", and leaves room for sums.
+    static let countMax: Int64 = 1 << 60
+
+    static func space(_ path: FilePath) throws(StoreError) -> DiskSpace {
         var status = statvfs()
         let code = unsafe path.withPlatformString { unsafe statvfs($0, &status) }
         guard code == 0 else { throw failure("stat the file system of", path) }
-        // File systems without a fixed number of inodes, such as btrfs, report 0 for both.
-        guard status.f_files == 0 || status.f_favail >= freeInodesMin else { return 0 }
-        return Int64(
-            clamping: UInt64(status.f_bavail).multipliedReportingOverflow(by: UInt64(status.f_frsize)).partialValue)
+        func count(_ units: some BinaryInteger, of size: Int64 = 1) -> Int64 {
+            min(Int64(clamping: units), countMax / size) * size
+        }
+        let block = max(Int64(clamping: status.f_frsize), 1)
+        return DiskSpace(
+            totalBytes: count(status.f_blocks, of: block), freeBytes: count(status.f_bavail, of: block),
+            totalInodes: count(status.f_files), freeInodes: count(status.f_favail))
     }
 
     private static func failure(_ action: String, _ path: FilePath) -> StoreError {

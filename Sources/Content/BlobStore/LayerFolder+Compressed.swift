@@ -48,6 +48,7 @@ extension LayerFolder {
             if known.origin == .built { try? repair.setFilesAside() }
             throw StoreError.notReproducible(expected: diffID, actual: layer.summary.diffID)
         }
+        try pins.leaseBlobs([layer.blob])
         try writer.finish(as: layer.blob)
         let blob = CompressedBlob(digest: layer.blob, byteCount: layer.blobByteCount, compressor: setting.compressor)
         try remember(blob, of: diffID)

@@ -1,6 +1,7 @@
 // The node's disk: blobs, layers, results of steps, the tags of local repos, and work areas, under one folder.
 import Layers
 import Linux
+import Synchronization
 package import SystemPackage
 
 /// Opening it makes the folders and a work area of this process. Any number of processes and threads use one folder at
@@ -16,6 +17,9 @@ package final class Store: Sendable {
     package let tags: TagFolder
     package let work: WorkArea
     package let pins: Pins
+    package let freeSpace: FreeSpaceWatch
+    let treeUsages = TreeUsages()
+    private let attached = Mutex<StoreEvictor?>(nil)
 
     /// `log` hears of damaged records, which count as absent.
     package init(
@@ -24,6 +28,7 @@ package final class Store: Sendable {
         try Self.makeRoot(root)
         let root = try Self.realPath(root)
         self.root = root
+        freeSpace = FreeSpaceWatch { (try? Disk.availableBytes(root)) ?? .max }
         let idMap = form == .packed ? nil : try StoreIDMap.check(root)
         for path in ["blobs", "blobs/sha256", "partial", "layers", "steps", "repos", "run", "trash"] {
             try Disk.makeDirectory(root.appending(path))
@@ -67,4 +72,16 @@ package final class Store: Sendable {
 
     /// Bytes that its file system has left; as many as can be where it doesn't say.
     package var freeBytes: Int64 { (try? Disk.availableBytes(root)) ?? .max }
+
+    /// The size of its file system.
+    package var diskBytes: Int64 { space.totalBytes }
+
+    var space: DiskSpace { (try? Disk.space(root)) ?? DiskSpace(totalBytes: Disk.countMax, freeBytes: Disk.countMax) }
+
+    /// Nil except in a node.
+    package var evictor: StoreEvictor? { attached.withLock { $0 } }
+
+    package var isFull: Bool { evictor?.isFull ?? false }
+
+    func attach(_ evictor: StoreEvictor) { attached.withLock { $0 = evictor } }
 }

@@ -239,6 +239,8 @@ package struct LayerSupply: Sendable {
                 guard try await elsewhere?.bring(name, report: report) == true else { throw LostLayer(diffID) }
                 return true
             }
+            try store.pins.leaseBlobs([layer.digest])
+            await store.evictor?.makeSpace(forUnpacking: layer.size)
             if store.blobs.size(layer.digest) != layer.size, let elsewhere {
                 _ = try await elsewhere.bring(blob: layer, of: diffID, report: report)
             }

@@ -33,6 +33,8 @@ extension NodeRunner {
     ///
     /// - Parameter duration: nil for a command that failed.
     func record(_ caches: [WrittenCache], duration: Duration?) {
+        // Later steps of the build may count on what this one left there.
+        store.pins.noteUse(caches.map { ItemName(.cache, $0.directory.hex) })
         for cache in caches {
             let key = Self.historyKey(of: cache.use.cache, scope)
             var history = CacheHistory(directory: cache.directory)

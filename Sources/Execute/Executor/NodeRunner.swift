@@ -41,7 +41,7 @@ package struct NodeRunner: StageRunner {
         self.stateRoot = stateRoot
         mountPoints = MountPoints()
         temporaries = TemporaryDirectories(store: store)
-        freeSpace = FreeSpaceWatch { store.freeBytes }
+        freeSpace = store.freeSpace
         hostCheck = OnceValue()
         flights = KeyedFlights()
     }

@@ -41,7 +41,7 @@ package final class RoomKeeper: Sendable {
     ///   - floor: bytes; with less room the store is cleaned, and if there is too little then, the step that took it is
     ///     ended. With less than half of it all are, without a wait.
     ///   - free: bytes that the disk has left.
-    ///   - clean: frees what nobody needs; false while somebody else is at it.
+    ///   - clean: waits for eviction; false while that may still free more.
     package init(
         floor: Int64, threads: BlockingThreads, free: @escaping @Sendable () -> Int64,
         clean: @escaping @Sendable () async -> Bool
@@ -51,6 +51,9 @@ package final class RoomKeeper: Sendable {
         self.free = free
         self.clean = clean
     }
+
+    /// The other half of the reserve lets running steps finish.
+    package static func floor(ofReserve reserve: Int64) -> Int64 { reserve / 2 }
 
     /// With less free space no step may run.
     var bytesMin: Int64 { floor / 2 }
@@ -65,7 +68,7 @@ package final class RoomKeeper: Sendable {
     }
 
     /// Has the store cleaned when the room is scarce. Where that gave too little it is not done again before there was
-    /// room: the node cleans now and then in any case.
+    /// room: eviction goes on by itself.
     func makeRoom() async {
         guard free() < floor else { return state.withLock { $0.isCleaned = false } }
         guard !state.withLock({ $0.isCleaned }) else { return }

@@ -1,5 +1,6 @@
 // A stage that failed through something else than its command's own word: on a node, another try may do.
 import BlobStore
+import Layers
 import Linux
 import Registry
 import Solver
@@ -32,6 +33,7 @@ package struct StageTrouble: Error, CustomStringConvertible {
     init?(_ error: any Error, _ description: String) {
         switch error {
         case is RegistryError: cause = .base
+        case let error as LayerError where error.isDiskFull: cause = .fullDisk
         case let error as StoreError where error.isDiskFull: cause = .fullDisk
         case StoreError.corrupt, StoreError.absentBlob: cause = .damage
         case is HostFault, StoreError.system(_, _, .ioError), StoreError.system(_, _, .readOnlyFileSystem):

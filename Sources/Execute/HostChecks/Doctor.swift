@@ -75,7 +75,8 @@ package struct Doctor: Sendable {
         guard let trial else {
             return ["disk space", "runtime", "network"].map { .skipped($0, needs: "privileges and a usable store") }
         }
-        let reserve = Int64(settings?.capacity.reserve ?? CapacitySettings.defaultReserve)
+        let reserve =
+            settings?.capacity.reserveBytes(onDiskOf: trial.diskBytes) ?? Int64(CapacitySettings.defaultReserve)
         let disk = StepChecks.diskSpace(trial.freeBytes, reserve: reserve, isRequired: settings != nil)
         return [disk] + (await containers(in: trial))
     }

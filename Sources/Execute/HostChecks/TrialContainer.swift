@@ -20,6 +20,7 @@ struct TrialContainer {
 
     var path: String { store.root.string }
     var freeBytes: Int64 { store.freeBytes }
+    var diskBytes: Int64 { store.diskBytes }
 
     func remove() {
         try? FileManager.default.removeItem(atPath: stateRoot)

@@ -66,9 +66,19 @@ package struct BlobService: Sendable {
         else { return .text(.unprocessableContent, "blob size must be at most \(Self.blobBytesMax) bytes") }
         return await withTaskExecutorPreference(threads) {
             do {
-                if store.blobs.size(digest) == size { return .text(.ok, "blob already exists") }
+                let hold = try store.pins.hold([.blob(digest)])
+                defer { withExtendedLifetime(hold) {} }
+                if store.blobs.size(digest) == size {
+                    // An early answer closes the stream, which released clients take for a failed upload.
+                    var left = size
+                    while left >= 0, let piece = try await request.body.next() { left -= Int64(piece.count) }
+                    return .text(.ok, "blob already exists")
+                }
                 let writer = WriterBox(try store.blobs.begin(expecting: digest, size: size))
-                while let piece = try await request.body.next() { try writer.writer.append(piece) }
+                while let piece = try await request.body.next() {
+                    await store.evictor?.makeSpace(for: Int64(piece.count))
+                    try writer.writer.append(piece)
+                }
                 _ = try writer.writer.finish()
                 return .text(.created, "taken")
             } catch { return Self.refusal(error) }
@@ -79,7 +89,7 @@ package struct BlobService: Sendable {
         await withTaskExecutorPreference(threads) {
             do {
                 var reader = FileStreamReader(store.blobs)
-                return .text(.created, "\(try await reader.read(request.body)) files")
+                return .text(.created, "\(try await reader.read(request.body, evictor: store.evictor)) files")
             } catch { return Self.refusal(error) }
         }
     }

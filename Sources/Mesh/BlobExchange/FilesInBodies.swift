@@ -8,8 +8,11 @@ package import HTTPMessages
 
 extension FileStreamReader {
     /// Reads `body` to its end. The number of files.
-    mutating func read(_ body: Body) async throws -> Int {
-        while let piece = try await body.next() { try take(piece) }
+    mutating func read(_ body: Body, evictor: StoreEvictor? = nil) async throws -> Int {
+        while let piece = try await body.next() {
+            await evictor?.makeSpace(for: Int64(piece.count))
+            try take(piece)
+        }
         return try finish()
     }
 }

@@ -55,6 +55,6 @@ package struct PeerContexts: Sendable {
             .peer(.post, PeerPath.wantedFiles), body: Body(list), pace: PeerPatience.bytes)
         guard head.status == .ok else { return body.abandon() }
         var reader = FileStreamReader(store.blobs)
-        _ = try await reader.read(body)
+        _ = try await reader.read(body, evictor: store.evictor)
     }
 }

@@ -156,6 +156,8 @@ package final class PeerLayers: LayersElsewhere {
         _ layer: LayerName, from holder: Holder, isDoubted: Bool, _ report: @escaping @Sendable (BuildEvent) -> Void
     ) async throws -> Bool {
         guard let blob = try await blob(of: layer.diffID, at: holder, isDoubted: isDoubted) else { return false }
+        try store.pins.leaseBlobs([blob.blob])
+        await store.evictor?.makeSpace(forUnpacking: blob.byteCount)
         let sources = isDoubted ? [holder] : await sources(of: blob.blob, size: blob.byteCount, beside: holder)
         guard try await fetch(blob.blob, size: blob.byteCount, from: sources, isWhole: isDoubted, report) else {
             return false

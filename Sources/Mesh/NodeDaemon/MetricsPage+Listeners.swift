@@ -44,12 +44,4 @@ extension MetricsPage {
         }
         gauge("weft_distrusted_peers", "Peers that are temporarily deprioritized.", Double(distrust.peers.count))
     }
-
-    mutating func add(disk freeBytes: Int64, store storeBytes: Int64?, isFull: Bool) {
-        if let storeBytes {
-            gauge("weft_store_bytes", "Total size of the store, updated once a minute.", Double(storeBytes))
-        }
-        gauge("weft_disk_free_bytes", "Free space on the store's file system.", Double(freeBytes))
-        gauge("weft_disk_full", "1 if disk space is too low to accept more work.", isFull ? 1 : 0)
-    }
 }

@@ -1,82 +1,80 @@
-// Cleaning of a node's store by its config: now and then, and whenever steps took the room.
+// Sets up the eviction of a node's store from its config, with its log lines and metrics.
 import BlobStore
-import Linux
 import Logging
 import Reports
 import Settings
 import Synchronization
 
-struct NodeCleaning {
+extension StoreEvictor {
+    static func ofNode(_ store: Store, _ settings: NodeSettings, _ logger: Logger) -> StoreEvictor {
+        let cleaning = NodeCleaning(StoreCleaning(store, caches: settings.registry.caches), logger)
+        return StoreEvictor(
+            for: store, budget: settings.capacity.disk.map { Int64($0) },
+            reserve: settings.capacity.reserveBytes(onDiskOf: store.diskBytes)
+        ) { try cleaning.clean($0) }
+    }
+}
+
+private final class NodeCleaning: Sendable {
+    /// A full disk is looked at every second.
+    private static let warningInterval = Duration.seconds(60)
+
     private let cleaning: StoreCleaning
-    private let pins: Pins
-    private let request: CleaningRequest
-    private let threads: BlockingThreads
     private let logger: Logger
-    private let size = StoreSize()
+    private let warnedAt = Mutex<ContinuousClock.Instant?>(nil)
 
-    /// Between two looks at the disk.
-    private static let interval = Duration.seconds(60)
+    init(_ cleaning: StoreCleaning, _ logger: Logger) { (self.cleaning, self.logger) = (cleaning, logger) }
 
-    init(of store: Store, by settings: NodeSettings, on threads: BlockingThreads, _ logger: Logger) {
-        let capacity = settings.capacity
-        cleaning = StoreCleaning(store, caches: settings.registry.caches)
-        pins = store.pins
-        request = CleaningRequest(budget: capacity.disk.map { Int64($0) }, reserve: Int64(capacity.reserve))
-        self.threads = threads
-        self.logger = logger
-    }
-
-    /// Bytes of the store as they were when it was last cleaned; nil before.
-    var storeBytes: Int64? { size.bytes.withLock { $0 } }
-
-    /// Keeps the disk within the node's capacity until it is cancelled.
-    func run() async {
-        repeat { _ = await clean() } while (try? await Task.sleep(for: Self.interval)) != nil
-    }
-
-    /// False while somebody else cleans the store.
-    func clean() async -> Bool {
+    func clean(_ request: CleaningRequest) throws -> CleaningReport? {
         do {
-            guard var report = try await round() else { return false }
-            // The node takes no stage now, and would not for the hours that its leases last. A build that still misses one of
-            // these layers has it made again.
-            if report.available < request.reserve, report.kept[.pinned] != nil {
-                try pins.endLeases()
-                report = try await round() ?? report
-            }
-            noteShortfall(report)
-        } catch is CancellationError {
-            return false
-        } catch { logger.warning("garbage collection failed", metadata: ["reason": "\(error)"]) }
-        return true
+            let report = try cleaning.clean(request) { try Task.checkCancellation() }
+            if let report { log(report, of: request) }
+            return report
+        } catch  where !(error is CancellationError) {
+            warn("garbage collection failed", ["reason": "\(error)"])
+            throw error
+        }
     }
 
-    private func round() async throws -> CleaningReport? {
-        let report = try await withTaskExecutorPreference(threads) {
-            try cleaning.clean(request) { try Task.checkCancellation() }
-        }
-        guard let report else { return nil }
-        size.bytes.withLock { $0 = report.bytesBefore - report.freedBytes }
+    private func log(_ report: CleaningReport, of request: CleaningRequest) {
         if report.freedBytes > 0 {
             logger.info(
                 "garbage collection finished", metadata: ["freed": "\(ReadableNumber.bytes(report.freedBytes))"])
         }
-        return report
-    }
-
-    private func noteShortfall(_ report: CleaningReport) {
-        guard report.shortfall > 0 || !report.failures.isEmpty else { return }
-        logger.warning(
+        let size = report.bytesBefore - report.freedBytes
+        let lacking = max(request.reserve - report.available, size - (request.budget ?? size), 0)
+        guard lacking > 0 && report.shortfall > 0 || !report.failures.isEmpty else { return }
+        warn(
             "disk usage exceeds the configured limit",
-            metadata: [
-                "lacking": "\(ReadableNumber.bytes(report.shortfall))",
+            [
+                "lacking": "\(ReadableNumber.bytes(lacking))",
                 "available": "\(ReadableNumber.bytes(report.available))",
                 "failures": "\(report.failures.joined(separator: "; "))",
             ])
     }
+
+    private func warn(_ message: Logger.Message, _ metadata: Logger.Metadata) {
+        if let last = warnedAt.withLock({ $0 }), last.duration(to: .now) < Self.warningInterval { return }
+        warnedAt.withLock { $0 = .now }
+        logger.warning(message, metadata: metadata)
+    }
 }
 
-/// Shared by all copies of a cleaning.
-private final class StoreSize: Sendable {
-    let bytes = Mutex<Int64?>(nil)
+extension MetricsPage {
+    mutating func add(diskOf store: Store) {
+        let statistics = store.evictor?.statistics
+        if let bytes = statistics?.storeBytes {
+            gauge("weft_store_bytes", "Total size of the store, updated at least once a minute.", Double(bytes))
+        }
+        gauge("weft_disk_free_bytes", "Free space on the store's file system.", Double(store.freeBytes))
+        gauge("weft_disk_full", "1 if eviction cannot free enough disk space to accept work.", store.isFull ? 1 : 0)
+        guard let statistics else { return }
+        counter("weft_evictions_total", "Eviction runs that deleted something.", Double(statistics.evictions))
+        for (kind, bytes) in statistics.evictedBytes.sorted(by: { $0.key < $1.key }) {
+            counter("weft_evicted_bytes_total", "Bytes evicted from the store.", Double(bytes), ["kind": kind.rawValue])
+        }
+        counter(
+            "weft_eviction_wait_seconds_total", "Time that steps and transfers waited for disk space.",
+            statistics.waitTime / .seconds(1))
+    }
 }

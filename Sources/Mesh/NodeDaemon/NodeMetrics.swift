@@ -1,5 +1,6 @@
 // Numbers of a node for Prometheus, and whether it is well: plain HTTP on an address of its own.
 import BlobExchange
+import BlobStore
 import Claims
 import Executor
 import Gossip
@@ -18,8 +19,7 @@ struct NodeMetrics: HTTPService {
     struct Sources: Sendable {
         let host: NodeHost
         let given: GivenBlobs
-        /// Nil while nobody has looked.
-        let storeBytes: @Sendable () -> Int64?
+        let store: Store
         let rows: @Sendable () -> [Swim.Row]
         let member: Member
         let availability: AvailabilityKeeper
@@ -55,7 +55,7 @@ struct NodeMetrics: HTTPService {
         var page = MetricsPage()
         addWork(to: &page)
         addStages(to: &page)
-        page.add(disk: sources.host.room, store: sources.storeBytes(), isFull: sources.host.card().isFull)
+        page.add(diskOf: sources.store)
         await addMembers(to: &page)
         await addAvailability(to: &page)
         addCalls(to: &page)

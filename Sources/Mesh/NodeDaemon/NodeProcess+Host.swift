@@ -49,7 +49,7 @@ extension NodeProcess {
         return NodeHost.Facts(
             name: settings.name, version: program, zone: settings.zone, peerAddress: peers.advertise.description,
             registryAddress: settings.registry.advertise.description, slots: capacity.slots,
-            transfers: capacity.transfers, memoryBytes: Int64(capacity.memory), reserveBytes: Int64(capacity.reserve),
+            transfers: capacity.transfers, memoryBytes: Int64(capacity.memory),
             classSlots: settings.classes.map { ClassSlots(buildClass: $0.name, slots: capacity.slots(of: $0)) },
             locksAddress: settings.locks?.reachable(from: peers.advertise)?.description ?? "",
             platforms: try NodeRequirements.platforms(settings.platforms))

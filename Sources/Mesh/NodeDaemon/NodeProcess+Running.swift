@@ -139,7 +139,7 @@ extension NodeProcess {
             return Listeners(peers: peerListener, registry: registryListener, locks: lockListener, metrics: nil)
         }
         let sources = NodeMetrics.Sources(
-            host: host, given: blobs.given, storeBytes: { [cleaning] in cleaning.storeBytes },
+            host: host, given: blobs.given, store: store,
             rows: { [view] in view.rows }, member: gossip.member,
             availability: gossip.availability, calls: links.system.counts, claims: claims, verdicts: trust.verdicts,
             layers: layers, uploads: uploads,

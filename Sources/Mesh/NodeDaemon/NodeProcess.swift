@@ -46,7 +46,7 @@ package struct NodeProcess {
     let blobs: BlobService
     let uploads: UploadService
     let ownRegistry: NodeRegistry
-    let cleaning: NodeCleaning
+    let cleaning: StoreEvictor
     let bounds: StepBounds
     let ledger: NodeLedger
     let host: NodeHost
@@ -104,7 +104,7 @@ package struct NodeProcess {
                 upstreams: UpstreamRegistries(settings.registry.upstreams, registry, distrust: trust.distrust),
                 distrust: trust.distrust, isOwn: { settings.registry.isOwn($0.text) }), logger: logger)
 
-        cleaning = NodeCleaning(of: store, by: settings, on: threads, logger)
+        cleaning = StoreEvictor.ofNode(store, settings, logger)
         bounds = try StepBounds(settings, store, threads, cleaning, logger)
         let world = NodeVoter.World(view, links) { [card = gossip.card] votes in card.change { $0.isVoter = votes } }
         ledger = NodeLedger(settings, peers, world, logger)

@@ -22,7 +22,7 @@ package struct SoleNode {
     private let threads = BlockingThreads(count: NodeParts.blockingThreads)
     private let registry: NodeRegistry
     private let distrust: Distrust
-    private let cleaning: NodeCleaning
+    private let cleaning: StoreEvictor
 
     /// For the answers that are under way when it is asked to end.
     private static let answerTime = Duration.seconds(10)
@@ -32,7 +32,7 @@ package struct SoleNode {
         self.logger = logger
         try FileManager.default.createDirectory(atPath: settings.store, withIntermediateDirectories: true)
         store = try Store(root: FilePath(settings.store)) { logger.info("\($0)") }
-        cleaning = NodeCleaning(of: store, by: settings, on: threads, logger)
+        cleaning = StoreEvictor.ofNode(store, settings, logger)
         client = RegistryClient(try RegistryConfiguration.ofNode(settings))
         distrust = Distrust(logger: logger)
         registry = try NodeRegistry(
@@ -82,11 +82,7 @@ package struct SoleNode {
     private func numbers(of listener: Listener) async throws -> Listener? {
         guard let address = settings.metrics else { return nil }
         let metrics = SoleMetrics(
-            registry: registry.service, listener: listener, distrust: distrust,
-            disk: { [store, cleaning, reserve = settings.capacity.reserve] in
-                let free = store.freeBytes
-                return (free, cleaning.storeBytes, free < reserve)
-            })
+            registry: registry.service, listener: listener, distrust: distrust, store: store)
         return try await Listener.bind(
             address: address.host, port: address.port, tls: nil, service: metrics, limits: .pages, logger: logger)
     }
@@ -97,17 +93,16 @@ private struct SoleMetrics: HTTPService {
     let registry: RegistryService
     let listener: Listener
     let distrust: Distrust
-    let disk: @Sendable () -> (free: Int64, store: Int64?, isFull: Bool)
+    let store: Store
 
     func answer(_ request: ServedRequest) async -> ServedResponse {
-        let (free, store, isFull) = disk()
         switch request.path {
         case "/health":
-            return isFull
+            return store.isFull
                 ? MetricsPage.answer(.serviceUnavailable, "the disk is full\n") : MetricsPage.answer(.ok, "ok\n")
         case "/metrics":
             var page = MetricsPage()
-            page.add(disk: free, store: store, isFull: isFull)
+            page.add(diskOf: store)
             page.add(registry.counters)
             page.add(listener, named: "registry")
             page.add(distrust)

@@ -19,12 +19,15 @@ struct StepBounds {
     let room: RoomKeeper
 
     init(
-        _ settings: NodeSettings, _ store: Store, _ threads: BlockingThreads, _ cleaning: NodeCleaning, _ logger: Logger
+        _ settings: NodeSettings, _ store: Store, _ threads: BlockingThreads, _ cleaning: StoreEvictor, _ logger: Logger
     ) throws {
         self.settings = settings
         room = RoomKeeper(
-            floor: Int64(settings.capacity.floor), threads: threads, free: { store.freeBytes },
-            clean: { await cleaning.clean() })
+            floor: RoomKeeper.floor(ofReserve: cleaning.reserve), threads: threads, free: { store.freeBytes },
+            clean: {
+                await cleaning.makeSpace(for: 0)
+                return cleaning.isStalled
+            })
         users = try NodeUsers.make(settings, store.root.string, work: store.work.path.string, logger)
         // One for each slot: stages that begin together find theirs ready.
         var ready = NetworkPool.Configuration(size: min(settings.capacity.slots, NetworkPool.sizeMax))

@@ -11,7 +11,7 @@ package import Settings
 import Stages
 package import SystemPackage
 
-package struct StoreCleaning {
+package struct StoreCleaning: Sendable {
     private let store: Store
     /// Repos of the node's registry whose images can be had again.
     private let caches: [RepoPattern]

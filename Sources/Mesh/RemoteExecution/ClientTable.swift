@@ -55,6 +55,9 @@ final class ClientTable: Sendable {
         state.withLock { $0.calls.values.contains { $0.disconnectedFor == nil } ? $0.results.byClass : [:] }
     }
 
+    /// The last one of each client.
+    var calls: [IncomingCall] { state.withLock { Array($0.calls.values) } }
+
     func announce(successor: String) { state.withLock { $0.successor = successor } }
 
     /// For the node's card, which every build reads once a second.

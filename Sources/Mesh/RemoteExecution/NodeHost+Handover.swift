@@ -88,8 +88,15 @@ extension NodeHost {
     /// Steps keep their builder's signature, and are checked like any result of a peer.
     @concurrent package func takeOver(_ request: HandoverRequest, from peer: PeerIdentity) async throws -> Lacking {
         guard !isDraining.withLock({ $0 }) else { throw CallError.refused(peer: facts.name, reason: "it is draining") }
-        guard room >= facts.reserveBytes else { throw CallError.refused(peer: facts.name, reason: "its disk is full") }
-        return try await withTaskExecutorPreference(threads) {
+        guard !store.isFull else { throw CallError.refused(peer: facts.name, reason: "its disk is full") }
+        // The request does not say whose results these are.
+        let calls = clients.calls
+        let owner = LeaseOwner(id: "handover \(ContinuousClock.now)") { calls.contains { $0.disconnectedFor == nil } }
+        return try await store.pins.withScope(for: owner) { try await fetch(request, from: peer) }
+    }
+
+    @concurrent private func fetch(_ request: HandoverRequest, from peer: PeerIdentity) async throws -> Lacking {
+        try await withTaskExecutorPreference(threads) {
             try? store.pins.leaseLayers(request.layers.map(\.diffID))
             let brought = try await mapBounded(request.layers, atOnce: Self.handoverFetches) { await self.bring($0) }
             let steps = keep(request.steps.steps, of: request.buildClass, from: peer.name)

@@ -49,7 +49,9 @@ extension NodeHost {
         return await withTaskExecutorPreference(threads) {
             guard let top = layers.last, store.layers.contains(top) else { return lacksLayers }
             do {
-                return try await importAdmission.run(build) { try await complete(layers) ? compute() : lacksLayers }
+                return try await importAdmission.run(build) {
+                    try await store.pins.serving(call) { try await complete(layers) ? compute() : lacksLayers }
+                }
                     ?? unavailable("too many requests are queued")
             } catch {
                 logger.warning("\(kind) failed", metadata: ["build": "\(build)", "reason": "\(error)"])
@@ -62,7 +64,7 @@ extension NodeHost {
     private func complete(_ layers: [BlobDigest]) async throws -> Bool {
         try store.pins.leaseLayers(layers)
         for layer in layers where !store.layers.contains(layer) {
-            guard room >= facts.reserveBytes,
+            guard !store.isFull,
                 await bring(ShippedLayer(diffID: layer, blob: nil, byteCount: 0, holders: []))
             else { return false }
         }

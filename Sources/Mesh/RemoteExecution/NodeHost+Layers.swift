@@ -11,15 +11,20 @@ import Stages
 
 extension NodeHost {
     @concurrent package func layerBlobs(_ query: LayerQuery) async -> LayerBlobs {
-        let (store, threads) = (store, threads)
-        return await withTaskExecutorPreference(threads) {
-            LayerBlobs(
-                blobs: query.diffIDs.compactMap { diffID in
-                    guard store.layers.contains(diffID) else { return nil }
-                    if query.isDoubted { self.checkBlobs(of: diffID) }
-                    return self.blob(of: diffID, for: query)
-                })
+        await store.pins.serving { await withTaskExecutorPreference(threads) { await blobs(for: query) } }
+    }
+
+    @concurrent private func blobs(for query: LayerQuery) async -> LayerBlobs {
+        var blobs: [LayerBlob] = []
+        for diffID in query.diffIDs where store.layers.contains(diffID) {
+            try? store.pins.leaseLayers([diffID])
+            if query.isDoubted { checkBlobs(of: diffID) }
+            if let record = store.layers.record(of: diffID), record.blobs.isEmpty {
+                await store.evictor?.makeSpace(for: record.byteCount)
+            }
+            if let blob = blob(of: diffID, for: query) { blobs.append(blob) }
         }
+        return LayerBlobs(blobs: blobs)
     }
 
     /// A peer got wrong bytes: damaged forms of the layer go, and it is compressed anew.
@@ -58,13 +63,13 @@ extension NodeHost {
 
     /// What neither this node nor, where a coordinator asks, any of its peers has.
     @concurrent package func lacking(_ query: NeedsQuery) async -> Lacking {
-        await withTaskExecutorPreference(threads) { await lookedFor(query) }
+        await store.pins.serving { await withTaskExecutorPreference(threads) { await lookedFor(query) } }
     }
 
     private func lookedFor(_ query: NeedsQuery) async -> Lacking {
         let isCoordinator = IncomingCall.current?.peer.role != .node
         // What is said to be here stays for a while.
-        try? store.pins.leaseBlobs(query.objects)
+        try? store.pins.leaseBlobs(query.objects + query.layers.compactMap(\.blob))
         try? store.pins.leaseLayers(query.layers.map(\.diffID))
         var objects = store.blobs.missing(of: query.objects)
         if isCoordinator, !objects.isEmpty { objects = await contexts.bring(objects, takers: query.takers) }
@@ -78,7 +83,8 @@ extension NodeHost {
     func bring(_ layer: ShippedLayer) async -> Bool {
         if let blob = layer.blob {
             if store.layers.contains(layer.diffID, as: blob) { return true }
-            guard store.blobs.contains(blob) else { return false }
+            guard let size = store.blobs.size(blob) else { return false }
+            await store.evictor?.makeSpace(forUnpacking: size)
             let (store, threads) = (store, threads)
             let trouble = await withTaskExecutorPreference(threads) { () -> (any Error)? in
                 do {

@@ -1,5 +1,6 @@
 // The stages that a node makes: for whom, whether it or another has the result already, and what came of each.
 import BlobExchange
+import BlobStore
 import Claims
 import Digests
 import Executor
@@ -63,7 +64,9 @@ extension NodeHost {
         }
         retainTemporaries(of: order, for: call)
         noteUse(of: order)
-        return await lasting.perform(order, for: call, events) { await self.perform(order, policy, $0) }
+        return await lasting.perform(order, for: call, events) { voice in
+            await self.store.pins.serving(order, of: call) { await self.perform(order, policy, voice) }
+        }
     }
 
     /// What is not going on already.
@@ -73,8 +76,9 @@ extension NodeHost {
             if case .stageOutput = event { while voice.isFull, !Task.isCancelled { BlockingThreads.pause() } }
             voice.add(event)
         }
-        guard room >= facts.reserveBytes else {
-            return .refused(reason: "\(facts.name) has less than \(facts.reserveBytes) bytes of free disk space")
+        if let evictor = store.evictor, await !evictor.waitForReserve() {
+            if Task.isCancelled { return .stopped }
+            return .refused(reason: "\(facts.name) has less than \(evictor.reserve) bytes of free disk space")
         }
         guard !isDraining.withLock({ $0 }) else { return .refused(reason: "\(facts.name) is draining") }
         guard facts.slots > 0 else { return .refused(reason: "\(facts.name) has no slots") }
@@ -128,7 +132,7 @@ extension NodeHost {
             let result = try await memoryAdmission.run(order, share: share, policy.limits, voice) {
                 logger.info("stage started", metadata: ["stage": "\(title)", "build": "\(order.build)"])
                 voice.begin()
-                return try await execute()
+                return try await DiskShortage.guarding(store, node: facts.name, execute)
             }
             guard let result else { return .refused(reason: "\(facts.name) is draining") }
             logger.info("stage built", metadata: ["stage": "\(title)", "took": "\(result.duration)"])
@@ -141,10 +145,8 @@ extension NodeHost {
             logger.info("stage failed", metadata: ["stage": "\(title)", "reason": "\(small)"])
             return .outOfMemory(message: "\(small)", memory: small.memory)
         } catch {
-            // Before the trial, during which the step's files are deleted.
-            let isFull = room < max(Self.roomMin, facts.reserveBytes)
             guard (error as? StageTrouble)?.cause != .base, let fault = await health.fault(since: trials) else {
-                return outcome(of: title, error, isFull: isFull)
+                return outcome(of: title, error)
             }
             logger.warning("stage could not run", metadata: ["stage": "\(title)", "reason": "\(error)"])
             let reason = "\(facts.name) is unhealthy: \(fault)"
@@ -154,7 +156,7 @@ extension NodeHost {
     }
 
     /// Of a step that failed on a healthy host.
-    private func outcome(of title: String, _ error: any Error, isFull: Bool) -> StageOutcome {
+    private func outcome(of title: String, _ error: any Error) -> StageOutcome {
         if let trouble = error as? StageTrouble {
             logger.warning("stage could not run", metadata: ["stage": "\(title)", "reason": "\(trouble)"])
             return trouble.cause == .base
@@ -162,8 +164,6 @@ extension NodeHost {
                 : .failed(message: "\(trouble)", isRetryable: true)
         }
         logger.info("stage failed", metadata: ["stage": "\(title)", "reason": "\(error)"])
-        return .failed(
-            message: isFull ? "\(error) (and the disk of \(facts.name) is nearly full)" : "\(error)",
-            isRetryable: isFull || error is any RetryableFailure)
+        return .failed(message: "\(error)", isRetryable: error is any RetryableFailure)
     }
 }

@@ -29,15 +29,13 @@ package final class NodeHost: NodeServices {
         package let slots: Int
         package let transfers: Int
         package let memoryBytes: Int64?
-        /// Bytes of the disk that are left free: with less the node takes no stage.
-        package let reserveBytes: Int64
         package let classSlots: [ClassSlots]
         package let locksAddress: String
         package let platforms: PlatformSupport
 
         package init(
             name: String, version: String, zone: String, peerAddress: String, registryAddress: String, slots: Int,
-            transfers: Int, memoryBytes: Int64?, reserveBytes: Int64, classSlots: [ClassSlots] = [],
+            transfers: Int, memoryBytes: Int64?, classSlots: [ClassSlots] = [],
             locksAddress: String = "", platforms: PlatformSupport
         ) {
             self.name = name
@@ -48,7 +46,6 @@ package final class NodeHost: NodeServices {
             self.slots = slots
             self.transfers = transfers
             self.memoryBytes = memoryBytes
-            self.reserveBytes = reserveBytes
             self.classSlots = classSlots
             self.locksAddress = locksAddress
             self.platforms = platforms
@@ -167,7 +164,7 @@ package final class NodeHost: NodeServices {
         var card = NodeCard(
             name: facts.name, version: facts.version, zone: facts.zone, peerAddress: facts.peerAddress,
             registryAddress: facts.registryAddress, slots: facts.slots, transfers: facts.transfers,
-            memoryBytes: facts.memoryBytes, isDraining: isDraining.withLock { $0 }, isFull: room < facts.reserveBytes,
+            memoryBytes: facts.memoryBytes, isDraining: isDraining.withLock { $0 }, isFull: store.isFull,
             running: counts.running, waiting: counts.waiting, ledger: surroundings.ledgerWord(),
             classSlots: classSlots, locksAddress: facts.locksAddress)
         (card.interpreters, card.platforms) = (interpreters, facts.platforms)
@@ -204,16 +201,12 @@ package final class NodeHost: NodeServices {
             return RememberedSteps(steps: [:])
         }
         let (runner, threads, scope) = (runner, threads, surroundings.scope(query.buildClass))
-        let (steps, caches) = await withTaskExecutorPreference(threads) {
-            (runner.memory.remembered(query.steps, by: scope), runner.warmCaches(query.caches, by: scope))
+        let (steps, caches) = await store.pins.serving {
+            await withTaskExecutorPreference(threads) {
+                (runner.memory.remembered(query.steps, by: scope), runner.warmCaches(query.caches, by: scope))
+            }
         }
         noteUse(Array(steps.keys), [], query.buildClass)
         return RememberedSteps(steps: steps, caches: caches)
     }
-
-    /// With less room than this a command that failed may well have failed for want of it, bytes.
-    static let roomMin: Int64 = 16 << 20
-
-    /// Bytes that the store's file system has left.
-    package var room: Int64 { store.freeBytes }
 }

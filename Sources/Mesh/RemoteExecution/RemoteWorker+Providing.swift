@@ -137,8 +137,13 @@ extension RemoteWorker {
         head.headerFields[.weftSize] = String(byteCount)
         let body = Body()
         async let answer = connection.exchange(head, body: body)
-        try await BlobSender(store: build.store, threads: build.threads).send(blob, byteCount, into: body) {
-            report(.transferred(Transfer(.push, subject: "\(address)", blob: blob), byteCount: $0, total: byteCount))
+        do {
+            try await BlobSender(store: build.store, threads: build.threads).send(blob, byteCount, into: body) {
+                report(
+                    .transferred(Transfer(.push, subject: "\(address)", blob: blob), byteCount: $0, total: byteCount))
+            }
+        } catch is Body.Failure {
+            // The node stopped reading. Its answer says why: it has the blob already, or no space for it.
         }
         try await check(try await answer, "the layer \(diffID)")
         try await unpack(ShippedLayer(diffID: diffID, blob: blob, byteCount: byteCount, holders: []))

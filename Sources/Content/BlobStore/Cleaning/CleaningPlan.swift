@@ -33,7 +33,7 @@ package struct CleaningPlan: Equatable, Sendable {
         let order = selection.order()
         selection.takeUseless()
         if let age = target.ageMax { selection.take(order, olderThan: now - age) }
-        selection.take(order, until: wanted)
+        selection.take(order, until: wanted, target)
         groups = selection.groups
         self.kept = selection.keptBytes
         self.total = total
@@ -56,6 +56,7 @@ private struct Selection {
     private var isTaken: [Bool]
     private(set) var groups: [CleaningPlan.Group] = []
     private(set) var freed: Int64 = 0
+    private var freedInodes: Int64 = 0
 
     init(_ items: [StoredItem], _ target: CleaningTarget, _ now: Int64) {
         self.items = items
@@ -127,10 +128,11 @@ private struct Selection {
         for number in order where uses[number] < end { take(number) }
     }
 
-    mutating func take(_ order: [Int], until wanted: Int64) {
+    mutating func take(_ order: [Int], until wanted: Int64, _ target: CleaningTarget) {
         for number in order {
-            guard freed < wanted else { return }
-            if !items[number].name.kind.isAttached { take(number) }
+            guard freed < wanted || freedInodes < target.lackingInodes else { return }
+            let kind = items[number].name.kind
+            if !kind.isAttached || target.takesAttached && kind != .memory { take(number) }
         }
     }
 
@@ -150,6 +152,7 @@ private struct Selection {
         }
         let taken = CleaningPlan.Group(items: group.map { items[$0] })
         freed += taken.byteCount
+        freedInodes += taken.items.reduce(0) { $0 + $1.inodeCount }
         groups.append(taken)
     }
 

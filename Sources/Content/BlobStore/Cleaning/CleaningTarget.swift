@@ -11,6 +11,9 @@ package struct CleaningTarget: Hashable, Sendable {
     package var recentSeconds: Int64
     /// What may go.
     package var kinds: Set<ItemKind>
+    var lackingInodes: Int64 = 0
+    /// Old steps and flattened chains go in their turn even if their layers stay, or they would pile up on a busy base.
+    var takesAttached = false
 
     package init(
         budget: Int64? = nil, lacking: Int64 = 0, ageMax: Int64? = nil, recentSeconds: Int64 = Self.recentSeconds,

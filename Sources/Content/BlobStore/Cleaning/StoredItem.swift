@@ -43,6 +43,8 @@ package struct ItemName: Hashable, Comparable, Sendable, CustomStringConvertible
 package struct StoredItem: Hashable, Sendable {
     package let name: ItemName
     package let byteCount: Int64
+    /// Those of a layer are counted only when inodes are scarce.
+    var inodeCount: Int64 = 1
     /// Unix seconds.
     package let lastUse: Int64
     /// What may not go while this stays.

@@ -1,6 +1,16 @@
 // What a cleaning was asked for, and what it did.
 
 package struct CleaningRequest: Hashable, Sendable {
+    /// A node's own cleaning. The leases of its process count only as far as `PinScope` says that they are needed.
+    enum Eviction: Hashable {
+        /// From a high watermark down to the low one, as if `incoming` bytes were written already.
+        case watermarks(incoming: Int64)
+        /// All that no running build has used.
+        case everything
+        /// Also what running builds have used, but only until the high watermark is met.
+        case runningBuilds
+    }
+
     /// Bytes that the store may have; nil: no bound.
     package var budget: Int64?
     /// Bytes that stay free on the store's file system.
@@ -12,6 +22,7 @@ package struct CleaningRequest: Hashable, Sendable {
     package var kinds: Set<ItemKind>
     /// Only say what would go.
     package var isDryRun: Bool
+    var eviction: Eviction?
 
     package init(
         budget: Int64? = nil, reserve: Int64 = 0, ageMax: Int64? = nil,
@@ -26,11 +37,27 @@ package struct CleaningRequest: Hashable, Sendable {
         self.isDryRun = isDryRun
     }
 
-    /// `available`: bytes that are free on the file system.
-    func target(available: Int64) -> CleaningTarget {
-        CleaningTarget(
-            budget: budget, lacking: max(0, reserve - available), ageMax: ageMax, recentSeconds: recentSeconds,
-            kinds: kinds)
+    /// - Parameters:
+    ///   - total: bytes of all items.
+    ///   - cached: those of them that could be evicted some day.
+    func target(on disk: DiskSpace, total: Int64, cached: Int64, inodes: Watermarks) -> CleaningTarget {
+        var target = CleaningTarget(ageMax: ageMax, recentSeconds: recentSeconds, kinds: kinds)
+        target.takesAttached = eviction != nil
+        let bytes = Watermarks.bytes(of: disk, cached: cached, reserve: reserve)
+        switch eviction {
+        case nil:
+            (target.budget, target.lacking) = (budget, max(0, reserve - disk.freeBytes))
+            target.lackingInodes = reserve > 0 ? disk.inodeReserve - disk.freeInodes : 0
+        case .watermarks(let incoming):
+            if let budget, total > budget { target.budget = Watermarks.low(ofBudget: budget) }
+            target.lacking = bytes.excess(free: disk.freeBytes, incoming: incoming)
+            target.lackingInodes = disk.mayLackInodes ? inodes.excess(free: disk.freeInodes) : 0
+        case .everything: target.budget = 0
+        case .runningBuilds:
+            target.lacking = max(0, bytes.freeAtHigh - disk.freeBytes)
+            target.lackingInodes = disk.mayLackInodes ? inodes.freeAtHigh - disk.freeInodes : 0
+        }
+        return target
     }
 }
 
@@ -52,6 +79,8 @@ package struct CleaningReport: Hashable, Sendable {
     package internal(set) var bytesBefore: Int64 = 0
     /// Bytes that are free on the file system afterwards.
     package internal(set) var available: Int64 = 0
+    /// With fewer free inodes the next eviction is due.
+    var freeInodesAtHigh: Int64 = 0
     /// Sentences on what could not be removed.
     package internal(set) var failures: [String] = []
 

@@ -34,14 +34,14 @@ enum PinLine: Equatable {
 enum PinnedItems {
     /// What any process pins, those that died and were not yet cleared away included: a step of theirs may still run.
     /// The caller holds the lock of the pins alone.
-    static func all(in root: FilePath, now: Int64) throws -> Set<ItemName> {
+    static func all(in root: FilePath, now: Int64, withoutLeasesOf own: WorkArea? = nil) throws -> Set<ItemName> {
         let run = root.appending("run")
         var pinned: Set<ItemName> = []
         for name in try Directory(run).names() where !name.starts(with: ".".utf8) {
             let path = run.appending(String(decoding: name, as: UTF8.self)).appending(Pins.fileName)
             do {
                 guard let bytes = try Disk.read(path, atMost: Pins.fileBytesMax) else { continue }
-                pinned.formUnion(items(of: bytes, now: now))
+                pinned.formUnion(items(of: bytes, now: path.removingLastComponent() == own?.path ? .max : now))
             } catch StoreError.system(_, _, .notDirectory) { continue }
         }
         return pinned

@@ -16,6 +16,8 @@ struct PinTable<Key: Hashable & Sendable>: Sendable {
 
     mutating func forgetLeases(endedAt now: Int64) { leases = leases.filter { $0.value > now } }
 
+    mutating func forgetLeases(_ keys: [Key]) { for key in keys where holds[key] == nil { leases[key] = nil } }
+
     /// Those that others have to be told of.
     func unheld(_ keys: [Key]) -> [Key] { Array(Set(keys.filter { holds[$0] == nil })) }
 

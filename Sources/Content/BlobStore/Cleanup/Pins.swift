@@ -22,6 +22,7 @@ package final class Pins: Sendable {
     private let root: FilePath
     private let work: WorkArea
     private let state = Mutex(State())
+    let owned = OwnedLeases()
 
     /// Seconds: longer than what a coordinator was told of waits for its turn, short enough for a node that runs for
     /// months. What is in use is held.
@@ -52,12 +53,16 @@ package final class Pins: Sendable {
     /// The items stay for half of `leaseSeconds` at least, and count as used now. Ask whether they are there
     /// afterwards, not before. Costs a look-up for those that were leased a while ago.
     package func leaseLayers(_ diffIDs: [BlobDigest]) throws {
+        try holdInScope(diffIDs, [])
         try lease(diffIDs, \.layers, ItemName.layer, now: UnixTime.seconds)
     }
 
     package func leaseBlobs(_ digests: [BlobDigest]) throws { try lease(digests.map(ItemName.blob)) }
 
-    package func lease(_ items: [ItemName]) throws { try lease(items, now: UnixTime.seconds) }
+    package func lease(_ items: [ItemName]) throws {
+        try holdInScope([], items)
+        try lease(items, now: UnixTime.seconds)
+    }
 
     func lease(_ items: [ItemName], now: Int64) throws { try lease(items, \.others, { $0 }, now: now) }
 
@@ -76,13 +81,34 @@ package final class Pins: Sendable {
         }
     }
 
-    /// Gives up all leases of this process before their time. What is held stays.
-    package func endLeases() throws {
-        try state.withLock { state in
-            state.layers.forgetLeases(endedAt: .max)
-            state.others.forgetLeases(endedAt: .max)
-            try rewrite(&state)
+    /// Of evicted items, so that the table does not outgrow the store.
+    func forgetLeases(_ items: [ItemName]) {
+        state.withLock { state in
+            state.layers.forgetLeases(items.filter { $0.kind == .layer }.compactMap { BlobDigest(hex: $0.text) })
+            state.others.forgetLeases(items)
         }
+    }
+
+    // MARK: Scopes
+
+    /// What `body` leases is held until it returns, and is evicted last while `owner` runs. A node's own eviction ignores
+    /// leases that were taken outside a scope.
+    package func withScope<Value>(for owner: LeaseOwner?, _ body: () async throws -> Value) async rethrows -> Value {
+        let scope = PinScope(owner: owner)
+        defer { scope.end() }
+        return try await PinScope.$current.withValue(scope) { try await body() }
+    }
+
+    /// The items count as used by the build of the current scope, if there is one. Other processes are not told.
+    package func noteUse(layers: [BlobDigest] = [], _ others: [ItemName]) {
+        guard let owner = PinScope.current?.owner else { return }
+        let new = owned.add(layers, others, to: owner)
+        for marker in new.compactMap(StorePlaces(root: root).marker) { Disk.noteUse(marker) }
+    }
+
+    private func holdInScope(_ layers: [BlobDigest], _ others: [ItemName]) throws {
+        noteUse(layers: layers, others)
+        try PinScope.current?.hold(layers, others, in: self)
     }
 
     // MARK: Holds
@@ -113,9 +139,14 @@ package final class Pins: Sendable {
 
     private func settle(_ state: inout State) throws {
         let ended = state.layers.lingering.map(ItemName.layer) + state.others.lingering
-        try write(ended.sorted().map(PinLine.drop), &state)
         state.layers.dropLingering()
         state.others.dropLingering()
+        do {
+            try write(ended.sorted().map(PinLine.drop), &state)
+        } catch let error as StoreError where error.isDiskFull {
+            // Or the holds that filled the disk would keep it full.
+            try rewrite(&state)
+        }
         try shorten(&state, UnixTime.seconds)
     }
 
@@ -149,7 +180,11 @@ package final class Pins: Sendable {
         let temporary = work.temporaryPath(Self.fileName)
         let gate = try FileLock.wait(Self.gatePath(root), .shared) {}
         defer { withExtendedLifetime(gate) {} }
-        try Disk.replace(path, with: Array(lines.map(\.text).joined().utf8), draft: temporary)
+        let bytes = Array(lines.map(\.text).joined().utf8)
+        do { try Disk.replace(path, with: bytes, draft: temporary) } catch {
+            guard error.isDiskFull else { throw error }
+            try Disk.overwrite(path, with: bytes)
+        }
         state.lineCount = lines.count
     }
 }

@@ -16,6 +16,8 @@ package struct StoreCleaner: Sendable {
     private static let lockTriesMax = 40
     /// Groups that are taken away while the lock of the pins is held: milliseconds.
     private static let groupsAtOnce = 64
+    /// Each batch reads all pins, so a large plan has larger batches.
+    private static let batchesMax = 32
 
     /// - Parameters:
     ///   - owners: all who keep something in the store.
@@ -39,13 +41,14 @@ package struct StoreCleaner: Sendable {
     func clean(_ request: CleaningRequest, now: Int64, _ checkpoint: () throws -> Void) throws -> CleaningReport? {
         guard let lock = try lock() else { return nil }
         defer { withExtendedLifetime(lock) {} }
+        store.freeSpace.sample()
         // On a full disk nothing can be written, and room is what is wanted.
         try? store.pins.settle()
         if !request.isDryRun { try emptyTrash(checkpoint) }
         var report = CleaningReport()
+        var busy: Set<ItemName> = []
         for round in 0..<Self.roundsMax {
-            let available = try Disk.availableBytes(store.root)
-            let (plan, owned) = try plan(request.target(available: available), now)
+            let (plan, owned) = try plan(request, keeping: busy, now, &report)
             if round == 0 { report.bytesBefore = plan.total }
             (report.kept, report.shortfall) = (plan.kept, plan.shortfall)
             guard !request.isDryRun else {
@@ -53,10 +56,13 @@ package struct StoreCleaner: Sendable {
                 break
             }
             let before = report.freedBytes
-            try take(plan.groups, owned, request, now, &report, checkpoint)
+            // Only its lock says that a cache mount or a download is in use: others have to go in its place.
+            let locked = try take(plan.groups, owned, request, now, &report, checkpoint)
+            busy.formUnion(locked)
             let isEnough = try Disk.availableBytes(store.root) >= request.reserve
-            if isEnough || report.freedBytes == before { break }
+            if locked.isEmpty, isEnough || report.freedBytes == before { break }
         }
+        if !request.isDryRun, report.freed[.cache] != nil { store.cacheHistories.removeOrphans() }
         report.available = try Disk.availableBytes(store.root)
         return report
     }
@@ -78,60 +84,92 @@ package struct StoreCleaner: Sendable {
     /// Claims by name, with the part that can remove them.
     private typealias Owned = [ItemName: any StoreClaims]
 
-    private func plan(_ target: CleaningTarget, _ now: Int64) throws -> (CleaningPlan, Owned) {
+    private func plan(
+        _ request: CleaningRequest, keeping busy: Set<ItemName>, _ now: Int64, _ report: inout CleaningReport
+    ) throws -> (CleaningPlan, Owned) {
         var kept: [ItemName: KeepReason] = [:]
         var owned: Owned = [:]
         // Before the claims, too: a build that ends meanwhile has claimed what it had pinned.
-        for item in try pinned(now) { kept[item] = .pinned }
+        for item in try pinned(request, now) { kept[item] = .pinned }
         // Steps, then what claims name, then the rest: all that is claimed was there before it was claimed.
         var claimed: [StoredItem] = []
         for owner in owners {
             for claim in try owner.claims() {
                 claimed.append(claim.item)
                 owned[claim.item.name] = owner
-                if Self.stays(claim, target) { kept[claim.item.name] = .root }
+                if Self.stays(claim, request) { kept[claim.item.name] = .root }
             }
         }
-        let items = try StoreInventory(store: store, layersOfStep: layersOfStep, kinds: target.kinds).items()
-        for item in try pinned(now) { kept[item] = .pinned }
-        return (CleaningPlan(of: items + claimed, keeping: kept, target: target, now: now), owned)
+        let countsInodes = try Disk.space(store.root).mayLackInodes
+        let inventory = StoreInventory(
+            store: store, layersOfStep: layersOfStep, kinds: request.kinds, countsInodes: countsInodes,
+            layersNeedBlobs: request.eviction != nil)
+        let items = try inventory.items() + claimed
+        let roots = kept.filter { $0.value == .root }
+        for item in try pinned(request, now).union(busy) { kept[item] = .pinned }
+        if request.eviction != nil, request.eviction != .runningBuilds {
+            for item in store.pins.owned.ofRunningBuilds() { kept[item] = .pinned }
+        }
+        var disk = try Disk.space(store.root)
+        let inodes = Watermarks.inodes(
+            of: disk, cached: countsInodes ? items.reduce(0) { $0 + $1.inodeCount } : disk.totalInodes - disk.freeInodes
+        )
+        report.freeInodesAtHigh = inodes.freeAtHigh
+        // They may have become scarce during the inventory, whose counts are then too low to plan with.
+        if !countsInodes { disk.totalInodes = 0 }
+        let total = items.reduce(0) { $0 + $1.byteCount }
+        let rooted =
+            roots.isEmpty || request.eviction == nil
+            ? 0 : CleaningPlan(of: items, keeping: roots, target: CleaningTarget(), now: now).kept[.root, default: 0]
+        let target = request.target(on: disk, total: total, cached: total - rooted, inodes: inodes)
+        return (CleaningPlan(of: items, keeping: kept, target: target, now: now), owned)
     }
 
-    private static func stays(_ claim: StoreClaim, _ target: CleaningTarget) -> Bool {
+    private static func stays(_ claim: StoreClaim, _ request: CleaningRequest) -> Bool {
         switch claim.standing {
         case .memory: false
-        case .image: !target.kinds.contains(.image)
+        case .image: !request.kinds.contains(.image)
         case .root: true
         }
     }
 
-    private func pinned(_ now: Int64) throws -> Set<ItemName> {
-        let gate = try FileLock.wait(Pins.gatePath(store.root)) {}
-        defer { withExtendedLifetime(gate) {} }
-        return try PinnedItems.all(in: store.root, now: now)
+    private func pinned(_ request: CleaningRequest, _ now: Int64) throws -> Set<ItemName> {
+        try withPins(request, now) { $0 }
     }
 
+    /// Nothing is pinned while `body` runs.
+    private func withPins<Value>(
+        _ request: CleaningRequest, _ now: Int64, _ body: (Set<ItemName>) throws -> Value
+    ) throws -> Value {
+        let gate = try FileLock.wait(Pins.gatePath(store.root)) {}
+        defer { withExtendedLifetime(gate) {} }
+        let own = request.eviction == nil ? nil : store.work
+        return try body(PinnedItems.all(in: store.root, now: now, withoutLeasesOf: own))
+    }
+
+    /// Gives the items that stay because they are locked.
     private func take(
         _ groups: [CleaningPlan.Group], _ owned: Owned, _ request: CleaningRequest, _ now: Int64,
         _ report: inout CleaningReport, _ checkpoint: () throws -> Void
-    ) throws {
-        var rest = groups[...]
+    ) throws -> [ItemName] {
+        var (rest, locked) = (groups[...], [ItemName]())
+        let count = max(Self.groupsAtOnce, groups.count / Self.batchesMax)
         while !rest.isEmpty {
             try checkpoint()
-            try moveAway(rest.prefix(Self.groupsAtOnce), owned, now, &report, checkpoint)
-            rest = rest.dropFirst(Self.groupsAtOnce)
+            let batch = try withPins(request, now) { try moveAway(rest.prefix(count), owned, $0, &report, checkpoint) }
+            store.pins.forgetLeases(batch.moved)
+            locked += batch.locked
+            rest = rest.dropFirst(count)
             try emptyTrash(checkpoint)
         }
+        return locked
     }
 
-    /// Nobody pins anything meanwhile.
     private func moveAway(
-        _ groups: ArraySlice<CleaningPlan.Group>, _ owned: Owned, _ now: Int64, _ report: inout CleaningReport,
-        _ checkpoint: () throws -> Void
-    ) throws {
-        let gate = try FileLock.wait(Pins.gatePath(store.root)) {}
-        defer { withExtendedLifetime(gate) {} }
-        let pinned = try PinnedItems.all(in: store.root, now: now)
+        _ groups: ArraySlice<CleaningPlan.Group>, _ owned: Owned, _ pinned: Set<ItemName>,
+        _ report: inout CleaningReport, _ checkpoint: () throws -> Void
+    ) throws -> (moved: [ItemName], locked: [ItemName]) {
+        var (moved, locked) = ([ItemName](), [ItemName]())
         for group in groups {
             guard !group.items.contains(where: { pinned.contains($0.name) || isUsedSince($0, owned[$0.name]) }) else {
                 report.skippedCount += group.items.count
@@ -141,11 +179,16 @@ package struct StoreCleaner: Sendable {
                 for item in group.items {
                     try checkpoint()
                     // What needs it goes before it, so it stays if that does.
-                    guard try moveAway(item, owned[item.name]) else { break }
+                    guard try moveAway(item, owned[item.name]) else {
+                        locked.append(item.name)
+                        break
+                    }
                     report.add(item)
+                    moved.append(item.name)
                 }
             } catch let error as StoreError { report.add(failure: error) }
         }
+        return (moved, locked)
     }
 
     private func isUsedSince(_ item: StoredItem, _ owner: (any StoreClaims)?) -> Bool {
@@ -165,7 +208,7 @@ package struct StoreCleaner: Sendable {
             guard let lock = try FileLock.take(PartialBlob.lockPath(path)) else { return false }
             defer { withExtendedLifetime(lock) {} }
             try throwAway(path)
-            if item.name.kind == .partial { lock.removeFile() }
+            lock.removeFile()
             return true
         case .step, .flattened, .blob, .layer:
             guard let path = places.path(of: item.name) else { return false }
@@ -184,6 +227,8 @@ package struct StoreCleaner: Sendable {
     private func emptyTrash(_ checkpoint: () throws -> Void) throws {
         for name in try Directory(places.trash).names() {
             try checkpoint()
+            // A running step must learn that the disk was full before that is hidden.
+            store.freeSpace.sample()
             try TreeRemoval.remove(places.trash.appending(String(decoding: name, as: UTF8.self)))
         }
     }

@@ -8,6 +8,9 @@ struct StoreInventory {
     /// The layers that a step's record names; nil when it is of no use.
     let layersOfStep: @Sendable ([UInt8]) -> [BlobDigest]?
     let kinds: Set<ItemKind>
+    var countsInodes = false
+    /// A node serves the layers that it has, and the files of a fetched layer seldom give its tar again.
+    var layersNeedBlobs = false
 
     private var places: StorePlaces { StorePlaces(root: store.root) }
 
@@ -20,6 +23,7 @@ struct StoreInventory {
         items += try list(.layer, layer)
         // The size of a cache is known only by a walk through it.
         if kinds.contains(.cache) { items += try list(.cache, cache) }
+        store.treeUsages.keep(only: items)
         return items
     }
 
@@ -52,7 +56,11 @@ struct StoreInventory {
         let used = Disk.modified(path.appending(LayerFolder.recordName)) ?? Disk.modified(status)
         let blobs = store.layers.packedBlobs(of: diffID).map { ItemName(.blob, $0.digest.hex) }
         guard blobs.isEmpty else { return StoredItem(name, byteCount: 0, lastUse: used, needs: blobs) }
-        return StoredItem(name, byteCount: store.layers.record(of: diffID)?.byteCount ?? 0, lastUse: used)
+        let record = store.layers.record(of: diffID)
+        let needs = layersNeedBlobs ? (record?.blobs ?? []).map { ItemName.blob($0.digest) } : []
+        var item = StoredItem(name, byteCount: record?.byteCount ?? 0, lastUse: used, needs: needs)
+        if countsInodes { item.inodeCount = store.treeUsages.usage(of: name, at: path).inodes }
+        return item
     }
 
     /// Its files are those of its layers, and its directories small.
@@ -67,21 +75,11 @@ struct StoreInventory {
     private func cache(_ name: ItemName, _ path: FilePath) -> StoredItem? {
         guard let status = Disk.status(path), Disk.isDirectory(status) else { return nil }
         let used = places.marker(of: name).flatMap(Disk.modified) ?? 0
-        return StoredItem(
-            name, byteCount: Self.treeBytes(path), lastUse: max(used, Disk.modified(status)))
-    }
-
-    /// Bytes on the disk of all below `path`, as far as it can be looked at.
-    private static func treeBytes(_ path: FilePath) -> Int64 {
-        var (open, total) = ([path], Int64(0))
-        while let folder = open.popLast() {
-            for name in (try? Directory(folder).names()) ?? [] {
-                let path = folder.appending(String(decoding: name, as: UTF8.self))
-                guard let status = Disk.status(path) else { continue }
-                total += Disk.storedBytes(status)
-                if Disk.isDirectory(status) { open.append(path) }
-            }
-        }
-        return total
+        // A step touches the marker when it takes the cache, and when it gives it back.
+        let version = places.marker(of: name).flatMap(Disk.lastWrite) ?? 0
+        let usage = store.treeUsages.usage(of: name, at: path, version: version)
+        var item = StoredItem(name, byteCount: usage.bytes, lastUse: max(used, Disk.modified(status)))
+        item.inodeCount = usage.inodes
+        return item
     }
 }

@@ -58,6 +58,9 @@ package struct CacheMounts: Sendable {
             self.directory = directory
         }
 
+        // Tells eviction that the cache was in use until now, and must be measured again.
+        deinit { _ = futimens(lock.file.rawValue, nil) }
+
         /// For `StepMount.bind`; hold the lease until the step has ended.
         package var descriptor: FileDescriptor { directory.descriptor }
 
@@ -111,8 +114,13 @@ package struct CacheMounts: Sendable {
     /// Nil while another kind of use holds it: a shared user waits for an exclusive one, too.
     private func lock(_ key: String, exclusive: Bool) throws -> Flock? {
         do {
-            let lock = try Flock(FilePath(key + ".lock"), at: root.handle.descriptor)
-            return try lock.take(exclusive ? .exclusive : .shared) ? lock : nil
+            while true {
+                let lock = try Flock(FilePath(key + ".lock"), at: root.handle.descriptor)
+                guard try lock.take(exclusive ? .exclusive : .shared) else { return nil }
+                // Eviction removes the file together with its cache.
+                var status = stat()
+                if unsafe fstat(lock.file.rawValue, &status) != 0 || status.st_nlink > 0 { return lock }
+            }
         } catch { throw SystemError(call: "lock", path: key, code: error.rawValue) }
     }
 

@@ -82,8 +82,8 @@ extension KeyTable {
         DocumentedKey("capacity.disk", "200GiB", "Store size limit; least used data is evicted. Default: unlimited."),
         DocumentedKey(
             "capacity.reserve", "5GiB",
-            "Disk space to keep free on the store's file system. Below it the node accepts no stages; below half of "
-                + "it, running stages are stopped if garbage collection does not free enough."),
+            "Disk space to keep free on the store's file system. Below it stages wait for eviction; below half of "
+                + "it, running stages are stopped if eviction does not free enough. Default: 10%, at most 5GiB."),
         DocumentedKey(
             "capacity.users", "1879048192",
             "First of the 65536 host IDs that the users of stages are mapped to (`users: own`); higher IDs are "

@@ -127,7 +127,7 @@ extension CapacitySettings {
         memory =
             try section.size("memory", in: Self.memoryRange) ?? max(Self.memoryRange.lowerBound, host.memory / 5 * 4)
         disk = try section.size("disk", in: Self.diskRange)
-        reserve = try section.size("reserve", in: Self.reserveRange) ?? Self.defaultReserve
+        reserve = try section.size("reserve", in: Self.reserveRange)
         users = try section.integer("users", in: Self.userRange) ?? Self.defaultUsers
     }
 }

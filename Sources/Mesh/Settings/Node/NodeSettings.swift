@@ -75,14 +75,15 @@ package struct CapacitySettings: Equatable, Sendable {
     package let memory: Int
     /// Bytes; nil: no bound of its own.
     package let disk: Int?
-    /// Bytes left free: with less a node takes no stage.
-    package let reserve: Int
+    /// Bytes left free: with less, stages wait for eviction. Nil: the default.
+    package let reserve: Int?
     /// The first of 65,536 ids of this host that stand for users of stages.
     package let users: Int
 
-    /// Bytes: with less room stages that run are ended, if cleaning the store is not enough. The other half of the reserve is
-    /// theirs to come to their end.
-    package var floor: Int { reserve / 2 }
+    /// The default shrinks to a tenth of a small disk.
+    package func reserveBytes(onDiskOf diskBytes: Int64) -> Int64 {
+        reserve.map { Int64($0) } ?? min(Int64(Self.defaultReserve), diskBytes / 10)
+    }
 
     /// Bytes that are kept for one stage of the class while it runs: its limit; a slot's share where it has none of its own.
     package func share(of buildClass: BuildClass) -> Int {

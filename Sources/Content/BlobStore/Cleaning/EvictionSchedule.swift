@@ -1,0 +1,61 @@
+// Decides when a node evicts, and whether its disk counts as full.
+
+/// Times are since any fixed moment.
+struct EvictionSchedule: Sendable {
+    struct Outcome: Sendable {
+        /// Afterwards.
+        var disk: DiskSpace
+        var hasFreed = false
+        /// With fewer free bytes, or inodes, a high watermark is reached.
+        var freeBytesAtHigh: Int64 = 0
+        var freeInodesAtHigh: Int64 = 0
+        /// The reserve may come back when running steps and builds end.
+        var mayRecover = false
+
+        func isExceeded(by disk: DiskSpace) -> Bool {
+            disk.freeBytes < freeBytesAtHigh || disk.freeInodes < freeInodesAtHigh
+        }
+    }
+
+    /// Between two runs without a reason: free space does not show every change of the store.
+    static let idleInterval = Duration.seconds(60)
+    /// How long steps wait for space that is in use.
+    static let recoveryTimeout = Duration.seconds(30)
+    /// A run lists the whole store. One that freed nothing is followed by a pause of ten times its length.
+    private static let backoffFactor = 10
+    private static let backoffRange = Duration.seconds(1)...Duration.seconds(10)
+
+    let reserve: Int64
+    private(set) var last: Outcome?
+    private var endedAt = Duration.zero
+    private var backoff = Duration.zero
+    /// Since when every run has ended below the reserve.
+    private var shortSince: Duration?
+
+    init(reserve: Int64) { self.reserve = reserve }
+
+    /// The last run ended below the reserve, and found nothing to evict.
+    var isStalled: Bool { shortSince != nil && last?.hasFreed == false }
+
+    /// Told of every sample, so that a new shortage is not judged by the runs of an earlier one.
+    mutating func observe(_ disk: DiskSpace) { if disk.has(reserve) { shortSince = nil } }
+
+    func isDue(_ disk: DiskSpace, now: Duration) -> Bool {
+        guard let last, now - endedAt < Self.idleInterval else { return true }
+        if !disk.has(reserve), shortSince == nil { return true }
+        return (last.isExceeded(by: disk) || !disk.has(reserve)) && now - endedAt >= backoff
+    }
+
+    mutating func finish(_ outcome: Outcome, startedAt: Duration, now: Duration) {
+        (last, endedAt) = (outcome, now)
+        shortSince = outcome.disk.has(reserve) ? nil : shortSince ?? now
+        let least = outcome.isExceeded(by: outcome.disk) || shortSince != nil ? Self.backoffRange.lowerBound : .zero
+        let pause = min(max((now - startedAt) * Self.backoffFactor, least), Self.backoffRange.upperBound)
+        backoff = outcome.hasFreed ? .zero : pause
+    }
+
+    func isFull(_ disk: DiskSpace, now: Duration) -> Bool {
+        guard !disk.has(reserve), isStalled, let last, let shortSince else { return false }
+        return !last.mayRecover || now - shortSince >= Self.recoveryTimeout
+    }
+}

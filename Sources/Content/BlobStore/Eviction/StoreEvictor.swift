@@ -1,0 +1,192 @@
+// Keeps a node's store between its watermarks, and lets steps and transfers wait for that.
+import Linux
+import Synchronization
+
+package final class StoreEvictor: Sendable {
+    package struct Statistics: Sendable {
+        /// Nil before the first run.
+        package var storeBytes: Int64?
+        /// Runs that freed something.
+        package var evictions = 0
+        package var evictedBytes: [ItemKind: Int64] = [:]
+        package var waitTime = Duration.zero
+    }
+
+    private struct State {
+        var schedule: EvictionSchedule
+        var statistics = Statistics()
+        /// Numbers of runs.
+        var started = 0
+        var finished = 0
+        var requested = 0
+        var incomingBytes: Int64 = 0
+        var wantsEverything = false
+        var isStopped = false
+    }
+
+    private static let sampleInterval = Duration.milliseconds(100)
+    private static let waitInterval = Duration.milliseconds(20)
+    /// Covers the time between a blob's arrival and the request that names it.
+    private static let recentSeconds: Int64 = 2
+    /// Below the reserve, running builds lose what they have not used for so long: a build may be larger than the disk.
+    /// Less than `EvictionSchedule.recoveryTimeout`.
+    private static let idleResultSeconds: Int64 = 20
+    /// Sizes come from peers and manifests; sums of them must not overflow.
+    private static let incomingBytesMax: Int64 = 1 << 40
+    /// An estimate: the blob, and files of twice its size.
+    private static let unpackingFactor: Int64 = 3
+
+    package let reserve: Int64
+    private let budget: Int64?
+    private let store: Store
+    private let clean: @Sendable (CleaningRequest) throws -> CleaningReport?
+    private let state: Mutex<State>
+    private let start = ContinuousClock.now
+
+    /// Becomes the `evictor` of `store`, for the life of the process.
+    ///
+    /// - Parameter clean: as `StoreCleaner.clean`; it reports its own errors.
+    package init(
+        for store: Store, budget: Int64?, reserve: Int64,
+        clean: @escaping @Sendable (CleaningRequest) throws -> CleaningReport?
+    ) {
+        (self.store, self.budget, self.reserve) = (store, budget, reserve)
+        self.clean = clean
+        state = Mutex(State(schedule: EvictionSchedule(reserve: reserve)))
+        store.attach(self)
+    }
+
+    private var now: Duration { start.duration(to: .now) }
+
+    package var statistics: Statistics { state.withLock { $0.statistics } }
+
+    /// The last run ended below the reserve, and found nothing to evict.
+    package var isStalled: Bool { state.withLock { $0.schedule.isStalled } }
+
+    /// The disk is below its reserve, and eviction cannot help.
+    package var isFull: Bool {
+        let disk = store.space
+        return state.withLock { $0.schedule.isFull(disk, now: now) }
+    }
+
+    // MARK: Waiting
+
+    /// Before a step. False when the disk is full, or the task is cancelled.
+    package func waitForReserve() async -> Bool {
+        while !store.space.has(reserve) {
+            let run = requestRun()
+            let isOver = await wait { state, disk in
+                disk.has(reserve) || state.finished >= run && state.schedule.isFull(disk, now: now)
+            }
+            if !isOver || isFull { return false }
+        }
+        return true
+    }
+
+    /// Before a write. Returns when `bytes` fit above the reserve or nothing more can be evicted now: the write may then
+    /// use the reserve.
+    package func makeSpace(for bytes: Int64) async {
+        let bytes = min(max(bytes, 0), Self.incomingBytesMax)
+        guard !store.space.has(reserve + bytes), !isStalled else { return }
+        state.withLock { $0.incomingBytes += bytes }
+        defer { state.withLock { $0.incomingBytes -= bytes } }
+        let run = requestRun()
+        await wait { state, disk in disk.has(reserve + bytes) || state.finished >= run }
+    }
+
+    /// For a blob and its files, whose size is not known yet.
+    package func makeSpace(forUnpacking blobBytes: Int64) async {
+        await makeSpace(for: min(max(blobBytes, 0), Self.incomingBytesMax) * Self.unpackingFactor)
+    }
+
+    /// After a step that wrote faster than eviction freed: its size is unknown, so its retry gets all there is.
+    package func evictEverything() async {
+        state.withLock { $0.wantsEverything = true }
+        let run = requestRun()
+        await wait { state, _ in state.finished >= run }
+    }
+
+    /// The number of a run that has not started yet.
+    private func requestRun() -> Int {
+        state.withLock { state in
+            state.requested = state.started + 1
+            return state.requested
+        }
+    }
+
+    /// False when it gave up.
+    @discardableResult
+    private func wait(until isOver: (State, DiskSpace) -> Bool) async -> Bool {
+        let begun = now
+        defer { state.withLock { $0.statistics.waitTime += now - begun } }
+        while (try? await Task.sleep(for: Self.waitInterval)) != nil {
+            let current = state.withLock { $0 }
+            if isOver(current, store.space) { return true }
+            if current.isStopped { break }
+        }
+        return false
+    }
+
+    // MARK: Evicting
+
+    /// Runs until it is cancelled.
+    package func run() async {
+        defer { state.withLock { $0.isStopped = true } }
+        // Its own: the shared threads may all be busy with the writes that it makes space for.
+        let thread = BlockingThreads(count: 1)
+        repeat {
+            if let eviction = startRun() { await withTaskExecutorPreference(thread) { await evict(eviction) } }
+        } while (try? await Task.sleep(for: Self.sampleInterval)) != nil
+    }
+
+    /// Nil when none is due.
+    private func startRun() -> CleaningRequest.Eviction? {
+        let disk = store.space
+        return state.withLock { state in
+            state.schedule.observe(disk)
+            guard state.requested > state.started || state.schedule.isDue(disk, now: now) else { return nil }
+            state.started += 1
+            defer { state.wantsEverything = false }
+            return state.wantsEverything ? .everything : .watermarks(incoming: state.incomingBytes)
+        }
+    }
+
+    @concurrent private func evict(_ eviction: CleaningRequest.Eviction) async {
+        let (startedAt, wasStalled) = (now, isStalled)
+        var request = CleaningRequest(
+            budget: budget, reserve: reserve, recentSeconds: Self.recentSeconds,
+            kinds: CleaningTarget.usual.union([.cache]))
+        request.eviction = eviction
+        var outcome = perform(request)
+        if wasStalled, !outcome.hasFreed, !outcome.disk.has(reserve) {
+            (request.eviction, request.recentSeconds) = (.runningBuilds, Self.idleResultSeconds)
+            outcome = perform(request)
+        }
+        state.withLock { state in
+            state.schedule.finish(outcome, startedAt: startedAt, now: now)
+            state.finished = state.started
+        }
+    }
+
+    private func perform(_ request: CleaningRequest) -> EvictionSchedule.Outcome {
+        let report: CleaningReport?
+        do { report = try clean(request) } catch { return EvictionSchedule.Outcome(disk: store.space) }
+        let disk = store.space
+        // Another process is cleaning the store.
+        guard let report else { return EvictionSchedule.Outcome(disk: disk, freeBytesAtHigh: .max, mayRecover: true) }
+        let size = report.bytesBefore - report.freedBytes
+        state.withLock { state in
+            state.statistics.storeBytes = size
+            if !report.freed.isEmpty { state.statistics.evictions += 1 }
+            for (kind, sum) in report.freed { state.statistics.evictedBytes[kind, default: 0] += sum.byteCount }
+        }
+        let marks = Watermarks.bytes(of: disk, cached: max(size - report.kept[.root, default: 0], 0), reserve: reserve)
+        let inUse = report.kept[.pinned, default: 0] + report.kept[.recent, default: 0]
+        return EvictionSchedule.Outcome(
+            disk: disk, hasFreed: !report.freed.isEmpty,
+            // Between runs, the store is taken to grow by what the disk loses.
+            freeBytesAtHigh: max(marks.freeAtHigh, budget.map { disk.freeBytes - ($0 - size) } ?? 0),
+            freeInodesAtHigh: report.freeInodesAtHigh,
+            mayRecover: inUse > 0 && disk.freeBytes + inUse >= reserve || store.freeSpace.hasRecentSteps)
+    }
+}
