@@ -133,6 +133,16 @@ private struct ShellBuild {
         #expect(build.outcome?.failure?.contains("failed there (no space). The image was started 4 times") == true)
     }
 
+    @Test(arguments: [100, 200] as [Int64])
+    func `start again after running out of memory only if a node has more`(memory: Int64) throws {
+        var (build, other) = (begun(), ShellBuild.node(2))
+        other.capacity.memory = memory
+        build.send(.nodeJoined(other))
+        build.send(.jobFailed(try #require(build.runs.last).job, message: "out of memory", .outOfMemory(100)))
+        #expect(build.runs.map(\.job.node.raw) == (memory > 100 ? [1, 1, 2] : [1, 1]))
+        #expect((build.outcome == nil) == (memory > 100))
+    }
+
     @Test func `go elsewhere when the node is lost during the first`() {
         var build = ShellBuild(ShellBuild.node(1))
         build.send(.nodeJoined(ShellBuild.node(2)))

@@ -64,6 +64,9 @@ extension BuildMachine {
         let end = outdated.contains(job) ? .stopped : end
         guard drop(job) else { return [] }
         let title = title(of: job.vertex)
+        if let restart = restartImage(after: job, message, end) {
+            return [.report(.stageStopped(title))] + restart + finished(job, .stopped)
+        }
         switch end {
         case .stopped: return [.report(.stageStopped(title))] + finished(job, .stopped)
         case .returned:
@@ -82,9 +85,6 @@ extension BuildMachine {
             let text = "\(title) ran out of memory on \(nodeNames[job.node] ?? "a node"): retrying on a larger node"
             return [.report(.stageStopped(title)), .report(.warning(text))] + finished(job, .failed(retryable: true))
         case .retryable:
-            if let restart = restartImage(after: job, message) {
-                return [.report(.stageStopped(title))] + restart + finished(job, .stopped)
-            }
             troubles[job.vertex] = message
             let place = nodeNames[job.node].map { $0.isEmpty ? "" : " on \($0)" } ?? ""
             return [.report(.stageStopped(title)), .report(.warning("\(title)\(place): \(message)"))]

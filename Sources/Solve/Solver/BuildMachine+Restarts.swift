@@ -17,7 +17,13 @@ extension BuildMachine {
     }
 
     /// A node removes the directory of a failed attempt, so the stage cannot be retried alone. Nil for other stages.
-    mutating func restartImage(after job: Job, _ message: String) -> [Effect]? {
+    mutating func restartImage(after job: Job, _ message: String, _ end: JobEnd) -> [Effect]? {
+        switch end {
+        case .retryable: break
+        case .outOfMemory(let bytes):
+            guard arrivals.values.contains(where: { $0.takesWork && $0.capacity.memory ?? 0 > bytes }) else { return nil }
+        case .failed, .missed, .stopped, .returned, .refused: return nil
+        }
         guard phase == .building, case .run(let index) = vertices[job.vertex],
             temporaries.pinnedNode(of: images[index.image].stages[index.number].work, in: index.image) != nil
         else { return nil }
