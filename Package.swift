@@ -209,8 +209,8 @@ let modules: [Target] = [
     module(
         "VoterSupervisor", in: .mesh,
         uses: [
-            "CommandSupport", "Etcd", "Gossip", "LedgerRPC", "Ledgers", "MeshAccess", "MeshProtocol", "NodeState",
-            "PKI", "PeerConnections", "Settings", "Transport", .logging, .system,
+            "CommandSupport", "Etcd", "Gossip", "LedgerRPC", "Ledgers", "Linux", "MeshAccess", "MeshProtocol",
+            "NodeState", "PKI", "PeerConnections", "Settings", "Transport", .logging, .system,
         ]),
     module(
         "Enrollment", in: .mesh,

@@ -127,6 +127,13 @@ class Team(Hosts):
         assert run.code == 1 and 'is not in `administrators`' in run.errors, run
         wait_until(lambda: '/try/first' in self.ask('ledger', 'show').output, 'the earlier record', SECONDS_MAX)
 
+    def is_admitted_by_etcd(self, host, voter):
+        """Whether the voter's port answers to the host's own ledger certificate."""
+        own = self.directory(host)
+        run = self.run(host, '-sS', '-m', '20', '--http1.1', '--cacert', own / 'ledger-authority.pem', '--cert', own / 'ledger.pem',
+                       '--key', own / 'ledger.key', f'https://{self.addresses[voter]}:5095/members', program=need('curl'))
+        return 'peerURLs' in run.output
+
     def has_record(self, host, repo):
         return self.run(host, '-rqsF', repo, self.world.path('nodes', host, 'ledger/etcd'), program='grep').code == 0
 
@@ -142,10 +149,12 @@ def test_a_revoked_voter_leaves_and_a_restored_ledger_regains_the_others(world):
     team = Team(world, nodes='d')
     team.follow('Restoring the ledger')
     wait_until(lambda: team.has_record('c', 'try/first'), 'c has the records')
+    assert team.is_admitted_by_etcd('c', 'a')
     team.follow('Revoking a voter')
     team.running.remove('c')
     team.check('abd')
     assert not team.has_record('c', 'try/afterwards')
+    wait_until(lambda: not any(team.is_admitted_by_etcd('c', voter) for voter in 'abd'), 'etcd refuses c', SECONDS_MAX)
 
     for host in 'abd':
         team.down(host, loses_store=host != 'd')
@@ -225,6 +234,9 @@ def test_a_revoked_leader_is_removed(world):
     team.running.remove(leader)
     team.check(team.running)
     assert not team.has_record(leader, 'try/afterwards')
+    wait_until(lambda: not team.is_admitted_by_etcd(leader, 'a'), 'etcd refuses it', SECONDS_MAX)
+    team.deny(leader, '--undo')
+    wait_until(lambda: team.is_admitted_by_etcd(leader, 'a'), 'etcd admits it again', SECONDS_MAX)
 
 
 @long

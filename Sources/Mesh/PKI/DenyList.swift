@@ -98,6 +98,8 @@ package struct DenyList: Equatable, Sendable {
         serials[CertificateShape.lineage(of: peer.serial)] ?? names[peer.name]
     }
 
+    package var deniedNames: [String] { names.keys.sorted() }
+
     package func isDenied(name: String) -> Bool { names[name] != nil }
 
     /// The line that denies `subject`, a serial number's 40 digits or a name.

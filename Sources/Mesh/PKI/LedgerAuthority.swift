@@ -87,7 +87,7 @@ package struct LedgerAuthority: Sendable {
     private func sign(_ voter: CertificateSubject, _ owner: Key, now: Int64) throws -> String {
         try Certificate.signed(
             by: key, issuer: certificate.subject, subject: DistinguishedName(commonName: voter.name),
-            publicKey: owner, serial: CertificateShape.serial(),
+            publicKey: owner, serial: LedgerCRL.serial(ofVoter: voter.name),
             validity: CertificateTime(from: now, seconds: Self.leafLifetime).ending(noLaterThan: notAfter),
             extensions: CertificateShape.voter(voter.addresses, key: owner, authority: certificate)
         ).pem

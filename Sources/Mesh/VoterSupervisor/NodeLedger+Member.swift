@@ -162,6 +162,11 @@ extension NodeLedger {
                 "the current voters differ from the initial voters in the config",
                 metadata: ["voters": "\(names.joined(separator: " "))"])
         }
+        do {
+            // A member is listed only after its removal, which may need its own vote.
+            let current = Set(members.map(\.name) + [voter.name])
+            try voter.crl.update(revoking: voter.world.revokedNames().filter { !current.contains($0) })
+        } catch { logger.warning("cannot update etcd's revocation list", metadata: ["reason": "\(error)"]) }
         guard member.leader != 0 else { return }
         let isRevoked = voter.world.isRevoked
         for repair in MembershipRepair.due(among: members, own: member.member, url: voter.url, isRevoked: isRevoked) {

@@ -74,6 +74,6 @@ extension NodeVoter.World {
                 let list = links.denied.signed.current
                 let peer = view.certificate(of: name).flatMap { try? CertifiedPeer(der: $0) }
                 return list.isDenied(name: name) || peer.flatMap(list.isDenied) != nil
-            })
+            }, revokedNames: { links.denied.signed.current.deniedNames })
     }
 }

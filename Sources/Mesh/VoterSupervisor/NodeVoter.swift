@@ -15,6 +15,7 @@ package struct NodeVoter: Sendable {
         let votes: @Sendable (Bool) -> Void
         /// By a list that the CA signed: one host's own file removes no voter.
         let isRevoked: @Sendable (String) -> Bool
+        let revokedNames: @Sendable () -> [String]
     }
 
     let name: String
@@ -22,6 +23,7 @@ package struct NodeVoter: Sendable {
     let named: [String]
     package let own: VoterSettings
     let folder: VoterFolder
+    let crl: VoterCRL
     let world: World
     /// Where the others reach this node's member.
     let url: String
@@ -37,6 +39,7 @@ package struct NodeVoter: Sendable {
         self.own = own
         self.world = world
         folder = VoterFolder(own)
+        crl = VoterCRL(in: FilePath(own.data))
         url = Self.url(settings.peers?.advertise.host ?? own.listen.host, own.listen.port)
     }
 
@@ -93,6 +96,7 @@ package struct NodeVoter: Sendable {
             certificate: FilePath(own.files.certificate), key: FilePath(own.files.key),
             authorities: FilePath(own.files.authority))
         (configuration.clientTLS, configuration.peerTLS) = (files, files)
+        configuration.revocationList = crl.prepare()
         configuration.executable = try EtcdProgram.find()
         configuration.quotaBytes = Int64(own.quota)
         return configuration

@@ -52,6 +52,8 @@ package struct MemberConfiguration: Hashable, Sendable {
     package var clusterToken: String
     package var clientTLS: TLSFiles?
     package var peerTLS: TLSFiles?
+    /// Lists the certificates that neither port accepts.
+    package var revocationList: FilePath?
     /// The database's size at which etcd takes no more writes.
     package var quotaBytes: Int64 = 4 << 30
     package var compaction = Compaction.hours(1)
@@ -96,6 +98,7 @@ package struct MemberConfiguration: Hashable, Sendable {
             "--initial-cluster-token", clusterToken,
         ]
         words += Self.files(clientTLS, "") + Self.files(peerTLS, "peer-")
+        if let path = revocationList?.string { words += ["--client-crl-file", path, "--peer-crl-file", path] }
         words += [
             "--quota-backend-bytes", "\(quotaBytes)", "--max-txn-ops", "\(transactionOperationsMax)",
             "--max-request-bytes", "\(requestBytesMax)", "--snapshot-count", "\(snapshotCount)",
