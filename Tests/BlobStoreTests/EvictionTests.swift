@@ -1,5 +1,6 @@
 // A node's eviction: its watermarks, when it runs, and what requests and builds keep from it.
 import Digests
+import Layers
 import Linux
 import Synchronization
 import SystemPackage

@@ -77,7 +77,8 @@ def test_a_killed_runner_leaves_nothing(world):
     # A veth pair goes when the namespace of either end does.
     for child in (node, registry, step):
         subprocess.run(f'ip link add probe{child} type veth peer name probe netns {child}'.split(), check=True)
-    groups = [CGROUPS / tree / path for tree, path in cgroups_of(step).items() if path.parts[:1] == ('weft',) or '/weft.' in str(path)]
+    groups = [CGROUPS / tree / path for tree, path in cgroups_of(step).items()
+              if path.parts[:1] == ('weft',) or '/weft.' in str(path)]
     assert any(group.exists() for group in groups) and processes(world.folder) and os.listdir(world.path('tmp'))
 
     runner.kill()

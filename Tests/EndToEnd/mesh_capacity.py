@@ -184,7 +184,9 @@ def test_debian_12s_kernel_keeps_steps_within_a_v2_cgroup(world):
 
         weft ca init --dir /ca --voters 0 --node a=127.0.0.1 --client me >&2
         echo 'capacity: {{slots: 2, reserve: 1MiB}}' >> /ca/nodes/a/node.yaml
+        echo 'classes: [{{name: default, network: host}}]' >> /ca/nodes/a/node.yaml
         within weft-node.service weft node --config /ca/nodes/a/node.yaml & node=$!
+        trap 'kill $node || true' EXIT
         export WEFT_MESH=/ca/clients/me/mesh.yaml
         until weft mesh members >&2; do kill -0 $node; sleep 1; done
         cat /sys/fs/cgroup/weft-node.service/weft.*/memory.max

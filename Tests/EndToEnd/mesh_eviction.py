@@ -78,6 +78,7 @@ def test_a_running_build_keeps_its_layers_and_cache_mount(world):
     assert small.output(project, 'cat /second /started') == 'early\ncached'
 
 
+@long
 def test_inodes_are_freed(world):
     small = SmallNode(world, 200)
     subprocess.run(['mount', '-o', 'remount,nr_inodes=3000', small.node.store], check=True)

@@ -16,7 +16,7 @@ package enum MessageReaders {
         MemberRows.self, NeedsQuery.self, NodeCard.self, RememberedSteps.self, ShippedOrder.self, SSHReply.self,
         SSHRequest.self, StageEvents.self,
         ShardOutcome.self, StageOutcome.self, StageWork.self, StepQuery.self,
-        HandoverRequest.self,
+        HandoverRequest.self, BuildDemand.self, BuildSlots.self,
     ]
 }
 

@@ -88,11 +88,11 @@ registry:
 
 # Limits on the resources that builds use on this host.
 capacity:
-  # Maximum concurrent stages. Default: the number of cores.
+  # Maximum concurrent stages. Default: the number of cores, or the cgroup's CPU quota.
   # slots: 4
   # Maximum concurrent layer downloads from other nodes.
   # transfers: 16
-  # Total memory for all stages. Default: 80% of the host's.
+  # Total memory for all stages. Default: 80% of the host's, or of the cgroup's limit.
   # memory: 12GiB
   # Store size limit; least used data is evicted. Default: unlimited.
   # disk: 200GiB

@@ -42,9 +42,9 @@ registry:
 
 # Limits on the resources that builds use on this host.
 capacity:
-  # Maximum concurrent stages. Default: the number of cores.
+  # Maximum concurrent stages. Default: the number of cores, or the cgroup's CPU quota.
   slots: 2
-  # Total memory for all stages. Default: 80% of the host's.
+  # Total memory for all stages. Default: 80% of the host's, or of the cgroup's limit.
   memory: 2GiB
   # Disk space to keep free on the store's file system. Below it the node accepts no stages;
   # below half of it, running stages are stopped if garbage collection does not free enough.

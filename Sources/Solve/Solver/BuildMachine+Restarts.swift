@@ -21,7 +21,9 @@ extension BuildMachine {
         switch end {
         case .retryable: break
         case .outOfMemory(let bytes):
-            guard arrivals.values.contains(where: { $0.takesWork && $0.capacity.memory ?? 0 > bytes }) else { return nil }
+            guard arrivals.values.contains(where: { $0.takesWork && $0.capacity.memory ?? 0 > bytes }) else {
+                return nil
+            }
         case .failed, .missed, .stopped, .returned, .refused: return nil
         }
         guard phase == .building, case .run(let index) = vertices[job.vertex],

@@ -73,7 +73,8 @@ extension KeyTable {
 
         DocumentedKey("capacity", "", "Limits on the resources that builds use on this host."),
         DocumentedKey(
-            "capacity.slots", "4", "Maximum concurrent stages. Default: the number of cores, or the cgroup's CPU quota."
+            "capacity.slots", "4",
+            "Maximum concurrent stages; 0 runs none. Default: the number of cores, or the cgroup's CPU quota."
         ),
         DocumentedKey("capacity.transfers", "16", "Maximum concurrent layer downloads from other nodes."),
         DocumentedKey(
