@@ -54,8 +54,10 @@ def test_layers_contexts_and_cache_mounts_are_evicted(world):
             source=bytes([number]) * 4 * MIB)
     assert small.output(project, 'cmp /source /copy6 && wc -c < /copy6') == str(4 * MIB)
     for kind in ('layer', 'blob', 'cache'):
-        wait_until(lambda kind=kind: f'weft_evicted_bytes_total{{kind="{kind}"}}' in fetched(small.mesh, 'a', '/metrics')[1], kind)
-    wait_until(lambda: len(small.stored('caches/*')) == 3 * len(small.stored('caches/*/')), 'no lock or history without its cache')
+        wait_until(lambda kind=kind: f'weft_evicted_bytes_total{{kind="{kind}"}}' in fetched(small.mesh, 'a', '/metrics')[1],
+                   f'an evicted {kind}')
+    wait_until(lambda: len(small.stored('caches/*')) == 3 * len(small.stored('caches/*/')),
+               'no lock or history without its cache')
     assert not small.is_full()
 
 

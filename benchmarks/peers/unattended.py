@@ -12,7 +12,7 @@ One node at a time has a fault:
     drain    `weft mesh drain`, later `--undo`
     restart  SIGTERM and a new process, once for each node and early, so that memory is measured on processes that last
 
-The exit code is 1 if a build fails or gives a wrong image. From 500 builds on it is also 1 if the nodes evicted less than ten times
+The exit code is 1 if a build fails or gives a wrong image. From 500 builds on it is also 1 if nodes evicted less than ten times
 their disks' size, or if a node's memory is not level: the median of its RssAnon over the last 30% of the builds is compared with
 that of the 30% before. Needs root, git, etcd, busybox-static, bash-static, docker-registry and an OCI runtime.
 """
@@ -99,11 +99,13 @@ shell:
 class SmallMesh(meshnodes.Mesh):
     def __init__(self, program: str, work: str, disk_mib: int) -> None:
         self.disk_mib = disk_mib
-        super().__init__(program, f'{work}/mesh', NAMES, slots=2, settings=self.node_settings, ca_flags=[f'--voters={len(NAMES)}'])
+        super().__init__(program, f'{work}/mesh', NAMES, slots=2, settings=self.node_settings,
+                         ca_flags=[f'--voters={len(NAMES)}'])
 
     def node_settings(self, name: str) -> dict[str, Any]:
         tls = f'{self.folder}/tls/nodes/{name}'
-        return {'administrators': [f'client:{meshnodes.CLIENT}'], 'capacity': {'slots': 2, 'memory': '1GiB'}, 'drainTimeout': '20s',
+        return {'administrators': [f'client:{meshnodes.CLIENT}'], 'capacity': {'slots': 2, 'memory': '1GiB'},
+                'drainTimeout': '20s',
                 # etcd's log alone would fill the small disk.
                 'ledger': {'voters': list(NAMES), 'data': f'{self.folder}/ledger-{name}', 'certificate': f'{tls}/ledger.pem',
                            'key': f'{tls}/ledger.key', 'authority': f'{tls}/ledger-authority.pem',
@@ -163,13 +165,14 @@ class Client:
         source = random.Random(number).randbytes(4096) * 128
         (self.project / 'source').write_bytes(source)
         (self.project / 'werf.yaml').write_text(WERF.replace('NUMBER', str(number)))
-        (self.project / 'Dockerfile').write_text(DOCKERFILE.format(cache=number // BUILDS_PER_CACHE, number=number, copies=COPIES))
-        subprocess.run(['git', '-C', self.project, '-c', 'user.name=bench', '-c', 'user.email=bench@example.org', '-c', 'gc.auto=0',
-                        'commit', '-qam', f'Build {number}'], check=True)
+        (self.project / 'Dockerfile').write_text(
+            DOCKERFILE.format(cache=number // BUILDS_PER_CACHE, number=number, copies=COPIES))
+        subprocess.run(['git', '-C', self.project, '-c', 'user.name=bench', '-c', 'user.email=bench@example.org',
+                        '-c', 'gc.auto=0', 'commit', '-qam', f'Build {number}'], check=True)
         image = 'app' if number % STAPEL_EVERY else 'stapel'
         try:
-            done = subprocess.run([*self.words, image], stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
-                                  text=True, errors='replace', timeout=TIMEOUT_SECONDS)
+            done = subprocess.run([*self.words, image], stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
+                                  stderr=subprocess.STDOUT, text=True, errors='replace', timeout=TIMEOUT_SECONDS)
             if done.returncode:
                 return f'exit code {done.returncode}\n{done.stdout[-2000:]}'
             found = pulled_files(json.loads(self.report.read_text())['Images'][image]['DockerImageName'])
@@ -177,7 +180,8 @@ class Client:
             return str(error)
         data = source * COPIES
         expected = {'bin/busybox': (self.project / 'busybox').read_bytes(), 'out/data': data,
-                    'out/sum': f'{hashlib.sha256(data).hexdigest()}  -\n'.encode(), **({'source': source} if image == 'stapel' else {})}
+                    'out/sum': f'{hashlib.sha256(data).hexdigest()}  -\n'.encode(),
+                    **({'source': source} if image == 'stapel' else {})}
         wrong = sorted(path for path in expected.keys() | found.keys() if expected.get(path) != found.get(path))
         return f'the image {image} has wrong, missing or extra files: {wrong}' if wrong else None
 
@@ -217,7 +221,8 @@ class Soak:
             if not node.process or node.process.poll() is not None:
                 raise SystemExit(f'node {name} has ended:\n{node.log[-2000:]}')
             evicted = sum(value for key, value in node.metrics().items() if key[0] == 'weft_evicted_bytes_total')
-            self.samples.append(Sample(name, node.process.pid, len(self.problems), soak.Usage.of(node.process.pid).anonymous_kib / 1024,
+            self.samples.append(Sample(name, node.process.pid, len(self.problems),
+                                       soak.Usage.of(node.process.pid).anonymous_kib / 1024,
                                        shutil.disk_usage(node.store).used / MIB, evicted / MIB))
 
     def wait(self, is_so: Callable[[], bool], what: str, seconds: float = TIMEOUT_SECONDS) -> None:
@@ -285,7 +290,8 @@ class NodeResult:
     @staticmethod
     def of(name: str, run: Soak) -> 'NodeResult':
         own = [one for one in run.samples if one.node == name]
-        parts = [[one for one in own if start < one.builds / run.builds <= end] or own[-1:] for start, end in ((0.4, 0.7), (0.7, 1))]
+        parts = [[one for one in own if start < one.builds / run.builds <= end] or own[-1:]
+                 for start, end in ((0.4, 0.7), (0.7, 1))]
         return NodeResult(name, sum({one.pid: one.evicted_mib for one in own}.values()) / run.mesh.disk_mib,
                           [statistics.median(one.used_mib for one in part) for part in parts],
                           [statistics.median(one.anonymous_mib for one in part) for part in parts],
@@ -305,10 +311,12 @@ def fault_kinds(text: str) -> list[str]:
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument('--builds', type=rounds.positive, default=bounds.Sized(100, FULL_BUILDS), metavar='N', help='default: %(default)s')
+    parser.add_argument('--builds', type=rounds.positive, default=bounds.Sized(100, FULL_BUILDS), metavar='N',
+                        help='default: %(default)s')
     parser.add_argument('--clients', type=rounds.positive, default=4, metavar='N', help='at once; default: %(default)s')
     parser.add_argument('--disk', type=rounds.positive, default=128, metavar='MIB', help='of each node; default: %(default)s')
-    parser.add_argument('--faults', type=fault_kinds, default=','.join(FAULTS), metavar='LIST', help='or none; default: %(default)s')
+    parser.add_argument('--faults', type=fault_kinds, default=','.join(FAULTS), metavar='LIST',
+                        help='or none; default: %(default)s')
     parser.add_argument('--weft', default=soak.ROOT / '.build/release/weft', metavar='PATH')
     parser.add_argument('--json', metavar='FILE', help='all samples')
     parser.add_argument('--logs', metavar='DIRECTORY', help="keep the nodes' logs there")
@@ -318,7 +326,8 @@ def main() -> None:
     rounds.need_programs(soak.PACKAGES)
     program = rounds.weft_program(options.weft)
     bounds.enter(options)
-    with tempfile.TemporaryDirectory(prefix='weft-soak-') as work, soak.registry(work), SmallMesh(program, work, options.disk) as mesh:
+    with (tempfile.TemporaryDirectory(prefix='weft-soak-') as work, soak.registry(work),
+          SmallMesh(program, work, options.disk) as mesh):
         try:
             mesh.weft('mesh', 'ledger', 'init', '--mesh', mesh.client())
             run, start = Soak(mesh, options.builds, options.clients), time.monotonic()
@@ -333,8 +342,8 @@ def main() -> None:
     failed = {number: problem for number, problem in run.problems.items() if problem}
     heads = ['Node', 'Evicted, in disks', 'Disk used, MiB', 'Memory, MiB', 'Peak memory, MiB']
     print(rounds.heading(report) + rounds.markdown_table(heads, [node.row() for node in nodes], text_columns=1))
-    print(f'{len(run.problems) - len(failed)} of {options.builds} builds gave the right image, in {report["seconds"]:.0f} s. Faults:',
-          ', '.join(f'{kind} {run.faults.count(kind)}' for kind in FAULTS))
+    print(f'{len(run.problems) - len(failed)} of {options.builds} builds gave the right image, in {report["seconds"]:.0f} s.',
+          'Faults:', ', '.join(f'{kind} {run.faults.count(kind)}' for kind in FAULTS))
     if options.json:
         report |= {'failed': failed, 'faults': run.faults, 'nodes': [asdict(node) for node in nodes],
                    'samples': [asdict(one) for one in run.samples]}
