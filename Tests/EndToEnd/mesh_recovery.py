@@ -130,8 +130,9 @@ class Team(Hosts):
     def is_admitted_by_etcd(self, host, voter):
         """Whether the voter's port answers to the host's own ledger certificate."""
         own = self.directory(host)
-        run = self.run(host, '-sS', '-m', '20', '--http1.1', '--cacert', own / 'ledger-authority.pem', '--cert', own / 'ledger.pem',
-                       '--key', own / 'ledger.key', f'https://{self.addresses[voter]}:5095/members', program=need('curl'))
+        run = self.run(host, '-sS', '-m', '20', '--http1.1', '--cacert', own / 'ledger-authority.pem',
+                       '--cert', own / 'ledger.pem', '--key', own / 'ledger.key',
+                       f'https://{self.addresses[voter]}:5095/members', program=need('curl'))
         return 'peerURLs' in run.output
 
     def has_record(self, host, repo):

@@ -4,6 +4,7 @@ import Digests
 import HTTPMessages
 import HTTPTypes
 import PeerConnections
+import TestSupport
 import Testing
 import Transport
 
