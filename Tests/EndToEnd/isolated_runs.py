@@ -28,6 +28,9 @@ runner['main']()
 def build_for_ever(world):
     world.registry()
     mesh = Mesh(world, 'a')
+    # A socket of a killed process keeps its namespace while it repeats its FIN: for 100 s, if the bridge went first.
+    for host in ('a', 'me'):
+        subprocess.run([*mesh.inside(host), 'sh', '-c', 'echo 1 > /proc/sys/net/ipv4/tcp_orphan_retries'], check=True)
     project = world.project({'busybox': busybox(), 'Dockerfile': SHELL + 'RUN sleep 4545\n', 'werf.yaml': werf(image('app'))})
     mesh.start_build(project, mesh=mesh.flags(work={'here': 'never'})).communicate()
 
