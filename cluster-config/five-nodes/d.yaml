@@ -62,8 +62,9 @@ registry:
 capacity:
   # Store size limit; least used data is evicted. Default: unlimited.
   disk: 200GiB
-  # Disk space to keep free on the store's file system. Below it the node accepts no stages;
-  # below half of it, running stages are stopped if garbage collection does not free enough.
+  # Disk space to keep free on the store's file system. Below it stages wait for eviction; below
+  # half of it, running stages are stopped if eviction does not free enough. Default: 10%, at
+  # most 5GiB.
   reserve: 10GiB
 
 # Build classes and their permissions. Default: `default`, which may publish anywhere.

@@ -88,7 +88,8 @@ registry:
 
 # Limits on the resources that builds use on this host.
 capacity:
-  # Maximum concurrent stages. Default: the number of cores, or the cgroup's CPU quota.
+  # Maximum concurrent stages; 0 runs none. Default: the number of cores, or the cgroup's CPU
+  # quota.
   # slots: 4
   # Maximum concurrent layer downloads from other nodes.
   # transfers: 16
@@ -96,8 +97,9 @@ capacity:
   # memory: 12GiB
   # Store size limit; least used data is evicted. Default: unlimited.
   # disk: 200GiB
-  # Disk space to keep free on the store's file system. Below it the node accepts no stages;
-  # below half of it, running stages are stopped if garbage collection does not free enough.
+  # Disk space to keep free on the store's file system. Below it stages wait for eviction; below
+  # half of it, running stages are stopped if eviction does not free enough. Default: 10%, at
+  # most 5GiB.
   reserve: 5GiB
   # First of the 65536 host IDs that the users of stages are mapped to (`users: own`); higher
   # IDs are mapped from 2147549184. These IDs must not be used for anything else.

@@ -42,12 +42,14 @@ registry:
 
 # Limits on the resources that builds use on this host.
 capacity:
-  # Maximum concurrent stages. Default: the number of cores, or the cgroup's CPU quota.
+  # Maximum concurrent stages; 0 runs none. Default: the number of cores, or the cgroup's CPU
+  # quota.
   slots: 2
   # Total memory for all stages. Default: 80% of the host's, or of the cgroup's limit.
   memory: 2GiB
-  # Disk space to keep free on the store's file system. Below it the node accepts no stages;
-  # below half of it, running stages are stopped if garbage collection does not free enough.
+  # Disk space to keep free on the store's file system. Below it stages wait for eviction; below
+  # half of it, running stages are stopped if eviction does not free enough. Default: 10%, at
+  # most 5GiB.
   reserve: 1GiB
 
 # Identities that may drain this node, initialize the ledger and change its voters: client:NAME,
