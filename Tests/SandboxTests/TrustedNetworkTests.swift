@@ -47,9 +47,14 @@ extension `A network of its own` {
             let world = try await NodeWorld()
             let pool = try world.pool(size: 0, trustsSteps: true)
             let step = try StepWorld(name)
-            let connects =
-                "/bin/busybox nc -l -p 5000 -e /bin/true & "
-                + "until /bin/busybox nc 127.0.0.1 5000 < /dev/null 2> /dev/null; do usleep 20000; done"
+            // When both ends close at once, the kernel may reset the connection, and none is in TIME_WAIT (state 06).
+            let connects = """
+                until cat /proc/net/tcp* | grep -q ' 06 '; do
+                    /bin/busybox nc -l -p 5000 -e /bin/true &
+                    until /bin/busybox nc 127.0.0.1 5000 < /dev/null 2> /dev/null; do usleep 20000; done
+                    wait
+                done
+                """
             try await withNetworks(pool) {
                 for script in ["true", "true", connects] {
                     let network = try await pool.take()
