@@ -120,9 +120,11 @@ struct NetworkMaker {
             if ready & 2 != 0 { break }
             if ready & 4 != 0 { return }
         }
+        let complaint = process.complaint
+        let exited = complaint.isEmpty ? "exited without a message" : "exited: \(complaint)"
         throw SandboxError.host(
             "cannot create an isolated network for a step: \(name) "
-                + (clock.now < deadline ? "exited: \(process.complaint)" : "did not come up within \(Self.readyLimit)"))
+                + (clock.now < deadline ? exited : "did not come up within \(Self.readyLimit)"))
     }
 
     /// A thread that can't come back is of no use: the error is then the caller's end.
