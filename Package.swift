@@ -159,9 +159,13 @@ let modules: [Target] = [
         "LedgerRPC", in: .mesh,
         uses: ["Digests", "Ledgers", "MeshProtocol", "NodeState", "PeerConnections", "RPC", "Tasks", "Transport"]),
     module(
+        "BuildRecords", in: .mesh,
+        uses: ["Digests", "Linux", "MeshProtocol", "NodeState", "RPC", "Reports", "Stages", "Tasks", .system]),
+    module(
         "RemoteExecution", in: .mesh,
         uses: [
-            "BlobExchange", "BlobStore", "Claims", "Digests", "DockerfileFrontend", "Executor", "Fetching", "FileTrees",
+            "BlobExchange", "BlobStore", "BuildRecords", "Claims", "Digests", "DockerfileFrontend", "Executor",
+            "Fetching", "FileTrees",
             "Git", "GoCompat", "Gossip", "HTTPMessages", "Images", "Layers", "LedgerRPC", "Linux", "MeshProtocol",
             "NodeState", "PKI", "PeerConnections", "RPC", "Reports", "Sandbox", "Scheduling", "Solver", "Stages",
             "Tasks",
@@ -191,12 +195,12 @@ let modules: [Target] = [
     module(
         "BuildDriver", in: .solve,
         uses: [
-            "BlobExchange", "BlobStore", "CommandSupport", "Digests", "DockerfileFrontend", "DockerfileStages",
-            "Dockerfiles",
+            "BlobExchange", "BlobStore", "BuildRecords", "CommandSupport", "Digests", "DockerfileFrontend",
+            "DockerfileStages", "Dockerfiles",
             "Executor", "Fetching", "FileTrees", "Git", "GitMappings", "GoCompat", "ImageSpecFrontend", "Images",
             "Includes", "Kubernetes", "Layers", "LedgerRPC", "Ledgers", "Linux", "Locks", "MeshAccess", "MeshProtocol",
             "NodeState", "PeerConnections", "Projects", "Publishing", "Registry", "RegistryCleanup", "RemoteExecution",
-            "Reports", "SSH",
+            "RPC", "Reports", "SSH",
             "Sandbox", "Scheduling", "Settings", "Solver", "Stages", "StapelFrontend", "StapelStages", "TLS", "Tasks",
             "TemplateRuntime", .logging, .system,
         ]),
@@ -222,7 +226,8 @@ let modules: [Target] = [
     module(
         "NodeDaemon", in: .mesh,
         uses: [
-            "BlobExchange", "BlobStore", "BuildDriver", "Claims", "CommandSupport", "Digests", "Enrollment",
+            "BlobExchange", "BlobStore", "BuildDriver", "BuildRecords", "Claims", "CommandSupport", "Digests",
+            "Enrollment",
             "Etcd", "Executor",
             "Fetching", "Gossip", "HTTPMessages", "Images", "LedgerRPC", "Ledgers", "Linux", "LockServer", "MeshAccess",
             "MeshProtocol", "NodeState", "PKI", "PeerConnections", "Publishing", "RPC", "Registry", "RegistryServer",
@@ -247,7 +252,8 @@ let modules: [Target] = [
     .executableTarget(
         name: "weft",
         dependencies: [
-            "BlobStore", "BuildDriver", "CIEnvironment", "CommandSupport", "Commit", "Digests", "Executor", "Fetching",
+            "BlobStore", "BuildDriver", "BuildRecords", "CIEnvironment", "CommandSupport", "Commit", "Digests",
+            "Executor", "Fetching",
             "FileTrees", "GoCompat", "Gossip", "HelmValues", "HostChecks", "ImageSpecFrontend", "Images", "LedgerRPC",
             "Kubernetes", "Ledgers", "Linux", "LockServer", "MeshAccess",
             "MeshAdmin", "MeshProtocol", "NodeDaemon", "NodeState", "PKI", "PeerConnections", "Projects", "Publishing",
@@ -358,6 +364,7 @@ let modules: [Target] = [
             "CommandSupport", "Digests", "Images", "Ledgers", "MeshProtocol", "Projects", "Reports", "Scheduling",
             "Solver", .system,
         ]),
+    tests(of: "BuildRecords", with: ["MeshProtocol", "NodeState", "RPC", "Reports", "Stages", .system]),
     tests(of: "VoterSupervisor", with: ["MeshProtocol", .system]),
     tests(of: "CIEnvironment", with: ["Registry"]),
     // Blob exchange and remote execution between nodes in one process.
@@ -403,7 +410,8 @@ let modules: [Target] = [
     .target(
         name: "FuzzTargets",
         dependencies: [
-            "BlobStore", "Digests", "DockerfileStages", "Dockerfiles", "Etcd", "FileTrees", "Git", "GoCompat", "Gossip",
+            "BlobStore", "BuildRecords", "Digests", "DockerfileStages", "Dockerfiles", "Etcd", "FileTrees", "Git",
+            "GoCompat", "Gossip",
             "HTTP2", "HTTPMessages", "Images", "Layers", "LinkTesting", "Linux", "LockServer", "Locks", "MeshProtocol",
             "MeshSimulation", "Projects", "RPC", "Registry", "RegistryServer", "Reports", "Settings", "Solver",
             "Stages", "TLS", "Templates", .httpTypes, .system,
@@ -414,7 +422,8 @@ let modules: [Target] = [
     .testTarget(
         name: "MeshTests",
         dependencies: [
-            "Claims", "Digests", "FuzzTargets", "Gossip", "Images", "MembershipSimulation", "MeshProtocol",
+            "BuildRecords", "Claims", "Digests", "FuzzTargets", "Gossip", "Images", "MembershipSimulation",
+            "MeshProtocol",
             "MeshSimulation", "NodeState", "RPC", "Reports", "Scheduling", "Solver", "Stages", "TestSupport",
         ], exclude: ["Inputs"], swiftSettings: .house),
 ]

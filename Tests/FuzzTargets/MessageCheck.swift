@@ -1,8 +1,10 @@
 // Messages between nodes: whatever one of their readers takes is written again, and read as the same.
+import BuildRecords
 import Gossip
 import MeshProtocol
 package import RPC
 import Reports
+import Solver
 import Stages
 
 package enum MessageReaders {
@@ -14,7 +16,8 @@ package enum MessageReaders {
         PatchAnswer.self, PatchQuery.self,
         LedgerAnswer.self, LedgerQuery.self,
         MemberRows.self, NeedsQuery.self, NodeCard.self, RememberedSteps.self, ShippedOrder.self, SSHReply.self,
-        SSHRequest.self, StageEvents.self,
+        SSHRequest.self, StageEvents.self, RecordQuery.self, RecordAnswer.self, TerminalRequest.self,
+        TerminalReply.self, StageEntry.self, LogEntry.self,
         ShardOutcome.self, StageOutcome.self, StageWork.self, StepQuery.self,
         HandoverRequest.self, BuildDemand.self, BuildSlots.self,
     ]

@@ -140,7 +140,9 @@ package struct BuildRun: Sendable {
         case .missing(let title, _): "missing \(title)"
         case .warning(let text): "warning: \(text)"
         case .verified(let title, _, let differences): "verified \(title), \(differences.count) differences"
-        case .planned, .stageOutput, .transferred, .detail: "-"
+        case .stepSkipped, .planned, .stageOutput, .stageProgress, .transferred, .detail, .recording, .shellOpened,
+            .shellClosed:
+            "-"
         }
     }
 }

@@ -35,19 +35,13 @@ import Testing
         let zeros = String(repeating: "0", count: 52)
         #expect(
             text.output == """
+                🏗️  (2/2) image frontend (0.09 seconds) reused registry.example/app:2fd1\(zeros)-1700000000000
                 ┌ Concurrent build plan (no more than 5 images at the same time)
                 │ Set #0:
                 │ - 🛳️  (1/2) image backend
                 │ - 🏗️  (2/2) image frontend
                 └ Concurrent build plan (no more than 5 images at the same time)
 
-                Use previously built image for frontend/COPY2
-                     name: registry.example/app:2fd1\(zeros)-1700000000000
-                       id: 2fd1456789ab
-                  created: 2026-01-02 03:04:05 +0000 UTC
-                     size: 5.3 MiB
-                   commit: 0123456789abcdef0123456789abcdef01234567
-                🏗️  (2/2) image frontend (0.09 seconds)
                 Use cached step backend/COPY1
                 Building stage backend/RUN1
                 backend/RUN1  RUN npm ci \\ --quiet
@@ -80,6 +74,25 @@ import Testing
         #expect(end.errors.isEmpty)
     }
 
+    @Test(arguments: [(false, 2), (true, 0)])
+    func `is short when everything is cached`(isSilent: Bool, lines: Int) throws {
+        var options = LogOptions()
+        options.isSilentWhenCached = isSilent
+        var log = ConsoleLog(options)
+        let text = told(&log, try events().prefix(5) + [.recording(id: "ab")]).output
+        #expect((text + log.finish(failure: nil, at: .zero).output).count { $0 == "\n" } == lines)
+    }
+
+    @Test func `prints the newest progress of a step every five seconds`() {
+        var log = ConsoleLog(LogOptions())
+        _ = log.step(.stageStarted(run), at: .zero)
+        let printed = (0...20).map { second in
+            if second < 9 { _ = log.step(.stageProgress(run, line: "\(second)%\u{1B}[K"), at: .seconds(second)) }
+            return log.tick(at: .seconds(second)).output
+        }
+        #expect(printed.joined() == "backend/RUN1  1%\nbackend/RUN1  6%\nbackend/RUN1  8%\n")
+    }
+
     @Test func `is plain when it shall not be pretty`() throws {
         var log = ConsoleLog(LogOptions(isPretty: false))
         let text = told(&log, try events()).output + log.finish(failure: nil, at: .zero).output
@@ -102,6 +115,7 @@ import Testing
         let text = told(&log, events).output
         for line in [
             "🛳️  (1/2) image backend", "backend/RUN1  layer: 19.8 MiB", "one", "two",
+            "Use previously built image for frontend/COPY2", "  created: 2026-01-02 03:04:05 +0000 UTC",
             "Pulled aaaaaaaaaaaa of alpine:3.19, 2.0 KiB",
         ] {
             #expect(text.split(separator: "\n").contains(Substring(line)), "\(line)")
@@ -134,8 +148,8 @@ import Testing
 
     @Test func `puts the time in front of every line`() throws {
         var log = ConsoleLog(LogOptions(timePrefix: { "\($0.components.seconds)s " }))
-        let text = told(&log, Array(try events().prefix(1))).output
-        #expect(text.split(separator: "\n").allSatisfy { $0.hasPrefix("0s ") })
+        let text = told(&log, [try events()[0], .stageStarted(run)]).output
+        #expect(text.split(separator: "\n").map { $0.prefix(3) } == Array(repeating: "1s ", count: 8))
     }
 
     @Test func `says when somebody else was first`() throws {
@@ -162,11 +176,11 @@ import Testing
     @Test func `tells of bytes that move now and then`() throws {
         var log = ConsoleLog(LogOptions())
         let transfer = Transfer(.push, subject: "backend/RUN1", blob: try SmallWorld.blob("b"))
-        let events = (0...61).map { BuildEvent.transferred(transfer, byteCount: $0 * 1_048_576, total: 104_857_600) }
+        let events = (0...11).map { BuildEvent.transferred(transfer, byteCount: $0 * 1_048_576, total: 104_857_600) }
         #expect(
             told(&log, events).output == """
-                Pushing backend/RUN1: 30.0 MiB of 100.0 MiB, 1.0 MiB/s
-                Pushing backend/RUN1: 60.0 MiB of 100.0 MiB, 1.0 MiB/s
+                Pushing backend/RUN1: 5.0 MiB of 100.0 MiB, 1.0 MiB/s
+                Pushing backend/RUN1: 10.0 MiB of 100.0 MiB, 1.0 MiB/s
 
                 """)
     }

@@ -20,7 +20,7 @@ import Testing
         let text = told(
             &log,
             [.stageStarted(run), .stageOutput(run, line: "boom", isError: true), .stageFailed(run, message: message)])
-        #expect(text.errors == block)
+        #expect(text.errors == block.replacing("│ the", with: "│ backend/RUN1  boom\n│ the"))
         let end = log.finish(failure: "stage backend/RUN1: \(message)", at: .seconds(3))
         #expect(end.errors == "Error: stage backend/RUN1: the command ended with code 1\n")
         #expect(end.output == "Running time 3.00 seconds\n")
@@ -46,9 +46,8 @@ import Testing
             if number == 10 { events.append(.stageOutput(copy, line: "other", isError: false)) }
         }
         let text = told(&log, events + [.stageFailed(run, message: message)])
-        #expect(!text.errors.contains("line 25"))
-        let rows = log.finish(failure: "x", at: .zero).errors.split(separator: "\n").map(String.init)
-        try #require(rows.count == 26)
+        let rows = text.errors.split(separator: "\n").map(String.init)
+        try #require(rows.count == 25)
         #expect(Array(rows[1...2]) == ["│ Dockerfile:12", "│ RUN npm ci"])
         #expect(Array(rows[3..<23]) == (6...25).map { "│ backend/RUN1  line \($0)" })
         #expect(rows[23] == "│ the command ended with code 1")
@@ -71,6 +70,16 @@ import Testing
         #expect(text.output.isEmpty)
         #expect(text.errors.contains("│ backend/RUN1  boom\n"))
         #expect(log.finish(failure: "x", at: .zero).errors == "Error: x\n")
+    }
+
+    @Test func `name the node, and show the output of the last attempt`() {
+        var log = ConsoleLog(LogOptions())
+        let events: [BuildEvent] = [
+            .assigned(run, StageAssignment(kind: .run, node: 1, nodeName: "b", digest: nil)), .stageStarted(run),
+            .stageOutput(run, line: "boom", isError: true), .stageStopped(run), .stageFailed(run, message: message),
+        ]
+        let errors = told(&log, events).errors
+        #expect(errors.hasPrefix("┌ Building stage backend/RUN1 on b\n") && errors.contains("│ backend/RUN1  boom\n"))
     }
 
     @Test func `of storing name the repo`() {

@@ -34,7 +34,12 @@ import Testing
         #expect(!terminal.isCursorShown)
         try terminal.write(view.tick(at: .milliseconds(4_100)))
         #expect(terminal.screen.contains("Building: 1 of 3 stages done, 1 reused, 4.1s"))
-        #expect(terminal.wrapCount == 1, "only the stage's long name, which belongs to the log")
+        #expect(terminal.wrapCount == 0)
+        _ = view.step(
+            .assigned(copy, StageAssignment(kind: .copy, node: 1, nodeName: "b", digest: nil)), at: .milliseconds(4_101)
+        )
+        try terminal.write(view.step(.stageProgress(copy, line: "42%"), at: .seconds(5)))
+        #expect(terminal.screen.joined(separator: "\n").contains("frontend/COPY2 on b  COPY . .\n           42%"))
     }
 
     @Test func `ends with the log alone and gives the cursor back`() throws {

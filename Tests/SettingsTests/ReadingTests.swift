@@ -33,6 +33,7 @@ import Testing
                     time: .seconds(3_600), reuse: [])
             ],
             uploads: [], administrators: [], ledger: nil, repoNames: RepoNames(groups: []), locks: nil, metrics: nil,
+            records: RecordSettings(size: nil, age: .seconds(30 * 86_400)),
             log: LogSettings(level: .info, format: .text), drainTimeout: .seconds(60))
         #expect(node == expected)
         // Nulls are as good as absent.

@@ -120,7 +120,7 @@ import Testing
         #expect(failure("converge --repo x").contains("is a command of werf that this version of weft does not have"))
     }
 
-    @Test(arguments: ["--use-custom-tag x", "--use-custom-tag=x", "--follow", "--introspect-error"])
+    @Test(arguments: ["--use-custom-tag x", "--use-custom-tag=x", "--follow"])
     func `a flag that would change the result is refused by name`(flag: String) {
         let name = flag.split { " =".contains($0) }[0]
         #expect(failure("build app \(flag)").hasPrefix("\(name) is a flag of werf that this version"))

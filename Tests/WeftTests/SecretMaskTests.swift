@@ -1,7 +1,9 @@
 // No value of a secret is printed.
+import BuildDriver
 import Foundation
 import Images
 import Projects
+import Reports
 import Testing
 
 @testable import weft

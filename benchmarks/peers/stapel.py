@@ -71,7 +71,7 @@ class Benchmark:
     def build(self, folder: pathlib.Path, *more: str, rebuilt: int | None = None) -> rounds.Command:
         """With `rebuilt`, all other images must be reused."""
         def check(output: str) -> str | None:
-            reused = len(re.findall(r'^- .* reused$', output.replace('│ ', ''), re.M))
+            reused = len(re.findall(r'seconds\) reused\b', output))
             expected = reused if rebuilt is None else self.shape.images - rebuilt
             return None if reused == expected else f'{reused} images were reused instead of {expected}'
         store = self.work / ('dockerfile-store' if folder == self.dockerfiles else 'stapel-store')

@@ -77,8 +77,9 @@ classes:
     time: 30m
     reuse: [ci]
 
-# Identities that may drain this node, initialize the ledger and change its voters: client:NAME,
-# node:NAME, class:NAME. Default: none, but any peer may initialize the ledger.
+# Identities that may drain this node, see and cancel all builds, initialize the ledger and
+# change its voters: client:NAME, node:NAME, class:NAME. Default: none, but any peer may
+# initialize the ledger.
 administrators: ['client:ci']
 
 # The record of published stages. Set the same `voters` on all nodes. Default: no ledger.

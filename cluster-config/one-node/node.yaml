@@ -131,11 +131,14 @@ capacity:
 #     processes: 4096
 #     # Timeout per stage.
 #     time: 1h
+#     # Timeout of a shell from `--introspect-…`; 0s forbids shells.
+#     shellTime: 30m
 #     # Classes whose stages its builds may reuse, besides its own.
 #     reuse: []
 
-# Identities that may drain this node, initialize the ledger and change its voters: client:NAME,
-# node:NAME, class:NAME. Default: none, but any peer may initialize the ledger.
+# Identities that may drain this node, see and cancel all builds, initialize the ledger and
+# change its voters: client:NAME, node:NAME, class:NAME. Default: none, but any peer may
+# initialize the ledger.
 # administrators: ['client:ci']
 
 # Registries that this node uploads layers to for clients. First match wins. Default: none;
@@ -196,6 +199,13 @@ capacity:
 metrics:
   # Address to listen on. Default: disabled.
   listen: 127.0.0.1:5070
+
+# Records and logs of builds, for `weft mesh builds` and `logs`.
+# records:
+#   # Disk space for them. Default: 1GiB, at most 2% of the disk.
+#   size: 1GiB
+#   # Older records are deleted.
+#   age: 30d
 
 # The node's log, written to standard error.
 log:

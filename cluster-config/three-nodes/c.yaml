@@ -52,8 +52,9 @@ capacity:
   # most 5GiB.
   reserve: 1GiB
 
-# Identities that may drain this node, initialize the ledger and change its voters: client:NAME,
-# node:NAME, class:NAME. Default: none, but any peer may initialize the ledger.
+# Identities that may drain this node, see and cancel all builds, initialize the ledger and
+# change its voters: client:NAME, node:NAME, class:NAME. Default: none, but any peer may
+# initialize the ledger.
 administrators: ['client:me']
 
 # The record of published stages. Set the same `voters` on all nodes. Default: no ledger.

@@ -88,6 +88,8 @@ int64_t linux_filesystem_magic(const char *path) {
 
 int linux_pidfd(int process) { return result(syscall(SYS_pidfd_open, process, 0)); }
 
+int linux_pidfd_getfd(int process, int descriptor) { return result(syscall(SYS_pidfd_getfd, process, descriptor, 0)); }
+
 int linux_eventfd(void) { return result(eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)); }
 
 int linux_pipe(int ends[2]) { return result(pipe2(ends, O_CLOEXEC)); }

@@ -67,7 +67,10 @@ extension NodeRunner {
     /// digests can be equal steps: a stage under `FROM --platform=$BUILDPLATFORM` is published once for each target.
     package func singleFlight<Value: Sendable>(_ keys: StepKeys, _ work: () async throws -> Value) async throws -> Value
     {
-        guard !keys.order.ignoresCache, let key = keys.keys.last else { return try await work() }
+        // Other builds must not wait for a shell.
+        guard !keys.order.ignoresCache, keys.order.introspection == nil, let key = keys.keys.last else {
+            return try await work()
+        }
         return try await flights.run(StepFlight(buildClass: scope.buildClass, key: key), work)
     }
 

@@ -11,10 +11,10 @@ import SystemPackage
 
 extension NodeRunner {
     func run(
-        _ work: RunWork, _ order: StageOrder, _ merged: String, _ place: StagePlace, adding extra: [StepMount] = [],
+        _ work: RunWork, _ order: StageOrder, _ merged: String, on lower: [String], _ place: StagePlace,
+        adding extra: [StepMount] = [],
         report: @escaping @Sendable (BuildEvent) -> Void
     ) async throws {
-        let runtime = try await warmRuntime()
         let bundle = try place.makeFolder("bundle")
         var request = RunRequest(
             rootfs: merged, workDirectory: try place.seen(bundle), stateRoot: stateRoot, id: place.containerID,
@@ -34,6 +34,25 @@ extension NodeRunner {
             request.hasWritableNetworkFiles = true
         }
         request.secretEnvironment = mounts.secretEnvironment
+        defer { withExtendedLifetime(mounts) {} }
+        let shell = StepIntrospection(runner: self, work: work, order: order, step: request, place: place, lower: lower)
+        if order.introspection == .stage {
+            return try await shell.open(notice: "This shell has the files of \(order.title).")
+        }
+        do {
+            try await run(request, work, order, mounts, place, report: report)
+        } catch {
+            await shell.offer(after: error, report: report)
+            throw error
+        }
+    }
+
+    private func run(
+        _ request: RunRequest, _ work: RunWork, _ order: StageOrder, _ mounts: StepMountSet, _ place: StagePlace,
+        report: @escaping @Sendable (BuildEvent) -> Void
+    ) async throws {
+        var request = request
+        let runtime = try await warmRuntime()
         let agents = try StepAgents(work.mounts, inputs: inputs, place: place)
         agents.add(to: &request)
         let lines = OutputLines(title: order.title, secrets: mounts.secrets, report: report)
@@ -66,7 +85,6 @@ extension NodeRunner {
             throw SandboxError.image(text + hint(text))
         }
         record(mounts.writtenCaches, duration: outcome.exitCode == 0 ? start.duration(to: .now) : nil)
-        withExtendedLifetime(mounts) {}
         if outcome.exitCode != 0, !hasNetwork.withLock({ $0 }) {
             throw HostFault("the step's network went down, and the command failed: \(order.title.text)")
         }
@@ -81,7 +99,7 @@ extension NodeRunner {
         return runtime
     }
 
-    private func network(for work: RunWork) async throws -> RunRequest.Network {
+    func network(for work: RunWork) async throws -> RunRequest.Network {
         guard work.network != .none else { return .none }
         switch policy.network {
         case .host: return .host

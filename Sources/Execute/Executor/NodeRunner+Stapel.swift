@@ -29,11 +29,12 @@ extension NodeRunner {
         let process = commands.process(arguments: interpreter.arguments, overrides: interpreter.environment)
         try await place.withRoot(on: lower, for: place.users) { merged in
             guard commands.language == .ansible else {
-                return try await run(process, order, merged, place, adding: interpreter.mounts, report: report)
+                return try await run(
+                    process, order, merged, on: lower, place, adding: interpreter.mounts, report: report)
             }
             try requireShellForAnsible(in: merged)
             try await AnsibleFailure.explaining(report) { report in
-                try await run(process, order, merged, place, adding: interpreter.mounts, report: report)
+                try await run(process, order, merged, on: lower, place, adding: interpreter.mounts, report: report)
             }
         }
     }

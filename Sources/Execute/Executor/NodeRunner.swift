@@ -81,6 +81,10 @@ package struct NodeRunner: StageRunner {
         _ order: StageOrder, _ keys: StepKeys, peers: (any PeerStepCaches)?,
         report: @escaping @Sendable (BuildEvent) -> Void
     ) async throws -> StageResult {
+        // Its empty result would stand for the command's in the cache.
+        guard order.introspection != .stage || order.digest == nil else {
+            throw BuildingError("a request for a shell must not have a digest")
+        }
         try hostCheck.value { try store.requireHostForSteps() }
         let start = ContinuousClock.now
         let made: Made
@@ -127,6 +131,7 @@ package struct NodeRunner: StageRunner {
         }.map(\.string)
         try await fill(on: lower, order, place, report: report)
         let base: StepBase = supplied.map { .chain(.chain($0.diffIDs)) } ?? .anything
+        if order.introspection == .stage { return (RememberedStep(layer: nil, on: base), false, nil) }
         let (step, isCached) = try await result(in: place, on: base, keys, peers)
         return (step, isCached, supplied?.pulledFrom)
     }
@@ -137,7 +142,7 @@ package struct NodeRunner: StageRunner {
         switch order.work {
         case .run(let work):
             try await place.withRoot(on: lower, for: place.users) {
-                try await run(work, order, $0, place, report: report)
+                try await run(work, order, $0, on: lower, place, report: report)
             }
         case .copy(let work): try await copy(work, order, on: lower, place, report: report)
         case .makeDirectory(let path, let owner):

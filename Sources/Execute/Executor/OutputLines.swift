@@ -4,12 +4,17 @@ import Stages
 import Synchronization
 
 final class OutputLines: Sendable {
+    /// The unfinished line of one stream.
     private struct Pending {
         var bytes: [UInt8] = []
+        /// What stood before its last carriage return; nil without one.
+        var overwritten: [UInt8]?
+
+        var visible: [UInt8] { bytes.isEmpty ? overwritten ?? [] : bytes }
     }
 
     private let title: StageTitle
-    private let secrets: [[UInt8]]
+    private let mask: SecretMask
     private let report: @Sendable (BuildEvent) -> Void
     private let pending = Mutex<[Pending]>([Pending(), Pending()])
     private let errorTail = Mutex<[UInt8]>([])
@@ -17,20 +22,11 @@ final class OutputLines: Sendable {
     private static let errorTailBytesMax = 4096
     /// Bytes of one line; a longer one is reported in pieces.
     private static let lineBytesMax = 64 << 10
-    /// A shorter secret would hide ordinary text.
-    private static let secretBytesMin = 4
 
     init(title: StageTitle, secrets: [[UInt8]], report: @escaping @Sendable (BuildEvent) -> Void) {
         self.title = title
-        // The longest first: a secret may contain another.
-        self.secrets = secrets.flatMap { Self.lines(of: $0) }.filter { $0.count >= Self.secretBytesMin }
-            .sorted { $0.count > $1.count }
+        mask = SecretMask(values: secrets)
         self.report = report
-    }
-
-    /// A secret of several lines is hidden line by line.
-    private static func lines(of secret: [UInt8]) -> [[UInt8]] {
-        secret.split { $0 == UInt8(ascii: "\n") || $0 == UInt8(ascii: "\r") }.map { Array($0) }
     }
 
     /// The end of the step's standard error, with secrets still in it.
@@ -38,36 +34,40 @@ final class OutputLines: Sendable {
 
     func append(_ bytes: [UInt8], isError: Bool) {
         if isError { errorTail.withLock { $0 = Array(($0 + bytes).suffix(Self.errorTailBytesMax)) } }
-        let lines = pending.withLock { pending -> [[UInt8]] in
-            let index = isError ? 1 : 0
-            var lines: [[UInt8]] = []
-            for byte in bytes {
-                if byte == UInt8(ascii: "\n") || pending[index].bytes.count >= Self.lineBytesMax {
-                    lines.append(pending[index].bytes)
-                    pending[index].bytes = []
-                    if byte == UInt8(ascii: "\n") { continue }
+        let (lines, rest) = pending.withLock { (split(bytes, &$0[isError ? 1 : 0]), $0[isError ? 1 : 0]) }
+        for line in lines { report(.stageOutput(title, line: text(line), isError: isError)) }
+        guard let overwritten = rest.overwritten else { return }
+        // Unfinished text may end in the first half of a secret.
+        let progress = mask.longestValueBytes > 0 ? overwritten : rest.visible
+        if !progress.isEmpty { report(.stageProgress(title, line: text(progress))) }
+    }
+
+    private func split(_ bytes: [UInt8], _ line: inout Pending) -> [[UInt8]] {
+        var lines: [[UInt8]] = []
+        for byte in bytes {
+            switch byte {
+            case UInt8(ascii: "\n"): lines.append(exchange(&line, with: Pending()).visible)
+            case UInt8(ascii: "\r"): line = Pending(overwritten: line.visible)
+            default:
+                if line.bytes.count >= Self.lineBytesMax + mask.longestValueBytes {
+                    // The end stays, as a secret may begin in it.
+                    let masked = mask.hidingValues(in: line.bytes)
+                    lines.append(masked.dropLast(mask.longestValueBytes))
+                    line = Pending(bytes: masked.suffix(mask.longestValueBytes))
                 }
-                pending[index].bytes.append(byte)
+                line.bytes.append(byte)
             }
-            return lines
         }
-        for line in lines { send(line, isError: isError) }
+        return lines
     }
 
     /// Reports what stands without a newline at the end.
     func finish() {
-        let rest = pending.withLock { pending in
-            let rest = pending.map(\.bytes)
-            pending = [Pending(), Pending()]
-            return rest
+        let rest = pending.withLock { exchange(&$0, with: [Pending(), Pending()]) }.map(\.visible)
+        for (index, line) in rest.enumerated() where !line.isEmpty {
+            report(.stageOutput(title, line: text(line), isError: index == 1))
         }
-        for (index, line) in rest.enumerated() where !line.isEmpty { send(line, isError: index == 1) }
     }
 
-    private func send(_ line: [UInt8], isError: Bool) {
-        var text = String(decoding: line, as: UTF8.self)
-        if text.hasSuffix("\r") { text.removeLast() }
-        for secret in secrets { text = text.replacing(String(decoding: secret, as: UTF8.self), with: "***") }
-        report(.stageOutput(title, line: text, isError: isError))
-    }
+    private func text(_ line: [UInt8]) -> String { String(decoding: mask.hidingValues(in: line), as: UTF8.self) }
 }

@@ -30,9 +30,9 @@ struct StepAgents: Sendable {
     }
 
     /// An agent that can't be reached stops the step: it could otherwise succeed without what it was to fetch.
-    func serve(during step: @escaping @Sendable () async throws -> RunOutcome) async throws -> RunOutcome {
+    func serve<Outcome: Sendable>(during step: @escaping @Sendable () async throws -> Outcome) async throws -> Outcome {
         guard !sockets.isEmpty else { return try await step() }
-        return try await withThrowingTaskGroup(of: RunOutcome?.self) { group in
+        return try await withThrowingTaskGroup(of: Outcome?.self) { group in
             defer { group.cancelAll() }
             group.addTask { try await step() }
             for socket in sockets {

@@ -18,6 +18,8 @@ package struct StepPolicy: Sendable {
     package let users: StepUsers?
     /// Nil: a step may fill the disk.
     package let room: RoomKeeper?
+    /// Timeout of an introspection shell; nil: none, zero: no shells.
+    package var shellTime: Duration?
 
     package init(network: Network, limits: StepLimits, users: StepUsers? = nil, room: RoomKeeper? = nil) {
         self.network = network

@@ -8,17 +8,22 @@ package import Stages
 package distributed actor BuildWatcher {
     package typealias ActorSystem = MeshSystem
 
+    /// The terminal of an order with introspection, and the one node that may use it.
+    package typealias Shell = (node: String, terminal: TerminalExchange)
+
     private let hear: @Sendable (BuildEvent) -> Void
     private let began: @Sendable (StageTitle) -> Void
     private let made: @Sendable (StageResult) -> Void
     private let forwarding: SSHForwarding?
+    private let shell: Shell?
 
     package init(
         actorSystem: MeshSystem, hear: @escaping @Sendable (BuildEvent) -> Void,
         began: @escaping @Sendable (StageTitle) -> Void, made: @escaping @Sendable (StageResult) -> Void,
-        forwarding: SSHForwarding? = nil
+        forwarding: SSHForwarding? = nil, shell: Shell? = nil
     ) {
         self.forwarding = forwarding
+        self.shell = shell
         self.hear = hear
         self.began = began
         self.made = made
@@ -30,13 +35,14 @@ package distributed actor BuildWatcher {
     ///
     /// - Parameter made: hears of each stage of a shard that goes on with another.
     package static func open(
-        _ name: String, on system: MeshSystem, forwarding: SSHForwarding? = nil,
+        _ name: String, on system: MeshSystem, forwarding: SSHForwarding? = nil, shell: Shell? = nil,
         hear: @escaping @Sendable (BuildEvent) -> Void,
         began: @escaping @Sendable (StageTitle) -> Void = { _ in },
         made: @escaping @Sendable (StageResult) -> Void = { _ in }
     ) -> BuildWatcher {
         MeshSystem.$actorName.withValue(name) {
-            BuildWatcher(actorSystem: system, hear: hear, began: began, made: made, forwarding: forwarding)
+            BuildWatcher(
+                actorSystem: system, hear: hear, began: began, made: made, forwarding: forwarding, shell: shell)
         }
     }
 
@@ -47,6 +53,13 @@ package distributed actor BuildWatcher {
             if case .stageStarted(let title) = event { began(title) } else { hear(event) }
         }
         for result in events.made { made(result) }
+    }
+
+    package distributed func terminal(_ request: TerminalRequest) async throws -> TerminalReply {
+        guard let shell, shell.node == IncomingCall.current?.peer.name else {
+            throw CallError.refused(peer: id.node, reason: "the caller was not asked for a shell")
+        }
+        return try await shell.terminal(request)
     }
 
     /// Passes a step's request on to an SSH agent of this client.
@@ -68,6 +81,10 @@ extension BuildWatcher {
         CallTarget(
             "build.ssh/1", of: BuildWatcher.self,
             symbol: "$s12MeshProtocol12BuildWatcherC3sshyAA8SSHReplyOAA10SSHRequestVYaKFTE",
+            callers: [.node], timeout: .seconds(180)),
+        CallTarget(
+            "build.terminal/1", of: BuildWatcher.self,
+            symbol: "$s12MeshProtocol12BuildWatcherC8terminaly6Solver13TerminalReplyVAE0G7RequestOYaKFTE",
             callers: [.node], timeout: .seconds(180)),
     ]
 }

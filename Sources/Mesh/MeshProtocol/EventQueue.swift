@@ -54,6 +54,9 @@ package final class EventQueue: Sendable {
         let event = event.cut
         let reader = state.withLock { state -> CheckedContinuation<Void, Never>? in
             guard !state.isFinished, !state.isDeaf else { return nil }
+            if case .stageProgress = event, case .stageProgress = state.events.last {
+                state.byteCount -= state.events.removeLast().textBytes
+            }
             guard state.events.count < Self.eventsMax, state.byteCount + event.textBytes <= Self.bytesMax else {
                 if event.isLine { state.dropped += 1 }
                 return nil
@@ -86,6 +89,15 @@ package final class EventQueue: Sendable {
     }
 
     package var output: OutputCounts { state.withLock { $0.output } }
+
+    /// The terminal of the client that watches. A shell opens only after the step's last lines have arrived there.
+    package func askTerminal(_ request: TerminalRequest) async throws -> TerminalReply {
+        guard let sshAgents else { return TerminalReply(.closed) }
+        if case .open = request, state.withLock({ !$0.isDeaf && $0.output.heard < $0.output.taken }) {
+            return TerminalReply(.busy)
+        }
+        return try await sshAgents.callBack { try await $0.terminal(request) }
+    }
 
     /// Nothing is added any more: `deliver` ends when the rest was heard.
     package func finish() {
@@ -176,12 +188,15 @@ extension BuildEvent {
 
     /// Dropped transfers aren't missed: the next one says it all.
     fileprivate var isLine: Bool {
-        if case .transferred = self { false } else { true }
+        switch self {
+        case .transferred, .stageProgress: false
+        default: true
+        }
     }
 
     package var textBytes: Int {
         switch self {
-        case .stageOutput(_, let line, _): line.utf8.count
+        case .stageOutput(_, let line, _), .stageProgress(_, let line): line.utf8.count
         case .warning(let text), .detail(let text): text.utf8.count
         default: 0
         }

@@ -90,6 +90,10 @@ package distributed actor NodeDesk {
         await services.ledger(query, from: try caller())
     }
 
+    package distributed func records(_ query: RecordQuery) async throws -> RecordAnswer {
+        try await services.records(query, from: try caller())
+    }
+
     package distributed func drain(_ reason: DrainReason) async throws {
         try await services.drain(reason.text, for: try caller())
     }
@@ -178,6 +182,7 @@ extension NodeDesk {
             .seconds(10)),
         target(
             "node.ledger/1", "C6ledgeryAA12LedgerAnswerOAA0F5QueryVYaKFTE", [.node, .client], .seconds(30)),
+        target("node.records/1", "C7recordsyAA12RecordAnswerVAA0F5QueryOYaKFTE", [.client], .seconds(10)),
         target("node.takeOver/1", "C8takeOveryAA7LackingVAA15HandoverRequestVYaKFTE", [.node], layersTime),
         target("node.drain/1", "C5drainyyAA11DrainReasonVYaKFTE", [.node, .client], .seconds(10)),
         target("node.resume/1", "C6resumeyyAA11DrainReasonVYaKFTE", [.node, .client], .seconds(10)),

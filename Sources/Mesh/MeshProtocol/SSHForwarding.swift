@@ -39,12 +39,16 @@ package struct ForwardedAgents: Sendable {
     /// A stage that can outlive its call runs in another task.
     let call: IncomingCall?
 
+    func callBack<Value>(_ body: (BuildWatcher) async throws -> Value) async throws -> Value {
+        try await IncomingCall.$current.withValue(call) {
+            try await NodeDesk.whenNotBusy(watcher.actorSystem.clock) { try await body(watcher) }
+        }
+    }
+
     package func exchange(_ request: SSHRequest) async throws -> [UInt8] {
         let reply: SSHReply
         do {
-            reply = try await IncomingCall.$current.withValue(call) {
-                try await NodeDesk.whenNotBusy(watcher.actorSystem.clock) { try await watcher.ssh(request) }
-            }
+            reply = try await callBack { try await $0.ssh(request) }
         } catch  where !(error is CancellationError) {
             throw ClientGone("\(error)")
         }

@@ -45,9 +45,11 @@ extension ShippedOrder {
 }
 
 extension ShippedOrder {
-    /// Nil for what no other build could use, and for what must not take another build's result.
+    /// Nil for what no other build could use, what must not take another build's result, and what may end in a shell.
     package var want: ClaimWant? {
-        guard order.isRemembered, !order.ignoresCache, let digest = order.digest else { return nil }
+        guard order.isRemembered, !order.ignoresCache, order.introspection == nil, let digest = order.digest else {
+            return nil
+        }
         return ClaimWant(key: ClaimKey(buildClass: buildClass, digest: digest), build: build)
     }
 }

@@ -1,5 +1,5 @@
 // A shipped order as a part of its shard.
-import Solver
+package import Solver
 package import Stages
 
 extension ShippedOrder {
@@ -7,7 +7,7 @@ extension ShippedOrder {
     package func filled(by made: [StageIndex: LayerName?]) -> ShippedOrder { replacing(order.filled(by: made)) }
 
     /// The same shipment for another form of its order.
-    func replacing(_ order: StageOrder) -> ShippedOrder {
+    package func replacing(_ order: StageOrder) -> ShippedOrder {
         ShippedOrder(
             build: build, order: order, contexts: contexts, layers: layers, secrets: secrets, watcher: watcher,
             buildClass: buildClass)

@@ -1,6 +1,7 @@
 // Numbers of a node for Prometheus, and whether it is well: plain HTTP on an address of its own.
 import BlobExchange
 import BlobStore
+import BuildRecords
 import Claims
 import Executor
 import Gossip
@@ -55,6 +56,8 @@ struct NodeMetrics: HTTPService {
         var page = MetricsPage()
         addWork(to: &page)
         addStages(to: &page)
+        page.add(sources.host.recordStore.metrics)
+        page.addProcessMemory()
         page.add(diskOf: sources.store)
         await addMembers(to: &page)
         await addAvailability(to: &page)

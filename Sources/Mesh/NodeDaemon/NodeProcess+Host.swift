@@ -2,6 +2,7 @@
 import BlobExchange
 import BlobStore
 import BuildDriver
+import BuildRecords
 import Claims
 import CommandSupport
 import Digests
@@ -86,6 +87,13 @@ extension NodeProcess {
                 logger.error("the node is unhealthy and accepts no work", metadata: ["reason": "\(fault)"])
             })
         return NodeHealth(world)
+    }
+
+    static func records(_ settings: NodeSettings, _ store: Store) -> RecordStore {
+        let limits = RecordLimits(bytes: settings.records.bytes(onDiskOf: store.diskBytes), age: settings.records.age)
+        return RecordStore(at: store.root.appending("builds"), limits: limits, now: Clock.milliseconds) { name in
+            settings.buildClass(name) == nil ? "it does not build this class" : store.isFull ? "its disk is full" : nil
+        }
     }
 
     static func surroundings(

@@ -2,6 +2,7 @@
 import BlobExchange
 import BlobStore
 import BuildDriver
+import BuildRecords
 import Claims
 import CommandSupport
 import Executor
@@ -54,6 +55,7 @@ extension NodeProcess {
             group.addTask { await claims.run() }
             group.addTask { await host.lasting.run() }
             group.addTask { await host.demands.run() }
+            group.addTask { await host.recordStore.run() }
             group.addTask { await host.expireTemporaries() }
             group.addTask { await ledger.run() }
             group.addTask { await locks?.run() }

@@ -113,7 +113,7 @@ package struct NodeProcess {
         host = NodeHost(
             facts, store: store, runner: runner, layers: layers,
             contexts: PeerContexts(store: store, links: links, nodes: { view.nearest }), threads: threads,
-            health: Self.health(runner, bounds, logger),
+            health: Self.health(runner, bounds, logger), records: Self.records(settings, store),
             surroundings: Self.surroundings(settings, view, gossip, trust, bounds, claims, ledger, refusals, store),
             logger: logger)
         host.restoreDrain()

@@ -103,6 +103,7 @@ private struct SoleMetrics: HTTPService {
         case "/metrics":
             var page = MetricsPage()
             page.add(diskOf: store)
+            page.addProcessMemory()
             page.add(registry.counters)
             page.add(listener, named: "registry")
             page.add(distrust)

@@ -61,11 +61,13 @@ struct StepBounds {
             case .none: .none
             case .nat: networks.map(StepPolicy.Network.own) ?? .none
             }
-        return StepPolicy(
+        var policy = StepPolicy(
             network: network,
             limits: StepLimits(
                 memory: Int64(limits.memory), processes: Int64(limits.processes), time: limits.time, within: memory),
             users: limits.users == .host ? nil : users, room: room)
+        policy.shellTime = limits.shellTime
+        return policy
     }
 
     /// Bytes of memory that are kept for one stage of a class.

@@ -113,6 +113,14 @@ package final class MeshNodes: Sendable {
         }.sorted { $0.name < $1.name }
     }
 
+    /// Those that may keep the build's record. A node that does not build its class must not see its log.
+    package var recordKeepers: [NodePlace] {
+        state.withLock { state in
+            state.nodes.filter { $1.isPresent && $1.version >= RecordQuery.version && $1.classes.contains(buildClass) }
+                .map { NodePlace(name: $0, address: $1.address) }
+        }
+    }
+
     /// What the coordinator's own process takes on when no node is left, and when there is one again.
     package func whenAlone(_ own: (alone: NodeArrival, withOthers: NodeArrival)?) { state.withLock { $0.own = own } }
 

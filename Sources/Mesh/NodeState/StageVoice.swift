@@ -124,6 +124,7 @@ extension BuildEvent {
     fileprivate func said(of title: StageTitle) -> BuildEvent {
         switch self {
         case .stageOutput(_, let line, let isError): .stageOutput(title, line: line, isError: isError)
+        case .stageProgress(_, let line): .stageProgress(title, line: line)
         default: self
         }
     }

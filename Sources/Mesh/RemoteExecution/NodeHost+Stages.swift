@@ -24,7 +24,9 @@ extension NodeHost {
             logger.info("received a batch of stages", metadata: ["count": "\(shard.following.count + 1)"])
         }
         for order in [shard] + shard.following {
-            let order = order.filled(by: layers)
+            var filled = order.order.filled(by: layers)
+            if filled.introspection != nil { filled.terminal = { try await events.askTerminal($0) } }
+            let order = order.replacing(filled)
             if let missing = UnmadeLayer(order.order) {
                 outcomes.append(.failed(message: "\(missing)", isRetryable: false))
                 break
@@ -136,7 +138,7 @@ extension NodeHost {
             }
             guard let result else { return .refused(reason: "\(facts.name) is draining") }
             logger.info("stage built", metadata: ["stage": "\(title)", "took": "\(result.duration)"])
-            work.made(in: result.duration)
+            if order.order.introspection != .stage { work.made(in: result.duration) }
             return .made(result)
         } catch is CancellationError {
             logger.info("stage stopped", metadata: ["stage": "\(title)"])

@@ -1,6 +1,7 @@
 // What a node does when it is asked: makes stages, says what it has, gets what it lacks from its peers.
 package import BlobExchange
 package import BlobStore
+package import BuildRecords
 package import Claims
 import Digests
 package import Executor
@@ -123,6 +124,7 @@ package final class NodeHost: NodeServices {
     package let lasting: LastingStages
     package let health: NodeHealth
     let surroundings: Surroundings
+    package let recordStore: RecordStore
     let logger: Logger
     /// As they were when the node started.
     private let interpreters = Capabilities.ofHost
@@ -136,7 +138,7 @@ package final class NodeHost: NodeServices {
 
     package init(
         _ facts: Facts, store: Store, runner: NodeRunner, layers: PeerLayers, contexts: PeerContexts,
-        threads: BlockingThreads, health: NodeHealth, surroundings: Surroundings, logger: Logger
+        threads: BlockingThreads, health: NodeHealth, records: RecordStore, surroundings: Surroundings, logger: Logger
     ) {
         self.facts = facts
         self.store = store
@@ -145,6 +147,7 @@ package final class NodeHost: NodeServices {
         self.contexts = contexts
         self.threads = threads
         self.health = health
+        recordStore = records
         self.surroundings = surroundings
         self.logger = logger
         lasting = LastingStages(MeshClock(ContinuousClock(), timerMax: MeshClock.realTimerMax)) {
@@ -192,6 +195,16 @@ package final class NodeHost: NodeServices {
 
     package func ledger(_ query: LedgerQuery, from peer: PeerIdentity) async -> LedgerAnswer {
         await surroundings.ledger?.answer(query, from: peer) ?? .voters([])
+    }
+
+    @concurrent package func records(_ query: RecordQuery, from peer: PeerIdentity) async throws -> RecordAnswer {
+        let caller = RecordCaller(peer, isAdministrator: surroundings.mayAdminister(peer))
+        do {
+            return try await recordStore.answer(query, from: caller)
+        } catch let denial as RecordDenial {
+            surroundings.refusals.note(.rights, of: peer.name, denial.description)
+            throw CallError.refused(peer: facts.name, reason: denial.description)
+        }
     }
 
     /// A node asks for the builds whose orders it has, whatever their class; a client for classes of its own.

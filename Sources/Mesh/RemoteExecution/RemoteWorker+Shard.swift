@@ -36,7 +36,8 @@ extension RemoteWorker {
                     } else {
                         try outcome.check()
                     }
-                } catch is LinkLost where returns < PeerLinks.returnsMax {
+                } catch is LinkLost where returns < PeerLinks.returnsMax && open[0].terminal == nil {
+                    // Not with introspection: such a stage ends with its link, and the user needs the terminal back.
                     returns += 1
                     try await waitForReturn()
                 }
@@ -112,7 +113,10 @@ extension RemoteWorker {
         let part = progress.part([order] + order.following)
         let forwarding = SSHForwarding(try sshAgents(of: [order] + order.following), to: desk.id.node)
         defer { forwarding.close() }
-        let watcher = BuildWatcher.open(order.watcher, on: build.links.system, forwarding: forwarding, hear: report) {
+        let shell = order.order.terminal.map { (node: desk.id.node, terminal: $0) }
+        let watcher = BuildWatcher.open(
+            order.watcher, on: build.links.system, forwarding: forwarding, shell: shell, hear: report
+        ) {
             progress.begin($0)
         } made: { result in
             // One that is not believed comes again with the answer, and fails there.

@@ -11,6 +11,7 @@ package struct BuildOptions: Sendable {
     package var finalImagesOnly: Bool
     package var publishTimeout: String
     let noCache: NoCache
+    package var introspection = IntrospectionOptions()
 
     package init(
         parallel: Bool, parallelTasksLimit: Int, keepGoing: Bool, checkBuiltImages: Bool, finalImagesOnly: Bool,

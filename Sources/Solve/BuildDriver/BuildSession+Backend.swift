@@ -99,7 +99,12 @@ extension BuildSession {
         async let _: Void = mesh.reportOutages()
         async let _: Void = mesh.look(at: mode == .build ? ledger : nil)
         return try await mesh.nodes.watched {
-            let outcome = try await body(backend)
+            let outcome =
+                if mode == .build, let recording = BuildRecording(mesh, opened) {
+                    try await recording.run { try await body(backend) }
+                } else {
+                    try await body(backend)
+                }
             if !parts.signals.isStopped { await repo.summaries?.share() }
             if ledger != nil, mode == .build, outcome.failure == nil { await mesh.sweep(repo) }
             return outcome

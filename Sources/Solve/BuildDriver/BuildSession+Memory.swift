@@ -1,5 +1,6 @@
 // After a build: what its digests were made of is kept for `weft explain`.
 import BlobStore
+import BuildRecords
 import Digests
 import Projects
 import Reports
@@ -7,6 +8,29 @@ import Solver
 import Stages
 
 extension BuildSession {
+    /// Tells the build's record which inputs changed since this host's last build. Only their labels: values may be secret.
+    func explainMisses(_ outcome: BuildOutcome, _ images: [ImageRequest]) {
+        guard let recorder = parts.recordTap.current else { return }
+        for (request, solved) in zip(images, outcome.images) {
+            let misses = solved.ownMisses
+            guard !misses.isEmpty,
+                let last = try? BuildMemory(root: parts.store.root, project: opened.project.name).read(
+                    request.memoryName)
+            else { continue }
+            let (titles, texts) = (solved.titles, Set(solved.stages.map(\.title.text)))
+            for number in misses {
+                let stage = solved.stages[number]
+                let before = last.stage(
+                    titles[number], text: stage.collectsSteps ? "" : stage.title.text, present: texts)
+                guard let old = before?.digestInputs, let changes = solved.inputs(number)?.bounded.changes(since: old),
+                    !changes.isEmpty
+                else { continue }
+                let labels = Set(changes.map(\.label)).sorted().joined(separator: ", ")
+                recorder.explainMiss(of: stage.title, "changed since \(last.commit.prefix(8)): \(labels)")
+            }
+        }
+    }
+
     /// A build is done whether or not this works.
     func remember(_ outcome: BuildOutcome, _ images: [ImageRequest]) {
         guard outcome.failure == nil, !flags.checkBuiltImages else { return }

@@ -54,6 +54,7 @@ package struct BuildSession {
         try refuseDigestsOfLocalImages(reading.images.map(\.image))
         try reading.table.checkSecrets()
         try reading.table.checkNoCache()
+        try flags.introspection.check(reading.images.map(\.image))
         if !parts.isLocal { try waitOutOutages(of: parts.repository()) }
         if let meta = parts.others.meta { try waitOutOutages(of: meta) }
         let sshWarnings = flags.checkBuiltImages ? [] : reading.table.prepareSSH()
@@ -139,16 +140,23 @@ package struct BuildSession {
             try await requireHosts(for: reading, on: backend)
         }
         let learned = LearnedDurations(root: parts.store.root, project: opened.project.name, report: parts.report)
+        let terminal =
+            flags.introspection.isWanted ? UserTerminal(keepsGoing: flags.keepGoing, report: parts.report) : nil
         let coordinator = try coordinator(
-            reading, mode, on: backend, durations: learned.read(), report: parts.report, deliver)
-        parts.signals.call { coordinator.stop(.user) }
+            reading, mode, on: backend, durations: learned.read(), terminal: terminal, report: parts.report, deliver)
+        parts.signals.call {
+            coordinator.stop(.user)
+            terminal?.hangUp()
+        }
         var outcome = await coordinator.run()
         outcome.addIgnoredSourceHint(reading.table)
         if backend.isVerified, outcome.failure == nil {
             outcome.verification = await verify(coordinator, backend.supply, backend.note)
         }
+        explainMisses(outcome, reading.images)
         remember(outcome, reading.images)
         learned.add(outcome.durations)
+        if let terminal { await flags.introspection.conclude(&outcome, coordinator, terminal, backend.supply, parts) }
         // A build that was stopped, or got by without them, may have met broken stages, too.
         _ = try await backend.repo.rejectBroken()
         return outcome
@@ -156,20 +164,21 @@ package struct BuildSession {
 
     private func coordinator(
         _ reading: Reading, _ mode: BuildRequest.Mode, on backend: Backend, durations: [UInt8],
-        report: @escaping @Sendable (BuildEvent) -> Void,
+        terminal: UserTerminal? = nil, report: @escaping @Sendable (BuildEvent) -> Void,
         _ deliver: @escaping Delivery
     ) throws -> Coordinator {
-        let request = BuildRequest(
+        var request = BuildRequest(
             targets: reading.images.map(\.target), mode: mode, tasksLimit: limit, keepsGoing: flags.keepGoing,
             runsAhead: backend.nodes.hasOthers, durations: durations,
             retries: mode.isPlan ? 0 : BuildRequest.retriesMax, repo: parts.repoName(opened.project),
             beganAt: Clock.milliseconds())
         let clock = ContinuousClock()
         let start = clock.now
-        let world = Coordinator.World(
+        var world = Coordinator.World(
             frontend: try frontend(reading, mode, on: backend), repo: backend.repo, nodes: backend.nodes,
             report: report, now: { Scheduler.Moment(nanoseconds: start.duration(to: clock.now).nanoseconds) },
             deliver: { [supply = backend.supply, repo = backend.repo] in try await deliver($0, supply, repo) })
+        (request.introspection, world.terminal) = (flags.introspection.onError, terminal)
         return Coordinator(request, world: world, isVerified: backend.isVerified)
     }
 

@@ -17,6 +17,7 @@ import MeshProtocol
 import NodeState
 import PeerConnections
 import Publishing
+import RPC
 import Registry
 import RemoteExecution
 import Reports
@@ -34,12 +35,17 @@ struct MeshBuild {
     let layers: PeerLayers
     let uploads: MeshUploads
     let parts: NodeParts
+    /// With only its owner, class and ID.
+    let summary: BuildSummary
+
     /// Of the build, as nodes know it.
-    let name = UUID().uuidString.lowercased()
+    var name: String { summary.id }
 
     init(_ client: MeshClient, _ parts: NodeParts, _ logger: Logger) {
         self.client = client
         self.parts = parts
+        summary = BuildSummary(
+            owner: client.links.system.name, buildClass: client.settings.buildClass, nonce: UUID().uuidString)
         let nodes = MeshNodes(
             client.links, join: client.join, buildClass: client.settings.buildClass,
             allowsEmulation: client.settings.emulates

@@ -45,6 +45,7 @@ package struct NodeParts {
     /// Nil: each image's own.
     private let backendNetwork: BackendNetwork?
     private let compression: CompressionSetting?
+    let recordTap = RecordTap()
     /// Shared by everything that reports.
     package let report: @Sendable (BuildEvent) -> Void
 
@@ -60,6 +61,10 @@ package struct NodeParts {
         _ flags: RepoOptions, network: String? = nil, compression: CompressionOptions = CompressionOptions(),
         isReadOnly: Bool = false, report: @escaping @Sendable (BuildEvent) -> Void
     ) throws {
+        let report: @Sendable (BuildEvent) -> Void = { [recordTap] event in
+            recordTap.note(event)
+            report(event)
+        }
         self.compression = try compression.setting()
         lockPlace = try LockPlace(flags)
         hasFromStage = try Self.isSecondVersion(ProcessInfo.processInfo.environment)

@@ -10,10 +10,14 @@ package enum BuildEvent: Sendable {
     case stageReused(StageTitle, StageFacts)
     /// A step whose result this node remembers.
     case stepRemembered(StageTitle)
+    /// A cached step below another one; logs name only the topmost.
+    case stepSkipped(StageTitle)
     /// The scheduler gave the stage a slot: it runs, or is published, from now on.
     case assigned(StageTitle, StageAssignment)
     case stageStarted(StageTitle)
     case stageOutput(StageTitle, line: String, isError: Bool)
+    /// An unfinished line that the step overwrites with carriage returns.
+    case stageProgress(StageTitle, line: String)
     case stageRan(StageTitle, duration: Duration, layerByteCount: Int64?)
     case publishStarted(StageTitle, repo: String)
     /// `adopted`: somebody else published first, and their bytes are used.
@@ -31,6 +35,11 @@ package enum BuildEvent: Sendable {
     case detail(String)
     /// Once more than one candidate was looked at: what must exist and does not (`--check-built-images`).
     case missing(StageTitle, digest: StageDigest)
+    /// Nodes of the mesh keep a record of the build under this ID.
+    case recording(id: String)
+    /// The terminal belongs to a shell until `shellClosed`.
+    case shellOpened(notice: String)
+    case shellClosed
 }
 
 /// What a slot is taken for.
@@ -49,12 +58,32 @@ package struct StageAssignment: Hashable, Sendable {
     /// As people know it; empty for the host that was asked.
     package let nodeName: String
     package let digest: StageDigest?
+    /// Since its inputs were ready.
+    package var queueTime = Duration.zero
+    package var miss = CacheMiss.absent
 
     package init(kind: Kind, node: UInt32, nodeName: String = "", digest: StageDigest?) {
         self.kind = kind
         self.node = node
         self.nodeName = nodeName
         self.digest = digest
+    }
+}
+
+/// Why a stage is built.
+package enum CacheMiss: Hashable, Sendable, CustomStringConvertible {
+    case ignored
+    case rebuiltInput(StageTitle)
+    case otherVariant
+    case absent
+
+    package var description: String {
+        switch self {
+        case .ignored: "the cache was disabled"
+        case .rebuiltInput(let input): "\(input) was rebuilt"
+        case .otherVariant: "the repo has its digest only with other inputs or commits"
+        case .absent: "no cache has a result for its inputs"
+        }
     }
 }
 

@@ -8,6 +8,8 @@ struct BuildProgress: Sendable {
         let startedAt: Duration
         /// Order of starting, which times alone don't give.
         let number: Int
+        /// Empty for this host.
+        var node: String
         var lastLine = ""
     }
 
@@ -17,6 +19,7 @@ struct BuildProgress: Sendable {
     private var known: Set<StageKey> = []
     private var done: Set<StageKey> = []
     private var active: [StageKey: Running] = [:]
+    private var nodes: [StageKey: String] = [:]
     private var startCount = 0
 
     var knownCount: Int { known.count }
@@ -29,9 +32,13 @@ struct BuildProgress: Sendable {
         case .stageReused(let title, _), .stepRemembered(let title):
             reusedCount += 1
             end(title, isDone: true)
+        case .assigned(let title, let assignment):
+            nodes[StageKey(title)] = assignment.nodeName
+            // A node may begin the next stage of a shard before the coordinator has announced it.
+            active[StageKey(title)]?.node = assignment.nodeName
         case .stageStarted(let title): start(title, isStore: false, at: time)
         case .publishStarted(let title, _): start(title, isStore: true, at: time)
-        case .stageOutput(let title, let line, _):
+        case .stageOutput(let title, let line, _), .stageProgress(let title, let line):
             guard let text = HarmlessText.lines(line).last(where: { !$0.isEmpty }) else { return }
             active[StageKey(title)]?.lastLine = text
         case .stageRan(let title, _, _), .stagePublished(let title, _, _, _): end(title, isDone: true)
@@ -46,7 +53,8 @@ struct BuildProgress: Sendable {
     private mutating func start(_ title: StageTitle, isStore: Bool, at time: Duration) {
         startCount += 1
         known.insert(StageKey(title))
-        active[StageKey(title)] = Running(title: title, isStore: isStore, startedAt: time, number: startCount)
+        active[StageKey(title)] = Running(
+            title: title, isStore: isStore, startedAt: time, number: startCount, node: nodes[StageKey(title)] ?? "")
     }
 
     private mutating func end(_ title: StageTitle, isDone: Bool) {

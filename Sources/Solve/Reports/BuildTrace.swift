@@ -65,7 +65,8 @@ package struct BuildTrace: Sendable {
         case .stageFailed(let title, let message): end(title, "failed", at: time, [("message", .text(message))])
         case .stageStopped(let title): end(title, "stopped", at: time)
         case .transferred(let transfer, let byteCount, let total): move(transfer, byteCount, total, at: time)
-        case .stageStarted, .publishStarted, .stageOutput, .verified, .warning, .detail: break
+        case .stageStarted, .publishStarted, .stageOutput, .stageProgress, .verified, .warning, .detail: break
+        case .stepSkipped, .recording, .shellOpened, .shellClosed: break
         }
     }
 

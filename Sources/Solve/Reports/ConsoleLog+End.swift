@@ -1,15 +1,20 @@
 // What the log says of an image at its end, and of the build at its end.
 
 extension ConsoleLog {
+    private var isSilent: Bool { style.options.isSilentWhenCached && !isFull }
+
     mutating func finished(_ record: ImageRecord) {
         records.append(record)
-        say(.normal, [label(record.label) + " " + LogStyle.seconds(record.duration)])
+        let line = label(record.label) + " " + LogStyle.seconds(record.duration)
+        guard !record.isRebuilt else { return say(.normal, [line]) }
+        let isDetail = record.configType == .unknown || isSilent
+        say(isDetail ? .verbose : .normal, [line + " reused " + HarmlessText.title(record.facts.name)])
     }
 
     mutating func end(failure: String?, at time: Duration) -> [Line] {
         if failure == nil { summarise() } else { repeatFailures() }
         repeatWarnings()
-        say(.normal, ["Running time \(ReadableNumber.seconds(time)) seconds"])
+        say(isSilent ? .verbose : .normal, ["Running time \(ReadableNumber.seconds(time)) seconds"])
         if let failure {
             var rows = HarmlessText.lines(failure)
             rows[0] = "Error: " + rows[0]
@@ -20,7 +25,7 @@ extension ConsoleLog {
 
     /// The plan once more, with times, and with what was built and what was found.
     private mutating func summarise() {
-        guard !records.isEmpty else { return }
+        guard isFull, !records.isEmpty else { return }
         var endings: [String: String] = [:]
         for record in records {
             endings[record.label] =
@@ -32,31 +37,24 @@ extension ConsoleLog {
         say(.normal, work.rows)
     }
 
-    /// Only what the reader does not have before their eyes: something else was printed since, or in between.
+    /// Only what the reader does not have before their eyes: something else was printed since.
     private mutating func repeatFailures() {
         var following = entryCount
         for failure in failures.suffix(Self.repeatedFailuresMax).reversed() {
-            guard failure.entry + 1 == following, failure.isTailInSight else { break }
+            guard failure.entry + 1 == following else { break }
             following = failure.entry
         }
         let hidden = failures.filter { $0.entry < following }
         if hidden.count > Self.repeatedFailuresMax {
             complain(["\(hidden.count - Self.repeatedFailuresMax) more stages failed, see above"])
         }
-        for failure in hidden.suffix(Self.repeatedFailuresMax) { complain(block(failure, withTail: true)) }
+        for failure in hidden.suffix(Self.repeatedFailuresMax) { complain(failure.rows) }
     }
 
     private mutating func repeatWarnings() {
-        guard !warnings.isEmpty else { return }
+        guard !isSilent, !warnings.isEmpty else { return }
         var rows = warnings.flatMap { $0.split(separator: "\n").map(String.init) }
         if unlistedWarningCount > 0 { rows.append("and \(unlistedWarningCount) more") }
         complain([""] + rows.map { style.paint($0, .warning) })
-    }
-}
-
-extension ConsoleLog.Failure {
-    /// The tail was printed with the failure, or right before it without anything of others in between.
-    fileprivate var isTailInSight: Bool {
-        log.tail.contains { $0.entry == nil } || log.isInSight(last: entry, own: 1)
     }
 }

@@ -6,9 +6,9 @@ extension ConsoleLog {
     private static let wrapColumnsMin = 20
 
     mutating func reused(_ title: StageTitle, _ facts: StageFacts) {
-        guard style.options.level >= .normal else { return }
+        guard style.options.level >= .verbose else { return }
         let heading = "Use previously built image for \(LogStyle.name(title))"
-        say(.normal, [style.paint(heading, .title)] + style.info(facts))
+        say(.verbose, [style.paint(heading, .title)] + style.info(facts))
     }
 
     mutating func started(_ title: StageTitle, at time: Duration) {
@@ -22,12 +22,17 @@ extension ConsoleLog {
     mutating func output(_ title: StageTitle, _ text: String) {
         let key = StageKey(title)
         var log = stages.removeValue(forKey: key)
-        let isShown = style.options.level >= .normal
         for line in HarmlessText.lines(text, keepsColours: style.options.hasColours) {
             say(.normal, prefixed(title, line))
-            log?.append(StageLog.Line(text: line, entry: isShown ? entryCount : nil))
+            log?.append(line)
         }
         stages[key] = log
+    }
+
+    mutating func sayProgress(at time: Duration) {
+        for key in stages.filter({ $0.value.progress != nil }).keys.sorted(by: { "\($0.title)" < "\($1.title)" }) {
+            if let line = stages[key]?.takeProgress(at: time) { say(.normal, prefixed(key.title, line)) }
+        }
     }
 
     /// Stages log at the same time: each row says whose it is.
@@ -41,6 +46,7 @@ extension ConsoleLog {
 
     mutating func ran(_ title: StageTitle, _ duration: Duration, layerByteCount: Int64?) {
         stages[StageKey(title)] = nil
+        stoppedTails[StageKey(title)] = nil
         work.add(nodes[StageKey(title)] ?? "", duration)
         let heading = StageLog.heading(.build, title) + place(of: title) + " " + LogStyle.seconds(duration)
         say(.normal, [style.paint(heading, .title)])
@@ -68,30 +74,21 @@ extension ConsoleLog {
 
     mutating func stopped(_ title: StageTitle, at time: Duration) {
         guard let log = stages.removeValue(forKey: StageKey(title)) else { return }
+        stoppedTails[StageKey(title)] = log.tail
         let heading = StageLog.heading(log.activity, title)
         say(.normal, ["\(heading) \(LogStyle.seconds(time - log.startedAt)) STOPPED"])
     }
 
+    /// Where, what was run, the end of what it printed, and why it failed.
     mutating func failed(_ title: StageTitle, _ message: String, at time: Duration) {
-        let known = stages.removeValue(forKey: StageKey(title))
-        let log = known ?? StageLog(.build, at: time)
-        let failure = Failure(
-            title: title, message: message, duration: known.map { time - $0.startedAt }, log: log, entry: entryCount)
-        failures.append(failure)
-        let isPrinted = log.tail.allSatisfy { $0.entry != nil }
-        complain(block(failure, withTail: !isPrinted))
-    }
-
-    /// What is known of a failure: where, what was run, the end of what it printed, why.
-    func block(_ failure: Failure, withTail: Bool) -> [String] {
-        var rows: [String] = []
-        let title = failure.title
-        if !title.place.isEmpty { rows.append(HarmlessText.title(title.place)) }
-        if !title.text.isEmpty { rows.append(HarmlessText.title(title.text)) }
-        if withTail { rows += failure.log.tail.flatMap { prefixed(title, $0.text) } }
-        rows += HarmlessText.lines(failure.message).map { style.paint($0, .failure) }
-        let took = failure.duration.map { " " + LogStyle.seconds($0) } ?? ""
-        let heading = StageLog.heading(failure.log.activity, title)
-        return style.block(heading, rows, ending: took + " FAILED", paint: .failure)
+        let log = stages.removeValue(forKey: StageKey(title))
+        var rows = [title.place, title.text].filter { !$0.isEmpty }.map(HarmlessText.title)
+        rows += (log?.tail ?? stoppedTails[StageKey(title)] ?? []).flatMap { prefixed(title, $0) }
+        rows += HarmlessText.lines(message).map { style.paint($0, .failure) }
+        let took = log.map { " " + LogStyle.seconds(time - $0.startedAt) } ?? ""
+        let heading = StageLog.heading(log?.activity, title) + place(of: title)
+        let block = style.block(heading, rows, ending: took + " FAILED", paint: .failure)
+        failures.append(Failure(rows: block, entry: entryCount))
+        complain(block)
     }
 }

@@ -16,10 +16,7 @@ package struct ConsoleLog: Sendable {
     }
 
     struct Failure {
-        let title: StageTitle
-        let message: String
-        let duration: Duration?
-        let log: StageLog
+        let rows: [String]
         /// The entry that told of it.
         let entry: Int
     }
@@ -29,11 +26,13 @@ package struct ConsoleLog: Sendable {
     /// Distinct warnings that are repeated at the end; of more only the number.
     static let warningsMax = 100
     /// Time between two lines about bytes that move.
-    static let transferNoticeInterval = Duration.seconds(30)
+    static let transferNoticeInterval = Duration.seconds(5)
 
     var style: LogStyle
     var plan = PlanText()
     var stages: [StageKey: StageLog] = [:]
+    /// Of attempts that were stopped: the failure of the last one is reported after that.
+    var stoppedTails: [StageKey: [String]] = [:]
     /// Where a stage was given to; only other nodes than the host that was asked.
     var nodes: [StageKey: String] = [:]
     var work = NodeWork()
@@ -48,18 +47,30 @@ package struct ConsoleLog: Sendable {
     /// How many pieces were printed: what one event said is one piece.
     private(set) var entryCount = 0
     private var lines: [Line] = []
+    /// What is printed before the first piece of work, if there is any.
+    private var preamble: [String] = []
+    /// Something was built, or the log is verbose.
+    private(set) var isFull: Bool
 
     package init(_ options: LogOptions) { self.init(options, showsTransfers: true) }
 
     init(_ options: LogOptions, showsTransfers: Bool) {
         style = LogStyle(options: options)
         self.showsTransfers = showsTransfers
+        isFull = options.level >= .verbose
     }
 
     /// - Parameter time: since the start of the build.
     package mutating func step(_ event: BuildEvent, at time: Duration) -> Text {
         // In two steps: in one, the log would be copied for `text` before it changes, with all records.
         let lines = handle(event, at: time)
+        return text(lines, at: time)
+    }
+
+    /// The progress lines that are due. Called several times a second.
+    package mutating func tick(at time: Duration) -> Text {
+        sayProgress(at: time)
+        let lines = takeLines()
         return text(lines, at: time)
     }
 
@@ -87,6 +98,16 @@ package struct ConsoleLog: Sendable {
 
     mutating func handle(_ event: BuildEvent, at time: Duration) -> [Line] {
         switch event {
+        case .stepRemembered, .stageStarted, .publishStarted, .stagePublished, .stageFailed:
+            isFull = true
+            introduce([])
+        default: break
+        }
+        switch event {
+        case .recording(let id): introduce(["Mesh build \(id)"])
+        case .shellOpened(let notice): complain(HarmlessText.lines(notice).map { style.paint($0, .warning) })
+        case .shellClosed, .stepSkipped: break
+        case .stageProgress(let title, let line): stages[StageKey(title)]?.progress = HarmlessText.lines(line).last
         case .planned(let sets, let limit): planned(sets, limit)
         case .imageStarted(let image): say(.verbose, [label(image)])
         case .stageReused(let title, let facts): reused(title, facts)
@@ -135,7 +156,14 @@ package struct ConsoleLog: Sendable {
     private mutating func planned(_ sets: [[PlannedImage]], _ limit: Int?) {
         plan = PlanText(sets: sets, limit: limit)
         let rows = plan.lines(style.options)
-        if !rows.isEmpty { say(.normal, rows + [""]) }
+        if !rows.isEmpty { introduce(rows + [""]) }
+    }
+
+    private mutating func introduce(_ rows: [String]) {
+        preamble += rows
+        guard isFull else { return }
+        say(.normal, preamble)
+        preamble = []
     }
 
     private mutating func warn(_ text: String) {
@@ -158,6 +186,7 @@ package struct ConsoleLog: Sendable {
 
     private mutating func transferred(_ transfer: Transfer, _ count: Int64, _ total: Int64?, at time: Duration) {
         guard showsTransfers else { return }
+        if transfers.isEmpty { nextTransferNotice = time + Self.transferNoticeInterval }
         transfers.step(transfer, byteCount: count, total: total, at: time)
         if count == total {
             let verb = transfer.direction == .pull ? "Pulled" : "Pushed"

@@ -29,11 +29,14 @@ struct LiveBlock {
         let running = progress.running
         let room = rows - block.count - moving.count
         let shown = running.count <= room ? running.count : max(0, room - 1)
-        block += running.prefix(shown).map { stage($0, at: time) }
-        if shown < running.count, room > 0 { block.append(row("  … and \(running.count - shown) more", .faint)) }
-        if let longest = running.first, !longest.lastLine.isEmpty, shown > 0, block.count + moving.count < rows {
-            block.insert(row(indent + longest.lastLine, .faint), at: 2)
+        var spare = room - running.count
+        for item in running.prefix(shown) {
+            block.append(stage(item, at: time))
+            guard spare > 0, !item.lastLine.isEmpty else { continue }
+            block.append(row(indent + item.lastLine, .faint))
+            spare -= 1
         }
+        if shown < running.count, room > 0 { block.append(row("  … and \(running.count - shown) more", .faint)) }
         return block + moving.map { row("  " + $0, nil) }
     }
 
@@ -55,6 +58,7 @@ struct LiveBlock {
         let seconds = ReadableNumber.tenths(time - running.startedAt) + "s"
         let padding = String(repeating: " ", count: max(0, Self.secondsColumns - seconds.utf8.count))
         let what = running.isStore ? "storing" : HarmlessText.title(running.title.text)
-        return row("  \(padding)\(seconds)  \(LogStyle.name(running.title))  \(what)", nil)
+        let place = running.node.isEmpty ? "" : " on " + HarmlessText.title(running.node)
+        return row("  \(padding)\(seconds)  \(LogStyle.name(running.title))\(place)  \(what)", nil)
     }
 }

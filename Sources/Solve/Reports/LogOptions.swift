@@ -20,6 +20,8 @@ package struct LogOptions: Sendable {
     package var width: Int?
     /// What stands in front of every line (`--log-time`), from the time since the start.
     package var timePrefix: (@Sendable (Duration) -> String)?
+    /// A build of cache hits alone prints only warnings: for commands whose result is something else.
+    package var isSilentWhenCached = false
 
     package init(
         level: Level = .normal, isPretty: Bool = true, hasColours: Bool = false, width: Int? = nil,

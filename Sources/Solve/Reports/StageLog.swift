@@ -12,6 +12,8 @@ struct StageKey: Hashable, Sendable {
         name = title.name
         place = title.place
     }
+
+    var title: StageTitle { StageTitle(image: image, name: name, text: "", place: place) }
 }
 
 struct StageLog: Sendable {
@@ -23,32 +25,32 @@ struct StageLog: Sendable {
         case store(repo: String)
     }
 
-    struct Line: Sendable {
-        let text: String
-        /// The number that the log gave to what it printed then; nil when the line was not printed.
-        let entry: Int?
-    }
+    /// Between two printed states of a progress line.
+    private static let progressInterval = Duration.seconds(5)
 
     var activity: Activity
     let startedAt: Duration
-    private(set) var tail: [Line] = []
+    private(set) var tail: [String] = []
+    /// Not printed yet.
+    var progress: String?
+    private var progressDue: Duration
 
     init(_ activity: Activity, at time: Duration) {
         self.activity = activity
         startedAt = time
+        progressDue = time + .seconds(1)
     }
 
-    mutating func append(_ line: Line) {
+    mutating func append(_ line: String) {
         if tail.count == Self.tailLinesMax { tail.removeFirst() }
         tail.append(line)
+        progress = nil
     }
 
-    /// True when the reader who has read entry `last` just now has the whole tail before their eyes: nothing of
-    /// others stands in between. `own` entries after the tail are the stage's, too.
-    func isInSight(last: Int, own: Int) -> Bool {
-        guard let first = tail.first else { return true }
-        guard let entry = first.entry else { return false }
-        return last - entry + 1 == Set(tail.compactMap(\.entry)).count + own
+    mutating func takeProgress(at time: Duration) -> String? {
+        guard progress != nil, time >= progressDue else { return nil }
+        progressDue = time + Self.progressInterval
+        return progress.take()
     }
 
     static func heading(_ activity: Activity?, _ title: StageTitle) -> String {

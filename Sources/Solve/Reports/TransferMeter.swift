@@ -25,6 +25,8 @@ struct TransferMeter: Sendable {
     private var active: [Transfer: State] = [:]
     private var buckets: [Transfer.Direction: [Bucket]] = [:]
 
+    var isEmpty: Bool { active.isEmpty }
+
     mutating func step(_ transfer: Transfer, byteCount: Int64, total: Int64?, at time: Duration) {
         let known = active[transfer]
         let moved = known.map { max(0, byteCount - $0.byteCount) } ?? min(byteCount, Self.firstBytesMax)

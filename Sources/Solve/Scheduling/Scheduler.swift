@@ -105,6 +105,10 @@ package struct Scheduler: Sendable {
         return builds[build].graph.stages.count { $0.phase == .ready && $0.slot == .run }
     }
 
+    package func parents(of stage: StageIndex, in build: BuildID) -> [StageIndex] {
+        buildSlots[build].map { Array(builds[$0].graph.parents(of: Int(stage.raw))) } ?? []
+    }
+
     /// How far a build is; nil when it is not known or over.
     package func progress(of build: BuildID) -> Progress? {
         buildSlots[build].map { builds[$0].graph.counts }

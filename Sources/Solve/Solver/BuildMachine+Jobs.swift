@@ -11,7 +11,7 @@ extension BuildMachine {
         return publishOrder(index).map { order in
             noteUser(jobs[0].vertex, of: [order.content])
             return [
-                assigned(jobs[0], order.title, .publish, order.digest),
+                assigned(jobs[0], index, .publish, isQueued: true),
                 .report(.publishStarted(order.title, repo: request.repo)), .publish(jobs[0], order),
             ] + publicationBegan(jobs[0], order)
         }
@@ -26,25 +26,26 @@ extension BuildMachine {
             noteUser(job.vertex, of: [order.parent] + order.sources.values)
             orders.append(order)
         }
-        return begun(jobs[0]) + [.run(jobs, orders)]
+        return begun(jobs[0], isQueued: true) + [.run(jobs, orders)]
     }
 
     /// Said of each stage of a shard when its turn comes.
-    private func begun(_ job: Job) -> [Effect] {
+    private func begun(_ job: Job, isQueued: Bool) -> [Effect] {
         guard case .run(let index) = vertices[job.vertex] else { return [] }
-        let stage = images[index.image].stages[index.number]
-        let digest = images[index.image].states[index.number].digest
-        return [assigned(job, stage.title, StageAssignment.Kind(stage.work), digest)]
+        let kind = StageAssignment.Kind(images[index.image].stages[index.number].work)
+        return [assigned(job, index, kind, isQueued: isQueued)]
     }
 
-    private func assigned(
-        _ job: Job, _ title: StageTitle, _ kind: StageAssignment.Kind, _ digest: StageDigest?
-    ) -> Effect {
-        .report(
-            .assigned(
-                title,
-                StageAssignment(
-                    kind: kind, node: job.node.raw, nodeName: nodeNames[job.node] ?? "", digest: digest)))
+    private func assigned(_ job: Job, _ index: StageIndex, _ kind: StageAssignment.Kind, isQueued: Bool) -> Effect {
+        let image = SolvedImage(state: images[index.image], repos: repos)
+        var assignment = StageAssignment(
+            kind: kind, node: job.node.raw, nodeName: nodeNames[job.node] ?? "", digest: image.digest(index.number))
+        assignment.miss = image.miss(index.number)
+        if isQueued {
+            let parents = scheduler.parents(of: job.vertex, in: Self.build)
+            assignment.queueTime = queueTimes.wait(of: job.vertex, after: parents, at: now)
+        }
+        return .report(.assigned(title(of: index), assignment))
     }
 
     /// - Parameter shard: the stages that the same node makes before it.
@@ -109,7 +110,7 @@ extension BuildMachine {
         guard images[index.image].states[index.number].result == nil else {
             return overtaken(job, before: follower)
         }
-        let next = follower.map(begun) ?? []
+        let next = follower.map { begun($0, isQueued: false) } ?? []
         let stage = images[index.image].stages[index.number]
         temporaries.noteRun(of: stage, in: index.image, on: job.node, named: nodeNames[job.node] ?? "")
         images[index.image].states[index.number].result = result

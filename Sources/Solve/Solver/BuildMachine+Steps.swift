@@ -23,7 +23,12 @@ extension BuildMachine {
     mutating func planSteps(upTo tops: [StageIndex], of image: Int, _ batch: inout Scheduler.StageBatch) -> [Effect] {
         markCached(image)
         var effects: [Effect] = []
-        for number in neededSteps(upTo: tops, of: images[image]) where images[image].stages[number].work.changesFiles {
+        let needed = neededSteps(upTo: tops, of: images[image])
+        for number in Set(images[image].stages.indices).subtracting(needed).sorted() {
+            guard case .remembered = images[image].states[number].fate else { continue }
+            effects.append(.report(.stepSkipped(images[image].stages[number].title)))
+        }
+        for number in needed where images[image].stages[number].work.changesFiles {
             if case .remembered = images[image].states[number].fate {
                 guard number >= images[image].earlyStageCount else { continue }
                 effects.append(.report(.stepRemembered(images[image].stages[number].title)))

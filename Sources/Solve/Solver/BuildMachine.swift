@@ -33,6 +33,7 @@ package struct BuildMachine: Sendable {
     var repos = RepoKnowledge()
     var images: [ImageState]
     var vertices = VertexTable()
+    var queueTimes = QueueTimes()
     /// Who makes each key in this build; others with the same key follow.
     var makers: [StageKey: StageIndex] = [:]
     /// Who waits for a publication of this build, by its maker.
@@ -208,6 +209,7 @@ package struct BuildMachine: Sendable {
         var effects: [Effect] = []
         var broken: [Job] = []
         var lost: [Scheduler.StageIndex] = []
+        queueTimes.note(event, next: vertices.next, at: now)
         for effect in scheduler.step(event, now: now) {
             switch effect {
             case .assign(_, let shard, let node, let attempt):

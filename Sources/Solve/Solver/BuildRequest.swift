@@ -32,6 +32,8 @@ package struct BuildRequest: Sendable {
     package let repo: String
     /// Unix milliseconds of the host when the build began; tags far ahead of it are ignored.
     package let beganAt: Int64
+    /// For steps that fail.
+    package var introspection: Introspection?
 
     /// As in werf.
     package static let retriesMax = 3

@@ -13,6 +13,8 @@ extension Coordinator {
         package let now: @Sendable () -> Scheduler.Moment
         /// Uses the images once all are in the repo. Called again if it fails on a broken stage and the build starts over.
         package let deliver: @Sendable ([ImageRecord]) async throws -> Void
+        /// Nil unless the user asked for a shell.
+        package var terminal: (any SharedTerminal)?
 
         package init(
             frontend: any Frontend, repo: any StageRepo, nodes: Nodes,

@@ -15,7 +15,7 @@ package actor Coordinator {
     /// Questions to the world at once: each may hold a connection, or the files of a context, open.
     private static let questionsMax = 64
 
-    private var machine: BuildMachine
+    private(set) var machine: BuildMachine
     let world: World
     private let inbox: AsyncStream<BuildMachine.Event>
     private nonisolated let sender: AsyncStream<BuildMachine.Event>.Continuation
@@ -59,6 +59,8 @@ package actor Coordinator {
             defer { world.nodes.noteBacklog?(0) }
             if let outcome = perform(machine.start(), in: &group) { return outcome }
             for await event in inbox {
+                // Another stage's failure must not end the shell.
+                if let terminal = world.terminal { await terminal.waitUntilFree() }
                 let event = corrected(event)
                 note(event, in: &group)
                 if let outcome = perform(machine.step(event, now: world.now()), in: &group) {
@@ -207,8 +209,9 @@ package actor Coordinator {
         }
         if isVerified { for (job, order) in zip(jobs, orders) { self.orders[job] = order } }
         let (report, sender) = (world.report, sender)
+        let (purpose, terminal) = (machine.request.introspection, world.terminal)
         start(jobs, in: &group) { end in
-            try await node.worker.perform(orders, report: report) { progress in
+            try await node.perform(orders, introspecting: purpose, on: terminal, report: report) { progress in
                 switch progress {
                 case .inputTransfer(let isUnderWay): sender.yield(.supply(jobs[0], isUnderWay: isUnderWay))
                 case .began(let title):

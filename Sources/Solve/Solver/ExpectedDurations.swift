@@ -63,7 +63,8 @@ extension BuildMachine {
             slot: .run, expected: expected, bytes: ground(below: index).bytes,
             place: temporaries.pinnedNode(of: stage.work, in: index.image).map { .node($0) } ?? .anywhere,
             home: images[index.image].caches.warmest ?? home(of: index),
-            chainable: isChained, movable: !stage.work.hasSecrets && !stage.work.isStateful,
+            chainable: isChained,
+            movable: !stage.work.hasSecrets && !stage.work.isStateful && request.introspection == nil,
             version: stage.protocolVersion,
             capabilities: capabilities(for: stage.work, in: index.image).rawValue)
         (work.platforms, work.expectedEmulated) = (platformBits(of: index), emulated)

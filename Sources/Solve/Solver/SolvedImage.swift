@@ -1,5 +1,6 @@
 // The stages of one image as a build, or a dry run, left them: digests, their inputs, and what was decided.
 package import Digests
+import Reports
 package import Stages
 
 /// What a build decided about a stage.
@@ -48,6 +49,28 @@ package struct SolvedImage: Sendable {
     /// The first stage whose digest or tag is missing from this one's digest.
     package func waitsFor(_ number: Int) -> Int? {
         state.namer.waiting.first { $0.stage.number == number }?.for.number
+    }
+
+    /// The stages that had to be built although nothing that they stand on had to.
+    package var ownMisses: [Int] {
+        stages.indices.filter { if case .made = state.states[$0].fate { miss($0) == .absent } else { false } }
+    }
+
+    /// Of a stage that is built.
+    func miss(_ number: Int) -> CacheMiss {
+        if stages[number].ignoresCache { return .ignored }
+        var inputs = stages[number].work.needsNothingBelow ? stages[number].sources : stages[number].inputs
+        while let input = inputs.popLast()?.number {
+            switch state.states[input].fate {
+            case .made, .follows:
+                if state.states[input].result?.isCached != true { return .rebuiltInput(stages[input].title) }
+            // A step that only changes the config.
+            case .unknown: if let parent = stages[input].parent { inputs.append(parent) }
+            case .reused, .remembered, .given: break
+            }
+        }
+        let others = digest(number).map(repos.candidates) ?? []
+        return others.contains { $0.id != state.states[number].id } ? .otherVariant : .absent
     }
 
     /// The stages whose digest the repo has, and whose selection rule took none. Above such a stage no candidate is read.

@@ -27,6 +27,9 @@ package struct StageOrder: Sendable {
     package var ignoresCache = false
     /// Ids of the `tmp_dir` mounts that an earlier stage used: the step fails on a host that does not have them.
     package var existingDirectories: [String] = []
+    package var introspection: Introspection?
+    /// For `introspection`. It is not sent: a node calls the client back.
+    package var terminal: TerminalExchange?
 
     package init(
         stage: StageIndex, title: StageTitle, digest: StageDigest?, work: StageWork, parent: StageContent,

@@ -57,6 +57,18 @@ struct BuildFlags: ParsableArguments {
         help: ArgumentHelp("1 to 9 for gzip (default: 1), 1 to 19 for zstd (default: 3).", valueName: "level"))
     var compressionLevel: String?
 
+    @Flag(help: "If a command fails, open a shell in the files that it left.")
+    var introspectError = false
+
+    @Flag(help: "If a command fails, open a shell in the files before its stage.")
+    var introspectBeforeError = false
+
+    @Option(
+        help: ArgumentHelp(
+            "After the build, open a shell in IMAGE/STAGE, or in STAGE of each image; may be repeated.",
+            valueName: "stage"))
+    var introspectStage: [String] = []
+
     func validate() throws {
         guard checkBuiltImages, noCache || !noCacheFilter.isEmpty else { return }
         throw ValidationError(
@@ -77,9 +89,12 @@ struct BuildFlags: ParsableArguments {
     var compressionOptions: CompressionOptions { CompressionOptions(format: compression, level: compressionLevel) }
 
     var options: BuildOptions {
-        BuildOptions(
+        var options = BuildOptions(
             parallel: parallel, parallelTasksLimit: parallelTasksLimit, keepGoing: keepGoing,
             checkBuiltImages: checkBuiltImages, finalImagesOnly: finalImagesOnly, publishTimeout: publishTimeout,
             noCache: noCache, noCacheFilter: noCacheFilter)
+        options.introspection = IntrospectionOptions(
+            afterError: introspectError, beforeError: introspectBeforeError, stages: introspectStage)
+        return options
     }
 }

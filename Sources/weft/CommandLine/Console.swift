@@ -17,6 +17,8 @@ final class Console: Sendable {
         var held: [UInt8] = []
         /// A thread is about to write them.
         var isFlushDue = false
+        /// While a shell has the terminal, what is to be shown after it.
+        var postponed: [BuildEvent]?
     }
 
     private struct TerminalSize: Equatable {
@@ -29,10 +31,12 @@ final class Console: Sendable {
     private let start = ContinuousClock().now
     private let isEnded = Atomic(false)
 
-    /// How often a live view is drawn anew.
+    /// How often a live view is drawn anew, and a plain log looks for progress lines.
     private static let tickMilliseconds: UInt32 = 100
     /// How long lines are held at most.
     private static let holdMilliseconds: UInt32 = 20
+    /// Beyond, the output of steps that run beside a shell is dropped.
+    private static let postponedMax = 10_000
     private static let defaultWidth = 140
 
     /// `isResult` false keeps standard output free for what a command is asked for.
@@ -45,12 +49,13 @@ final class Console: Sendable {
         options.level = Self.level(flags)
         options.isPretty = flags.logPretty
         options.hasColours = colours
+        options.isSilentWhenCached = !isResult
         options.width = flags.width ?? (isTerminal ? size.columns : Self.defaultWidth)
         if flags.logTime { options.timePrefix = { _ in Self.clock() + " " } }
         let isLive: Bool = isTerminal && flags.logPretty && options.level != .quiet
         let live = isLive ? LiveView(options, columns: size.columns, rows: size.rows) : nil
         view = Mutex(View(log: isLive ? nil : ConsoleLog(options), live: live, size: size))
-        guard isLive else { return }
+        guard options.level != .quiet else { return }
         WorkerThread.detach { [weak self] in
             while let self, !isEnded.load(ordering: .relaxed) {
                 tick()
@@ -67,16 +72,34 @@ final class Console: Sendable {
 
     func show(_ event: BuildEvent) {
         view.withLock { view in
-            if let bytes = view.live?.step(event, at: elapsed) { write(bytes, to: output) }
-            guard let text = view.log?.step(event, at: elapsed), !text.output.isEmpty || !text.errors.isEmpty else {
-                return
+            switch (event, view.postponed?.count) {
+            case (.shellOpened, _):
+                show(event, in: &view)
+                if let bytes = view.live?.restore() { write(bytes, to: output) }
+                view.postponed = []
+            case (.shellClosed, let count):
+                for event in view.postponed.take() ?? [] { show(event, in: &view) }
+                if count ?? 0 >= Self.postponedMax {
+                    show(.warning("some output of other steps was dropped while the shell was open"), in: &view)
+                }
+            case (_, nil): show(event, in: &view)
+            case (.transferred, _), (.stageProgress, _): break
+            case (.stageOutput, let count?) where count >= Self.postponedMax: break
+            default: view.postponed?.append(event)
             }
-            if case .stageReused = event, text.errors.isEmpty, view.isFlushDue || flushLater() {
-                view.isFlushDue = true
-                view.held += text.output.utf8
-            } else {
-                write(text, after: &view.held)
-            }
+        }
+    }
+
+    private func show(_ event: BuildEvent, in view: inout View) {
+        if let bytes = view.live?.step(event, at: elapsed) { write(bytes, to: output) }
+        guard let text = view.log?.step(event, at: elapsed), !text.output.isEmpty || !text.errors.isEmpty else {
+            return
+        }
+        if case .stageReused = event, text.errors.isEmpty, view.isFlushDue || flushLater() {
+            view.isFlushDue = true
+            view.held += text.output.utf8
+        } else {
+            write(text, after: &view.held)
         }
     }
 
@@ -94,6 +117,8 @@ final class Console: Sendable {
 
     private func tick() {
         view.withLock { view in
+            guard view.postponed == nil, !isEnded.load(ordering: .relaxed) else { return }
+            if let text = view.log?.tick(at: elapsed) { return write(text, after: &view.held) }
             let size = Self.terminalSize(output)
             if size != view.size, let bytes = view.live?.resize(columns: size.columns, rows: size.rows, at: elapsed) {
                 write(bytes, to: output)

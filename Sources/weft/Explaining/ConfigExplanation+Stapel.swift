@@ -1,6 +1,7 @@
 // A checked Stapel image as words and JSON.
 import Images
 import Projects
+import Reports
 import StapelStages
 
 extension ConfigExplanation {

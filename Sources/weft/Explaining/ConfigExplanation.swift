@@ -1,7 +1,9 @@
 // The checked project as words and JSON; values of secrets are never among them.
+import BuildDriver
 import ImageSpecFrontend
 import Images
 import Projects
+import Reports
 import Stages
 
 struct ConfigExplanation: Encodable {

@@ -25,6 +25,9 @@ struct MeshCommand: AsyncParsableCommand {
               weft mesh join ADDRESS TOKEN   join it as a node or client
               weft mesh token create client  make another join token
               weft mesh status             nodes with their state, load and address
+              weft mesh builds             running and past builds
+              weft mesh logs BUILD -f      follow the log of one
+              weft mesh cancel BUILD       stop it
               weft mesh members --json     the gossip membership list, as JSON
               weft mesh availability       number of items each node advertises
               weft mesh availability sha256:5f2…   nodes with this layer or blob
@@ -38,6 +41,7 @@ struct MeshCommand: AsyncParsableCommand {
         subcommands: [
             MeshInitCommand.self, MeshJoinCommand.self, MeshTokenCommand.self,
             MeshStatusCommand.self, MeshMembersCommand.self, MeshAvailabilityCommand.self, MeshHomeCommand.self,
+            MeshBuildsCommand.self, MeshLogsCommand.self, MeshCancelCommand.self,
             MeshDrainCommand.self, MeshLedgerCommand.self, MeshVoterCommand.self,
         ], defaultSubcommand: MeshStatusCommand.self)
 }

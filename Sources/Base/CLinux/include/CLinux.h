@@ -74,6 +74,9 @@ int linux_spawn_bound(const char *const arguments[], const char *const environme
 /// pidfd_open(2); the descriptor is readable when the process has ended, and close-on-exec.
 int linux_pidfd(int process);
 
+/// pidfd_getfd(2), since Linux 5.6: a duplicate of a descriptor of the process behind that pidfd.
+int linux_pidfd_getfd(int process, int descriptor);
+
 /// eventfd(2), non-blocking and close-on-exec.
 int linux_eventfd(void);
 

@@ -31,6 +31,8 @@ package struct RunRequest: Sendable {
     package var environment: [String] = []
     /// What the program reads, a pipe; it stays the caller's. Nil: nothing.
     package var input: FileDescriptor?
+    /// In place of `input`.
+    package var terminal: StepTerminal?
     /// Environment variables that must not reach a disk.
     package var secretEnvironment: [String] = []
     /// Absolute path inside the image; made when missing.

@@ -88,6 +88,7 @@ extension Runtime {
             users: request.userMap,
             userNamespace: request.userNamespace.map { "/proc/\(getpid())/fd/\($0.handle.raw)" })
         spec.isRootless = Rootless.isActive
+        spec.terminalSize = request.terminal?.size
         if !filtersDevices { try Overlay.disableDevices(request.rootfs) }
         spec.mounts = try StepMounts.prepare(request, root: root, files: &files, stubs: &stubs)
         spec.devices = try spec.users == nil ? nil : files.mountDevices(of: request.network)
@@ -146,12 +147,14 @@ extension Runtime {
             // In a user namespace, runtimes chown standard input to the step's user: never pass the host's /dev/null.
             try ChildProcess(
                 system: command + ["run"] + options + [request.id],
-                input: try request.input.map(Handle.duplicate) ?? (isMapped ? Kernel.pipe().read : nil))
+                input: try request.terminal?.reader ?? request.input.map(Handle.duplicate)
+                    ?? (isMapped ? Kernel.pipe().read : nil))
         }
         let child = try control.groups.inside {
             guard request.userNamespace != nil, case .nat(let network) = request.network else { return try start() }
             return try network.inside(start)
         }
+        request.terminal?.attach(child)
         let (watched, wasAlone) = control.measuring {
             try child.watch(stop: stop, timeout: request.limits.time) { source, bytes in
                 output(source == .output ? .output : .error, Array(bytes))

@@ -37,6 +37,7 @@ struct RuntimeSpec {
     /// The step gets no cgroup, and in the host's network the host's /sys: a user namespace mounts only the sysfs of a
     /// network of its own.
     var isRootless = false
+    var terminalSize: StepTerminal.Size?
 
     /// When memory runs out, the kernel kills a step before its runtime, weft or the host's services. The maximum, because a
     /// score below the inherited one needs CAP_SYS_RESOURCE (proc_pid_oom_score_adj(5)).
@@ -115,7 +116,7 @@ struct RuntimeSpec {
         return .object(
             [
                 ("oomScoreAdj", .number(Self.oomScore)),
-                ("terminal", false),
+                ("terminal", .bool(terminalSize != nil)),
                 (
                     "user",
                     .object([
@@ -132,7 +133,12 @@ struct RuntimeSpec {
                 ),
                 // As in BuildKit: images of users that are not root have sudo.
                 ("noNewPrivileges", false),
-            ])
+            ] + consoleSize)
+    }
+
+    private var consoleSize: [(String, JSON)] {
+        guard let (columns, rows) = terminalSize else { return [] }
+        return [("consoleSize", .object([("width", .number(Int64(columns))), ("height", .number(Int64(rows)))]))]
     }
 
     private var system: [Mount] {

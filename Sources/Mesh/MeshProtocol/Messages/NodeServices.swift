@@ -21,6 +21,7 @@ package protocol NodeServices: Sendable {
     func release(_ releases: ClaimReleases, from peer: PeerIdentity) async
     func certificate(_ query: CertificateQuery, from peer: PeerIdentity) async -> CertificateAnswer
     func ledger(_ query: LedgerQuery, from peer: PeerIdentity) async -> LedgerAnswer
+    @concurrent func records(_ query: RecordQuery, from peer: PeerIdentity) async throws -> RecordAnswer
     /// Throws `CallError.refused` on a node that can't keep results.
     @concurrent func takeOver(_ request: HandoverRequest, from peer: PeerIdentity) async throws -> Lacking
     /// Takes no more orders, and takes them again. Throws `CallError.refused` for who may not say so.
@@ -31,6 +32,10 @@ package protocol NodeServices: Sendable {
 extension NodeServices {
     /// For a node without slots.
     package func report(_ demand: BuildDemand) async -> BuildSlots { BuildSlots(running: 0) }
+
+    @concurrent package func records(_ query: RecordQuery, from peer: PeerIdentity) async throws -> RecordAnswer {
+        throw CallError.refused(peer: await card().name, reason: "it keeps no build records")
+    }
 
     @concurrent package func takeOver(_ request: HandoverRequest, from peer: PeerIdentity) async throws -> Lacking {
         throw CallError.refused(peer: await card().name, reason: "it has no store")

@@ -6,7 +6,7 @@ import Scheduling
 package import Solver
 package import Stages
 
-/// Only `stageStarted`, `stageOutput`, `transferred`, `warning` and `detail`; others are left out.
+/// Only `stageStarted`, `stageOutput`, `stageProgress`, `transferred`, `warning` and `detail`; others are left out.
 package struct StageEvents: Sendable {
     package let events: [BuildEvent]
     /// Of stages of a shard that goes on: in their order, and after the events.
@@ -22,7 +22,7 @@ extension BuildEvent {
     /// Whether a worker may say it.
     package var isOfStage: Bool {
         switch self {
-        case .stageStarted, .stageOutput, .transferred, .warning, .detail: true
+        case .stageStarted, .stageOutput, .stageProgress, .transferred, .warning, .detail: true
         default: false
         }
     }
@@ -79,6 +79,11 @@ private struct SentEvent: Message {
             }
         case .warning(let text): fields.text(4, present: text)
         case .detail(let text): fields.text(5, present: text)
+        case .stageProgress(let title, let line):
+            fields.group(6) { fields in
+                fields.message(1, title)
+                fields.text(2, line)
+            }
         default: break
         }
     }
@@ -100,6 +105,10 @@ private struct SentEvent: Message {
             }
         case 4: event = .warning(try fields.text(4, "warning"))
         case 5: event = .detail(try fields.text(5, "detail"))
+        case 6:
+            event = try fields.group(6, "progress") { fields throws(MessageError) in
+                .stageProgress(try fields.message(1, "title"), line: try fields.text(2, "line"))
+            }
         default: event = nil
         }
     }

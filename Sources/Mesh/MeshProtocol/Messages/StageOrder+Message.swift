@@ -20,6 +20,7 @@ extension StageOrder: Message {
         fields.messages(9, awaited)
         fields.flag(10, ignoresCache)
         fields.texts(11, existingDirectories)
+        fields.count(12, introspection?.rawValue ?? 0)
     }
 
     package init(from fields: inout FieldReader) throws(MessageError) {
@@ -40,6 +41,7 @@ extension StageOrder: Message {
             awaited: try fields.messages(9, "awaited", max: Manifest.layersMax))
         ignoresCache = try fields.flag(10, "ignoresCache")
         existingDirectories = try fields.texts(11, "existingDirectories")
+        introspection = Introspection(rawValue: try fields.count(12, "introspection"))
     }
 }
 

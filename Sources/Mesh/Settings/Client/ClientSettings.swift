@@ -24,6 +24,8 @@ package struct ClientSettings: Equatable, Sendable {
     /// Registries whose tokens may go to nodes, as `RepositoryName.registry` has them.
     package let tokenRegistries: [String]
     package let locks: [RepoLocks]
+    /// Nodes keep a record of each build.
+    package var records = true
     /// The certificate and key come from `Identity.variable`: nothing can be stored beside them.
     package var isFromEnvironment = false
 
@@ -75,7 +77,7 @@ package struct ClientSettings: Equatable, Sendable {
             slots: try work.integer("slots", in: slotRange) ?? max(1, source.cores),
             verifies: try work.bool("verify") ?? false, emulates: try work.bool("emulate") ?? true,
             cachePaths: try cachePaths(work), tokenRegistries: try tokenRegistries(root),
-            locks: try locks(root), isFromEnvironment: identity != nil)
+            locks: try locks(root), records: try root.bool("record") ?? true, isFromEnvironment: identity != nil)
     }
 
     private static func cachePaths(_ work: SectionReader) throws(SettingsError) -> [String] {

@@ -8,6 +8,7 @@ extension KeyTable {
         DocumentedKey(
             "join", "[10.0.0.1:5090, 10.0.0.2:5090]", "Nodes to connect to; the first that responds is used."),
         DocumentedKey("class", "default", "Build class; must be listed in the certificate."),
+        DocumentedKey("record", "true", "Keep a record and the log of each build on two nodes."),
         DocumentedKey("work", "", "Whether this host builds stages itself."),
         DocumentedKey(
             "work.here", "auto", "auto: only for work that no node accepts; always: as an additional node; never."),

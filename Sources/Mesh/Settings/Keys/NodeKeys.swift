@@ -116,12 +116,13 @@ extension KeyTable {
             "Memory limit per stage, reserved while it runs. Default: the rest of `capacity.memory`."),
         DocumentedKey("classes[].processes", "4096", "Process limit per stage."),
         DocumentedKey("classes[].time", "1h", "Timeout per stage."),
+        DocumentedKey("classes[].shellTime", "30m", "Timeout of a shell from `--introspect-…`; 0s forbids shells."),
         DocumentedKey(
             "classes[].reuse", "[]", "Classes whose stages its builds may reuse, besides its own."),
         DocumentedKey(
             "administrators", "['client:ci']",
-            "Identities that may drain this node, initialize the ledger and change its voters: client:NAME, "
-                + "node:NAME, class:NAME. Default: none, but any peer may initialize the ledger."
+            "Identities that may drain this node, see and cancel all builds, initialize the ledger and change its "
+                + "voters: client:NAME, node:NAME, class:NAME. Default: none, but any peer may initialize the ledger."
         ),
 
         DocumentedKey(
@@ -185,6 +186,9 @@ extension KeyTable {
 
         DocumentedKey("metrics", "", "Prometheus metrics at /metrics, and a health check at /health."),
         DocumentedKey("metrics.listen", "127.0.0.1:5070", "Address to listen on. Default: disabled."),
+        DocumentedKey("records", "", "Records and logs of builds, for `weft mesh builds` and `logs`."),
+        DocumentedKey("records.size", "1GiB", "Disk space for them. Default: 1GiB, at most 2% of the disk."),
+        DocumentedKey("records.age", "30d", "Older records are deleted."),
         DocumentedKey("log", "", "The node's log, written to standard error."),
         DocumentedKey("log.level", "info", "One of debug, info, warning, error."),
         DocumentedKey("log.format", "text", "text for people, json for programs."),

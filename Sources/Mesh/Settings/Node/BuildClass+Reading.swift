@@ -46,6 +46,7 @@ extension BuildClass {
         processes = try section.integer("processes", in: Self.processRange) ?? 4_096
         time = try section.span("time", in: Self.timeRange) ?? .seconds(3_600)
         reuse = try section.names("reuse") ?? []
+        shellTime = try section.span("shellTime", in: .zero ... .seconds(12 * 3_600)) ?? shellTime
         guard memory <= capacity.memory || section.value("memory") == nil else {
             throw section.refuse(
                 "memory", section.value("memory") ?? section.node,

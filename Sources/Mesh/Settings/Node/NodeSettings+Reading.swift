@@ -31,6 +31,7 @@ extension NodeSettings {
             metrics: try root.section("metrics").map { section throws(SettingsError) in
                 try section.required("listen", try section.endpoint("listen"))
             },
+            records: try RecordSettings(try root.inside("records")),
             log: try LogSettings(try root.inside("log")),
             drainTimeout: try root.span("drainTimeout", in: drainRange) ?? .seconds(60))
     }
@@ -129,6 +130,13 @@ extension CapacitySettings {
         disk = try section.size("disk", in: Self.diskRange)
         reserve = try section.size("reserve", in: Self.reserveRange)
         users = try section.integer("users", in: Self.userRange) ?? Self.defaultUsers
+    }
+}
+
+extension RecordSettings {
+    init(_ section: SectionReader) throws(SettingsError) {
+        size = try section.size("size", in: (1 << 20)...(1 << 40))
+        age = try section.span("age", in: .seconds(1) ... .seconds(3_650 * 86_400)) ?? .seconds(30 * 86_400)
     }
 }
 

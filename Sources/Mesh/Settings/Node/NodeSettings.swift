@@ -25,6 +25,7 @@ package struct NodeSettings: Equatable, Sendable {
     package let locks: Endpoint?
     /// Nil: no metrics.
     package let metrics: Endpoint?
+    package let records: RecordSettings
     package let log: LogSettings
     package let drainTimeout: Duration
 
@@ -112,10 +113,21 @@ package struct BuildClass: Equatable, Sendable {
     package let time: Duration
     /// Other classes whose stages it may reuse.
     package let reuse: [String]
+    /// Of an introspection shell; zero forbids them.
+    package var shellTime = Duration.seconds(30 * 60)
 
     package func mayPublish(to repo: String) -> Bool {
         publish.contains { $0.matchesInRegistry(repo) }
     }
+}
+
+/// How many build records a node keeps.
+package struct RecordSettings: Equatable, Sendable {
+    /// Bytes; nil: the default.
+    let size: Int?
+    package let age: Duration
+
+    package func bytes(onDiskOf diskBytes: Int64) -> Int { size ?? min(1 << 30, Int(diskBytes / 50)) }
 }
 
 package struct LogSettings: Equatable, Sendable {

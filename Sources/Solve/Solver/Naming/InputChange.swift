@@ -8,6 +8,14 @@ package enum InputChange: Hashable, Sendable {
     case changed(label: String, old: [String], new: [String])
     /// The same inputs, hashed in another order.
     case reordered
+
+    package var label: String {
+        switch self {
+        case .added(let input), .removed(let input): input.label
+        case .changed(let label, _, _): label
+        case .reordered: "the order of inputs"
+        }
+    }
 }
 
 extension DigestInputs {

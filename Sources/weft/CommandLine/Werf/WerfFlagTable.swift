@@ -110,13 +110,13 @@ enum WerfFlagTable {
             "--require-built-images takes this commit's images from the repo and builds nothing", isGlobal: true),
         refused([.build, .run], [WerfFlag("--follow", .isSet)], "run the command after each change", isGlobal: true),
         ignored(.includes, [WerfFlag("--follow", .isSet)]),
-        refused(
+        works(
             .building - .run,
             [
                 WerfFlag("--introspect-error", .isSet, variables: []),
                 WerfFlag("--introspect-before-error", .isSet, variables: []),
                 WerfFlag("--introspect-stage", .list, variables: []),
-            ], "`weft run` can inspect an image that was built", isGlobal: true),
+            ]),
         works(.run, [WerfFlag("--shell", .isSet, variables: []), WerfFlag("--bash", .isSet, variables: [])]),
         works(.run, ["--docker-options"]),
         refused([], ["--docker-options"], "it is for `weft run`", isGlobal: true),

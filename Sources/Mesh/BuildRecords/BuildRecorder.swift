@@ -1,0 +1,86 @@
+// The client's original of a build's record. It takes events from any thread, and never waits for a node.
+package import MeshProtocol
+package import RPC
+package import Reports
+package import Stages
+import Synchronization
+package import SystemPackage
+
+package final class BuildRecorder: Sendable {
+    private struct State {
+        var summary: BuildSummary
+        var stages: StageTable
+        var log: LogWriter
+        var spools: [RecordStream: StreamSpool] = [:]
+
+        mutating func add(_ entry: StageEntry?) { if let entry { spools[.stages]?.append(EntryFrames.frame(entry)) } }
+    }
+
+    let id: String
+    let clock: MeshClock
+    private let start: Duration
+    private let mask: SecretMask
+    private let state: Mutex<State>
+
+    /// - Parameter spool: gives unused paths, which the caller removes.
+    package init(_ summary: BuildSummary, mask: SecretMask, clock: MeshClock, spool: () -> FilePath) {
+        (id, self.clock, start, self.mask) = (summary.id, clock, clock.now(), mask)
+        var first = State(summary: summary, stages: StageTable(mask: mask), log: LogWriter(mask: mask))
+        for stream in RecordStream.allCases { first.spools[stream] = StreamSpool(at: spool()) }
+        state = Mutex(first)
+    }
+
+    private var now: Int { (clock.now() - start).milliseconds }
+
+    package func note(_ event: BuildEvent) {
+        state.withLock { state in
+            guard state.summary.outcome == .running else { return }
+            let now = now
+            let (entry, lines) = (state.stages.step(event, at: now), state.log.step(event, at: now))
+            state.add(entry)
+            if !lines.isEmpty { state.spools[.log]?.append(lines) }
+        }
+    }
+
+    /// Replaces the solver's reason with a more exact one.
+    package func explainMiss(of title: StageTitle, _ reason: String) {
+        state.withLock { $0.add($0.stages.explainMiss(of: title, reason)) }
+    }
+
+    /// Nil unless `weft mesh cancel` has reached the build.
+    package var cancelledBy: String? {
+        state.withLock { $0.summary.cancelledBy.isEmpty ? nil : $0.summary.cancelledBy }
+    }
+
+    func noteCancellation(by name: String) { state.withLock { $0.summary.cancelledBy = name } }
+
+    package func finish(_ outcome: BuildSummary.Outcome, error: String) {
+        state.withLock { state in
+            (state.summary.outcome, state.summary.error) = (outcome, mask.masked(error))
+            state.summary.milliseconds = UInt32(clamping: now)
+        }
+    }
+
+    /// What follows the `ends` of a replica. The outcome goes with the last bytes, so a replica that has it is complete.
+    ///
+    /// - Parameter cutsLog: the log ends with this chunk.
+    func next(after ends: [RecordChunk], bytesMax: Int, cutsLog: Bool) throws -> (
+        summary: BuildSummary, chunks: [RecordChunk], isLast: Bool
+    ) {
+        try state.withLock { state in
+            let chunks = try ends.map { end in
+                let bytes = try state.spools[end.stream]?.read(from: end.offset) ?? []
+                return RecordChunk(end.stream, at: end.offset, bytes: Array(bytes.prefix(bytesMax)))
+            }
+            let behind = chunks.filter { $0.offset + $0.bytes.count < state.spools[$0.stream]?.count ?? 0 }.map(
+                \.stream)
+            let isCut = cutsLog && behind == [.log]
+            let isLast = behind.isEmpty || isCut
+            var summary = state.summary
+            (summary.counts, summary.isLogTruncated) = (state.stages.counts, state.log.isTruncated || isCut)
+            if summary.outcome == .running { summary.milliseconds = UInt32(clamping: now) }
+            if !isLast { summary.outcome = .running }
+            return (summary, chunks, isLast)
+        }
+    }
+}

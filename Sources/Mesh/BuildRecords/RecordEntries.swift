@@ -1,0 +1,105 @@
+// What the two streams of a record hold (Builds.md#format).
+package import RPC
+
+/// The last entry with a name replaces the earlier ones.
+package struct StageEntry: Hashable, Sendable {
+    package enum State: UInt8, Sendable {
+        case waiting = 1
+        case running = 2
+        case built = 3
+        case publishing = 4
+        case published = 5
+        case cached = 6
+        case failed = 7
+        case stopped = 8
+    }
+
+    /// `IMAGE/STAGE`
+    package let name: String
+    package var instruction = ""
+    package var place = ""
+    package var digest = ""
+    /// Of its last attempt; empty for the client's host.
+    package var node = ""
+    /// `repo`, `step` or `content`; empty after a miss.
+    package var hit = ""
+    package var missReason = ""
+    package var error = ""
+    package var state = State.waiting
+    package var attempts = 0
+    /// Milliseconds since the start of the build.
+    package var start = 0
+    package var waitMilliseconds = 0
+    package var runMilliseconds = 0
+    package var publishMilliseconds = 0
+    package var bytes = 0
+}
+
+package struct LogEntry: Hashable, Sendable {
+    /// Empty for a message about the whole build.
+    package let stage: String
+    package let text: String
+    /// Since the start of the build.
+    package let milliseconds: Int
+    package let isError: Bool
+}
+
+extension StageEntry: Message {
+    package func write(to fields: inout FieldWriter) {
+        for (tag, text) in zip(1..., [name, instruction, place, digest, node, hit, missReason, error]) {
+            fields.text(tag, text)
+        }
+        fields.count(9, state.rawValue)
+        let numbers = [attempts, start, waitMilliseconds, runMilliseconds, publishMilliseconds, bytes]
+        for (tag, number) in zip(10..., numbers) { fields.count(tag, number) }
+    }
+
+    package init(from fields: inout FieldReader) throws(MessageError) {
+        name = try fields.text(1, "name")
+        (instruction, place) = (try fields.text(2, "instruction"), try fields.text(3, "place"))
+        (digest, node) = (try fields.text(4, "digest"), try fields.text(5, "node"))
+        (hit, missReason) = (try fields.text(6, "hit"), try fields.text(7, "missReason"))
+        (error, state) = (try fields.text(8, "error"), try fields.choice(9, "state"))
+        (attempts, start) = (try fields.count(10, "attempts"), try fields.count(11, "start"))
+        (waitMilliseconds, runMilliseconds) = (try fields.count(12, "wait"), try fields.count(13, "run"))
+        (publishMilliseconds, bytes) = (try fields.count(14, "publish"), try fields.count(15, "bytes"))
+    }
+}
+
+extension LogEntry: Message {
+    package func write(to fields: inout FieldWriter) {
+        fields.text(1, stage)
+        fields.text(2, text)
+        fields.count(3, milliseconds)
+        fields.flag(4, isError)
+    }
+
+    package init(from fields: inout FieldReader) throws(MessageError) {
+        (stage, text) = (try fields.text(1, "stage"), try fields.text(2, "text"))
+        (milliseconds, isError) = (try fields.count(3, "milliseconds"), try fields.flag(4, "isError"))
+    }
+}
+
+/// Entries follow each other, each after its length in three bytes, the highest first.
+struct EntryFrames<Entry: Message> {
+    private var rest: [UInt8] = []
+
+    static func frame(_ entry: Entry) -> [UInt8] {
+        let bytes = entry.encoded
+        return [16, 8, 0].map { UInt8(truncatingIfNeeded: bytes.count >> $0) } + bytes
+    }
+
+    /// The entries that `bytes` complete. One that a crash damaged, or that only a newer version can read, is skipped.
+    mutating func add(_ bytes: [UInt8]) -> [Entry] {
+        rest += bytes
+        var (open, entries) = (rest[...], [Entry]())
+        while case let length = open.prefix(3).reduce(0, { $0 << 8 | Int($1) }), open.count >= 3 + length {
+            if length > 0, let entry = try? Entry(encoded: Array(open.dropFirst(3).prefix(length))) {
+                entries.append(entry)
+            }
+            open.removeFirst(3 + length)
+        }
+        rest = Array(open)
+        return entries
+    }
+}

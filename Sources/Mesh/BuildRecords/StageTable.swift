@@ -1,0 +1,123 @@
+// Follows each stage of a build through its events, and counts what became of them.
+import Digests
+import MeshProtocol
+import RPC
+import Reports
+import Stages
+import Tasks
+
+struct StageTable {
+    private struct Row {
+        var entry: StageEntry
+        /// Of the current attempt, until it starts.
+        var readyAt: Int?
+        var publishingSince = 0
+    }
+
+    private let mask: SecretMask
+    private var rows: [String: Row] = [:]
+    private(set) var counts = BuildCounts()
+
+    init(mask: SecretMask) { self.mask = mask }
+
+    /// The entry that the event changed.
+    ///
+    /// - Parameter now: milliseconds since the start of the build.
+    mutating func step(_ event: BuildEvent, at now: Int) -> StageEntry? {
+        guard let title = Self.subject(of: event) else { return nil }
+        let name = title.description
+        var row =
+            rows[name]
+            ?? Row(entry: StageEntry(name: name, instruction: kept(title.text), place: title.place, start: now))
+        let before = row.entry
+        apply(event, to: &row, at: now)
+        rows[name] = row
+        return row.entry == before ? nil : row.entry
+    }
+
+    mutating func explainMiss(of title: StageTitle, _ reason: String) -> StageEntry? {
+        guard rows[title.description]?.entry.missReason.isEmpty == false else { return nil }
+        let reason = kept(reason)
+        rows[title.description]?.entry.missReason = reason
+        return rows[title.description]?.entry
+    }
+
+    private func kept(_ text: String) -> String { mask.masked(text).cut(toBytes: BuildSummary.textBytesMax) }
+
+    private static func subject(of event: BuildEvent) -> StageTitle? {
+        switch event {
+        case .stageReused(let title, _), .stepRemembered(let title), .stepSkipped(let title), .assigned(let title, _),
+            .stageStarted(let title),
+            .stageRan(let title, _, _), .stagePublished(let title, _, _, _), .stageFailed(let title, _),
+            .stageStopped(let title):
+            title
+        default: nil
+        }
+    }
+
+    private mutating func apply(_ event: BuildEvent, to row: inout Row, at now: Int) {
+        // A build that starts over finds its own results, and the slower of two copies is stopped.
+        let isDone = [.built, .published, .cached].contains(row.entry.state)
+        switch event {
+        case .assigned(_, let assignment): assign(assignment, to: &row, at: now)
+        case .stageStarted:
+            noteWait(of: &row, at: now)
+            (row.entry.state, row.entry.start) = (.running, now)
+        case .stageReused(_, let facts) where !isDone:
+            (row.entry.state, row.entry.hit, row.entry.missReason) = (.cached, "repo", "")
+            (row.entry.digest, row.entry.bytes) = (facts.id.digest.hex, Int(facts.addedByteCount ?? facts.byteCount))
+            counts.repoHits += 1
+        case .stepRemembered where !isDone, .stepSkipped where !isDone:
+            let isLate = row.entry.attempts > 0
+            (row.entry.state, row.entry.hit, row.entry.missReason) = (.cached, isLate ? "content" : "step", "")
+            if isLate { counts.contentHits += 1 } else { counts.stepHits += 1 }
+        case .stageRan(_, let duration, let byteCount):
+            (row.entry.state, row.entry.runMilliseconds, row.entry.bytes) = (
+                .built, duration.milliseconds, Int(byteCount ?? 0)
+            )
+            counts.built += 1
+        case .stagePublished(_, let facts, let duration, _):
+            (row.entry.state, row.entry.publishMilliseconds) = (.published, duration.milliseconds)
+            row.entry.bytes = Int(facts.addedByteCount ?? facts.byteCount)
+        case .stageFailed(_, let message):
+            end(&row, as: .failed, at: now)
+            row.entry.error = kept(message)
+            counts.failed += 1
+        case .stageStopped where !isDone: end(&row, as: .stopped, at: now)
+        default: break
+        }
+    }
+
+    private func assign(_ assignment: StageAssignment, to row: inout Row, at now: Int) {
+        row.entry.digest = assignment.digest?.hex ?? ""
+        guard assignment.kind != .publish else {
+            if row.entry.attempts == 0 { row.entry.missReason = assignment.miss.description }
+            row.entry.waitMilliseconds += assignment.queueTime.milliseconds
+            (row.entry.state, row.publishingSince) = (.publishing, now)
+            return
+        }
+        row.entry.attempts += 1
+        (row.entry.node, row.entry.hit, row.entry.missReason) = (assignment.nodeName, "", assignment.miss.description)
+        // A node may begin the next stage of a shard before the coordinator has announced it.
+        guard row.entry.state != .running else { return }
+        row.entry.state = .waiting
+        row.readyAt = row.readyAt ?? now - assignment.queueTime.milliseconds
+    }
+
+    private mutating func noteWait(of row: inout Row, at now: Int) {
+        let wait = max(0, now - (row.readyAt.take() ?? now))
+        row.entry.waitMilliseconds += wait
+        counts.waitMilliseconds += UInt64(wait)
+        counts.waits[BuildCounts.waitBounds.count { $0 * 1_000 < Double(wait) }] += 1
+    }
+
+    private func end(_ row: inout Row, as state: StageEntry.State, at now: Int) {
+        if row.entry.state == .running { row.entry.runMilliseconds = now - row.entry.start }
+        if row.entry.state == .publishing { row.entry.publishMilliseconds = now - row.publishingSince }
+        row.entry.state = state
+    }
+}
+
+extension Duration {
+    var milliseconds: Int { Int(nanoseconds / 1_000_000) }
+}

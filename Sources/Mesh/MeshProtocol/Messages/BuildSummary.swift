@@ -1,0 +1,103 @@
+// The head of a build's record: on the wire, and as nodes store it (Builds.md#format).
+import Digests
+package import RPC
+
+package struct BuildSummary: Hashable, Sendable {
+    package enum Outcome: UInt8, CaseIterable, Sendable {
+        case running = 1
+        case succeeded = 2
+        case failed = 3
+        case cancelled = 4
+        /// Its client stopped reporting. It is `running` again if the client returns.
+        case lost = 5
+
+        package var isFinal: Bool { self != .running && self != .lost }
+    }
+
+    /// Of each free text.
+    package static let textBytesMax = 1 << 10
+
+    package let owner: String
+    package let buildClass: String
+    private let nonce: String
+    /// A hash of the three above, so that no client can write under the ID of another's build.
+    package let id: String
+    package var project = ""
+    package var commit = ""
+    package var repo = ""
+    /// Unix milliseconds on the client's clock.
+    package var startedAt: Int64 = 0
+    package var milliseconds: UInt32 = 0
+    package var outcome = Outcome.running
+    package var error = ""
+    package var cancelledBy = ""
+    package var isLogTruncated = false
+    package var counts = BuildCounts()
+
+    package init(owner: String, buildClass: String, nonce: String) {
+        (self.owner, self.buildClass, self.nonce) = (owner, buildClass, nonce)
+        id = String(BlobDigest(of: Array("\(owner)\0\(buildClass)\0\(nonce)".utf8)).hex.prefix(16))
+    }
+}
+
+/// Each only grows while a build runs.
+package struct BuildCounts: Hashable, Sendable {
+    /// Upper bounds of `waits` in seconds; part of the format.
+    package static let waitBounds: [Double] = [0.1, 0.5, 1, 5, 15, 60, 300, 900, .infinity]
+
+    package var built: UInt32 = 0
+    package var failed: UInt32 = 0
+    package var repoHits: UInt32 = 0
+    package var stepHits: UInt32 = 0
+    package var contentHits: UInt32 = 0
+    package var waitMilliseconds: UInt64 = 0
+    /// Steps by their time in queues.
+    package var waits = [UInt32](repeating: 0, count: waitBounds.count)
+
+    package init() {}
+
+    package var hits: Int { Int(repoHits) + Int(stepHits) + Int(contentHits) }
+}
+
+extension BuildSummary: Message {
+    package func write(to fields: inout FieldWriter) {
+        let texts = [owner, buildClass, nonce, project, commit, repo, error, cancelledBy]
+        for (tag, text) in zip(1..., texts) { fields.text(tag, text.cut(toBytes: Self.textBytesMax)) }
+        fields.count(9, startedAt)
+        fields.count(10, milliseconds)
+        fields.count(11, outcome.rawValue)
+        fields.flag(12, isLogTruncated)
+        fields.message(13, counts)
+    }
+
+    package init(from fields: inout FieldReader) throws(MessageError) {
+        func text(_ tag: Int, _ name: String) throws(MessageError) -> String {
+            try fields.text(tag, name, max: Self.textBytesMax)
+        }
+        self.init(owner: try text(1, "owner"), buildClass: try text(2, "class"), nonce: try text(3, "nonce"))
+        (project, commit, repo) = (try text(4, "project"), try text(5, "commit"), try text(6, "repo"))
+        (error, cancelledBy) = (try text(7, "error"), try text(8, "cancelledBy"))
+        startedAt = try fields.count(9, "startedAt")
+        guard startedAt < 1 << 43 else { throw MessageError("startedAt", .outOfRange) }
+        milliseconds = try fields.count(10, "milliseconds")
+        outcome = try fields.choice(11, "outcome")
+        isLogTruncated = try fields.flag(12, "isLogTruncated")
+        counts = try fields.message(13, "counts")
+    }
+}
+
+extension BuildCounts: Message {
+    package func write(to fields: inout FieldWriter) {
+        for (tag, count) in zip(1..., [built, failed, repoHits, stepHits, contentHits]) { fields.count(tag, count) }
+        fields.count(6, waitMilliseconds)
+        for (tag, count) in zip(7..., waits) { fields.count(tag, count) }
+    }
+
+    package init(from fields: inout FieldReader) throws(MessageError) {
+        (built, failed) = (try fields.count(1, "built"), try fields.count(2, "failed"))
+        (repoHits, stepHits) = (try fields.count(3, "repoHits"), try fields.count(4, "stepHits"))
+        contentHits = try fields.count(5, "contentHits")
+        waitMilliseconds = try fields.count(6, "waitMilliseconds")
+        for index in waits.indices { waits[index] = try fields.count(7 + index, "waits") }
+    }
+}

@@ -1,0 +1,87 @@
+// Records a build on the nodes of its mesh. Nothing here can fail the build.
+import BlobStore
+import BuildRecords
+import CommandSupport
+import FoundationEssentials
+import MeshAccess
+import MeshProtocol
+import NodeState
+import PeerConnections
+import Projects
+import RPC
+import Reports
+import Settings
+import Solver
+import Synchronization
+
+/// Passes a process's events on to the record of the build that is running, if there is one.
+final class RecordTap: Sendable {
+    private static let earlyWarningsMax = 100
+
+    private let state = Mutex<(recorder: BuildRecorder?, earlyWarnings: [BuildEvent])>((nil, []))
+
+    var current: BuildRecorder? { state.withLock { $0.recorder } }
+
+    func note(_ event: BuildEvent) {
+        if let current { return current.note(event) }
+        guard case .warning = event else { return }
+        state.withLock { if $0.earlyWarnings.count < Self.earlyWarningsMax { $0.earlyWarnings.append(event) } }
+    }
+
+    func connect(_ recorder: BuildRecorder?) {
+        for event in state.withLock({ exchange(&$0, with: (recorder, [])) }).earlyWarnings { recorder?.note(event) }
+    }
+}
+
+struct BuildRecording {
+    private let mesh: MeshBuild
+    private let recorder: BuildRecorder
+    private let replicator: RecordReplicator
+    /// Older nodes keep no records.
+    private let hasKeepers: Bool
+
+    /// Nil where the client's config turns records off.
+    init?(_ mesh: MeshBuild, _ opened: OpenedProject) {
+        guard mesh.client.settings.records else { return nil }
+        let (parts, links) = (mesh.parts, mesh.client.links)
+        var summary = mesh.summary
+        (summary.project, summary.commit, summary.repo) = (opened.project.name, opened.commit, parts.flags.repo)
+        summary.startedAt = Clock.milliseconds()
+        let mask = SecretMask(opened.project.images, environment: ProcessInfo.processInfo.environment)
+        self.mesh = mesh
+        hasKeepers = !mesh.nodes.recordKeepers.isEmpty
+        recorder = BuildRecorder(summary, mask: mask, clock: links.system.clock) {
+            parts.store.work.temporaryPath("record")
+        }
+        replicator = RecordReplicator(
+            recorder, nodes: { mesh.nodes.recordKeepers }, call: links.recordCall, cancel: { parts.signals.stop() })
+    }
+
+    func run(_ build: () async throws -> BuildOutcome) async throws -> BuildOutcome {
+        let parts = mesh.parts
+        if hasKeepers { parts.report(.recording(id: mesh.name)) }
+        parts.recordTap.connect(recorder)
+        defer { parts.recordTap.connect(nil) }
+        var outcome: BuildOutcome
+        do {
+            async let _: Void = replicator.run()
+            outcome = try await build()
+        } catch {
+            await finish(failure: "\(error)")
+            throw error
+        }
+        if outcome.failure != nil, let name = recorder.cancelledBy {
+            outcome.failure = "cancelled by \(PeerIdentity.certified(name)) with `weft mesh cancel`"
+        }
+        let isIrreproducible = outcome.verification?.different ?? 0 > 0
+        await finish(failure: outcome.errorMessage ?? (isIrreproducible ? "some stages are not reproducible" : nil))
+        return outcome
+    }
+
+    private func finish(failure: String?) async {
+        recorder.finish(
+            failure == nil ? .succeeded : mesh.parts.signals.isStopped ? .cancelled : .failed, error: failure ?? "")
+        guard let problem = await replicator.flush(), hasKeepers else { return }
+        mesh.parts.report(.warning("the record of build \(mesh.name) is incomplete: \(problem)"))
+    }
+}

@@ -1,0 +1,43 @@
+// Golden values of build records, which nodes also store, and of shells.
+import MeshProtocol
+import RPC
+import Reports
+import Solver
+import Stages
+
+@testable import BuildRecords
+
+extension GoldenMessages {
+    static var records: [(String, any Message)] {
+        var summary = BuildSummary(owner: "a", buildClass: "b", nonce: "c")
+        (summary.project, summary.commit, summary.repo, summary.error, summary.cancelledBy) = ("d", "e", "f", "g", "h")
+        (summary.startedAt, summary.milliseconds, summary.outcome, summary.isLogTruncated) = (1, 2, .failed, true)
+        (summary.counts.built, summary.counts.contentHits, summary.counts.waits[8]) = (4, 5, 6)
+        let chunk = RecordChunk(.log, at: 1, bytes: [9])
+        var filter = BuildFilter(limit: 5)
+        (filter.idPrefix, filter.project, filter.isRunning) = ("a", "b", true)
+        let stage = StageEntry(
+            name: "a", instruction: "b", place: "c", digest: "d", node: "e", hit: "f", missReason: "g", error: "h",
+            state: .failed,
+            attempts: 1, start: 2, waitMilliseconds: 3, runMilliseconds: 4, publishMilliseconds: 5, bytes: 6)
+        var reply = TerminalReply(.open)
+        (reply.input, reply.columns, reply.rows, reply.kind) = ([9], 80, 24, "a")
+        return [
+            ("record.append", RecordQuery.append(summary, [chunk], isPrimary: true)),
+            ("record.answer", RecordAnswer(builds: [summary], chunks: [chunk])),
+            ("record.list", RecordQuery.list(filter)),
+            ("record.read", RecordQuery.read(id: "a", from: RecordChunk(.stages, at: 2))),
+            ("record.cancel", RecordQuery.cancel(id: "a")),
+            ("record.stage", stage),
+            ("record.line", LogEntry(stage: "a", text: "b", milliseconds: 3, isError: true)),
+            ("terminal.open", TerminalRequest.open(notice: "a")),
+            ("terminal.read", TerminalRequest.read),
+            ("terminal.write", TerminalRequest.write([9])),
+            ("terminal.reply", reply),
+            (
+                "events.progress",
+                StageEvents([.stageProgress(StageTitle(image: "a", name: "", text: "", place: ""), line: "b")])
+            ),
+        ]
+    }
+}
