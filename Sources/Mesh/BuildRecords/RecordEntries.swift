@@ -86,7 +86,13 @@ struct EntryFrames<Entry: Message> {
 
     static func frame(_ entry: Entry) -> [UInt8] {
         let bytes = entry.encoded
-        return [16, 8, 0].map { UInt8(truncatingIfNeeded: bytes.count >> $0) } + bytes
+        var frame: [UInt8] = []
+        frame.reserveCapacity(3 + bytes.count)
+        for shift in stride(from: 16, through: 0, by: -8) {
+            frame.append(UInt8(truncatingIfNeeded: bytes.count >> shift))
+        }
+        frame += bytes
+        return frame
     }
 
     /// The entries that `bytes` complete. One that a crash damaged, or that only a newer version can read, is skipped.

@@ -44,6 +44,11 @@ struct StageTable {
 
     private func kept(_ text: String) -> String { mask.masked(text).cut(toBytes: BuildSummary.textBytesMax) }
 
+    /// What an unstaged image "adds" is only the last of its layers.
+    private static func size(of title: StageTitle, _ facts: StageFacts) -> Int {
+        Int(title.name == "dockerfile" ? facts.byteCount : facts.addedByteCount ?? facts.byteCount)
+    }
+
     private static func subject(of event: BuildEvent) -> StageTitle? {
         switch event {
         case .stageReused(let title, _), .stepRemembered(let title), .stepSkipped(let title), .assigned(let title, _),
@@ -63,9 +68,9 @@ struct StageTable {
         case .stageStarted:
             noteWait(of: &row, at: now)
             (row.entry.state, row.entry.start) = (.running, now)
-        case .stageReused(_, let facts) where !isDone:
+        case .stageReused(let title, let facts) where !isDone:
             (row.entry.state, row.entry.hit, row.entry.missReason) = (.cached, "repo", "")
-            (row.entry.digest, row.entry.bytes) = (facts.id.digest.hex, Int(facts.addedByteCount ?? facts.byteCount))
+            (row.entry.digest, row.entry.bytes) = (facts.id.digest.hex, Self.size(of: title, facts))
             counts.repoHits += 1
         case .stepRemembered where !isDone, .stepSkipped where !isDone:
             let isLate = row.entry.attempts > 0
@@ -76,9 +81,9 @@ struct StageTable {
                 .built, duration.milliseconds, Int(byteCount ?? 0)
             )
             counts.built += 1
-        case .stagePublished(_, let facts, let duration, _):
+        case .stagePublished(let title, let facts, let duration, _):
             (row.entry.state, row.entry.publishMilliseconds) = (.published, duration.milliseconds)
-            row.entry.bytes = Int(facts.addedByteCount ?? facts.byteCount)
+            row.entry.bytes = Self.size(of: title, facts)
         case .stageFailed(_, let message):
             end(&row, as: .failed, at: now)
             row.entry.error = kept(message)

@@ -13,6 +13,7 @@ private func identity(_ name: String) -> String { clean(name.hasPrefix(".") ? "n
 
 private func time(_ milliseconds: Int) -> String {
     let seconds = milliseconds / 1_000
+    guard seconds > 0 else { return "\(milliseconds)ms" }
     return seconds < 60 ? "\(seconds).\(milliseconds % 1_000 / 100)s" : "\(seconds / 60)m\(seconds % 60)s"
 }
 
