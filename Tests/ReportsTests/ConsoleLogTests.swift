@@ -1,6 +1,7 @@
 // The plain log: small builds and all that is said of them.
 import Digests
 import Reports
+import Stages
 import Testing
 
 @Suite struct `The console log` {
@@ -81,6 +82,12 @@ import Testing
         var log = ConsoleLog(options)
         let text = told(&log, try events().prefix(5) + [.recording(id: "ab")]).output
         #expect((text + log.finish(failure: nil, at: .zero).output).count { $0 == "\n" } == lines)
+    }
+
+    @Test func `names the tag of a cached index`() throws {
+        var log = ConsoleLog(LogOptions())
+        let facts = try SmallWorld.facts()
+        #expect(told(&log, [.stageReused(.init(indexOf: "app"), facts)]).output == "app/index reused \(facts.name)\n")
     }
 
     @Test func `prints the newest progress of a step every five seconds`() {

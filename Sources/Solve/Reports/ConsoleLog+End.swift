@@ -1,7 +1,7 @@
 // What the log says of an image at its end, and of the build at its end.
 
 extension ConsoleLog {
-    private var isSilent: Bool { style.options.isSilentWhenCached && !isFull }
+    var isSilent: Bool { style.options.isSilentWhenCached && !isFull }
 
     mutating func finished(_ record: ImageRecord) {
         records.append(record)

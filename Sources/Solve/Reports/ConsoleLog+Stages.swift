@@ -6,7 +6,11 @@ extension ConsoleLog {
     private static let wrapColumnsMin = 20
 
     mutating func reused(_ title: StageTitle, _ facts: StageFacts) {
-        guard style.options.level >= .verbose else { return }
+        guard style.options.level >= .verbose else {
+            // The tag that gets deployed is on none of the platforms' lines.
+            guard !isSilent, title == StageTitle(indexOf: title.image) else { return }
+            return say(.normal, ["\(LogStyle.name(title)) reused \(HarmlessText.title(facts.name))"])
+        }
         let heading = "Use previously built image for \(LogStyle.name(title))"
         say(.verbose, [style.paint(heading, .title)] + style.info(facts))
     }
