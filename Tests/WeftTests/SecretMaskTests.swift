@@ -29,6 +29,11 @@ import Testing
         #expect(mask.masked("proxy") == "proxy")
     }
 
+    @Test func `a value of several short lines is masked`() {
+        let mask = SecretMask([image([Secret(id: "a", source: .value("ab\ncd"))])])
+        #expect(mask.masked("echo ab\ncd") == "echo ***")
+    }
+
     @Test func `of two values the longer one goes first`() {
         let mask = SecretMask([
             image([Secret(id: "a", source: .value("pass")), Secret(id: "b", source: .value("password"))])

@@ -5,22 +5,19 @@ package struct SecretMask: Sendable {
     private static let bytesMin = 4
     private static let stars = "***"
 
-    /// By their first `bytesMin` bytes. Bytes, because a combining mark after a secret changes its last character.
-    private let values: [UInt32: [[UInt8]]]
+    /// By their first byte, the longest first. Bytes, because a combining mark after a secret changes its last character.
+    private let values: [[[UInt8]]]
     private let shortValues: Set<[UInt8]>
+    /// Of those that fit in a line.
     package let longestValueBytes: Int
 
-    /// A secret of several lines is hidden line by line.
+    /// A secret of several lines is hidden as a whole, and line by line.
     package init(values secrets: [[UInt8]]) {
         let lines = Set(secrets.flatMap { $0.split { $0 == 10 || $0 == 13 }.map { Array($0) } })
-        let long = lines.filter { $0.count >= Self.bytesMin }.sorted { $0.count > $1.count }
-        values = Dictionary(grouping: long) { Self.key($0[...]) }
+        let long = lines.union(secrets).filter { $0.count >= Self.bytesMin }.sorted { $0.count > $1.count }
+        values = long.isEmpty ? [] : long.reduce(into: Array(repeating: [], count: 256)) { $0[Int($1[0])].append($1) }
         shortValues = Set(secrets.filter { (1..<Self.bytesMin).contains($0.count) })
-        longestValueBytes = long.first?.count ?? 0
-    }
-
-    private static func key(_ bytes: ArraySlice<UInt8>) -> UInt32 {
-        bytes.prefix(bytesMin).reduce(0) { $0 << 8 | UInt32($1) }
+        longestValueBytes = long.first(where: lines.contains)?.count ?? 0
     }
 
     package func masked(_ text: String) -> String {
@@ -36,7 +33,7 @@ package struct SecretMask: Sendable {
         var result: [UInt8] = []
         var hiddenEnd = 0
         for index in bytes.indices {
-            if let value = values[Self.key(bytes[index...])]?.first(where: { bytes[index...].starts(with: $0) }) {
+            if let value = values[Int(bytes[index])].first(where: { bytes[index...].starts(with: $0) }) {
                 if index >= hiddenEnd { result += Self.stars.utf8 }
                 hiddenEnd = max(hiddenEnd, index + value.count)
             }
