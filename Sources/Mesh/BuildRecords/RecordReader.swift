@@ -7,7 +7,7 @@ import Tasks
 
 package struct RecordReader: Sendable {
     package struct Build: Sendable {
-        package fileprivate(set) var summary: BuildSummary
+        package let summary: BuildSummary
         /// The best first.
         package let replicas: [NodePlace]
     }
@@ -97,8 +97,9 @@ package struct RecordReader: Sendable {
         -> BuildSummary
     {
         guard let stage else { return try await read(.log, of: build, follows: follows, take) }
+        let pattern = StagePattern(stage)
         func matches(_ name: String) -> Bool {
-            StagePattern(stage).matches(name) || name.hasPrefix(stage + "/") || name.hasPrefix(stage + " [")
+            pattern.matches(name) || name.hasPrefix(stage + "/") || name.hasPrefix(stage + " [")
         }
         var isFound = false
         let end = try await read(.log, of: build, follows: follows) { (entries: [LogEntry]) in

@@ -13,10 +13,8 @@ final class Console: Sendable {
         var log: ConsoleLog?
         var live: LiveView?
         var size: TerminalSize
-        /// Lines about cache hits that are not written yet: a build may have thousands, and each write is a system call.
+        /// Lines about cache hits that wait for the next tick: a build may have thousands, and each write is a system call.
         var held: [UInt8] = []
-        /// A thread is about to write them.
-        var isFlushDue = false
         /// While a shell has the terminal, what is to be shown after it.
         var postponed: [BuildEvent]?
     }
@@ -33,8 +31,6 @@ final class Console: Sendable {
 
     /// How often a live view is drawn anew, and a plain log looks for progress lines.
     private static let tickMilliseconds: UInt32 = 100
-    /// How long lines are held at most.
-    private static let holdMilliseconds: UInt32 = 20
     /// Beyond, the output of steps that run beside a shell is dropped.
     private static let postponedMax = 10_000
     private static let defaultWidth = 140
@@ -95,23 +91,10 @@ final class Console: Sendable {
         guard let text = view.log?.step(event, at: elapsed), !text.output.isEmpty || !text.errors.isEmpty else {
             return
         }
-        if case .stageReused = event, text.errors.isEmpty, view.isFlushDue || flushLater() {
-            view.isFlushDue = true
+        if case .stageReused = event, text.errors.isEmpty {
             view.held += text.output.utf8
         } else {
             write(text, after: &view.held)
-        }
-    }
-
-    /// False when no thread can be had.
-    private func flushLater() -> Bool {
-        WorkerThread.detach { [self] in
-            usleep(Self.holdMilliseconds * 1_000)
-            view.withLock { view in
-                view.isFlushDue = false
-                write(view.held, to: output)
-                view.held = []
-            }
         }
     }
 
