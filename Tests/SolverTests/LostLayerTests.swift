@@ -7,11 +7,10 @@ import Stages
 import Testing
 
 @Suite struct `A layer that is lost` {
-    /// The last order that was held back misses the lowest layer that it stands on.
-    private static func miss(_ story: inout Teller) {
-        guard case .run(let jobs, let orders) = story.held.last, let layer = orders[0].parent.layers.first else {
-            return
-        }
+    /// The last order that was held back misses one of its input layers, counted from the lowest.
+    private static func miss(_ story: inout Teller, layer number: Int = 0) {
+        guard case .run(let jobs, let orders) = story.held.last else { return }
+        let layer = orders[0].parent.layers[number]
         story.send(.jobFailed(jobs[0], message: "nobody has it", .missed(layer.diffID)))
     }
 
@@ -45,6 +44,35 @@ import Testing
         story.release()
         #expect(story.lines.last == "end: done")
         #expect(story.orders["app/RUN3"]?.parent.layers.isEmpty == true)
+    }
+
+    private static func waitingOnSixLayers(keepsGoing: Bool = false) -> Teller {
+        let project = DrawnProject(
+            .unstaged(
+                "app", .base("alpine"), .run("a"), .run("b"), .run("c"), .run("d"), .run("e"), .run("f"), .run("g")))
+        var story = Teller(project, keepsGoing: keepsGoing)
+        story.heldBack = ["run app/RUN7 on alpine+6"]
+        story.tell()
+        return story
+    }
+
+    /// Layers are fetched in parallel, so each attempt may report another one.
+    @Test(arguments: [[3, 1, 2, 0, 0], [0, 1, 2, 3, 4, 5, 0], [5, 5, 4, 4, 3, 3, 2, 2, 1, 1, 0, 0]])
+    func `is rebuilt when more layers are missing than a stage has attempts`(missed: [Int]) {
+        var story = Self.waitingOnSixLayers()
+        for number in missed { Self.miss(&story, layer: number) }
+        story.release()
+        #expect(story.lines.count { $0 == "run app/RUN1 on alpine" } == 2)
+        #expect(story.lines.last == "end: done")
+    }
+
+    @Test(arguments: [false, true])
+    func `after every rebuild fails the build`(keepsGoing: Bool) {
+        var story = Self.waitingOnSixLayers(keepsGoing: keepsGoing)
+        for _ in 0..<11 { Self.miss(&story) }
+        #expect(story.outcome == nil)
+        Self.miss(&story)
+        #expect(story.outcome?.failure == "stage app/RUN7: nobody has it")
     }
 
     @Test func `is not one that was missed twice, and had in between`() {

@@ -5,7 +5,7 @@ extension Scheduler {
     /// which is not worth that wait.
     static let failuresBeforeWaiting = 2
 
-    /// Tells of failures in an earlier build. Call it before the stage is added; they use none of its attempts.
+    /// Notes failures that use none of the stage's attempts. Call it before the stage is added or queued again.
     package mutating func noteFailures(of stage: StageIndex, in id: BuildID, on failed: [NodeID]) {
         guard let build = buildSlots[id] else { return }
         for node in failed.compactMap({ nodeSlots[$0] }) {

@@ -128,8 +128,6 @@ extension BuildMachine {
     static let workWaitMax: Int64 = 60_000_000_000
     /// The same for a node that is new enough, where the build has seen none: one may only be slow to answer.
     static let versionWaitMax: Int64 = 5_000_000_000
-    /// Times that a layer is missed before it counts as lost.
-    static let missesMax = 2
 
     mutating func tick() -> [Effect] {
         let effects = restartStrandedImages() + schedule(.tick)
@@ -146,30 +144,32 @@ extension BuildMachine {
 
     /// A layer that nobody gives although somebody should have it is lost after some tries, and made again.
     mutating func missed(_ layer: BlobDigest, _ job: Job, _ message: String) -> [Effect] {
-        misses[layer, default: 0] += 1
         troubles[job.vertex] = message
         let report: [Effect] = [.report(.stageStopped(title(of: job.vertex))), .report(.warning(message))]
-        guard misses[layer, default: 0] >= Self.missesMax, phase == .building else {
-            return report + finished(job, .failed(retryable: true))
+        guard phase == .building else { return report + finished(job, .failed(retryable: true)) }
+        guard misses.noteMiss(of: layer) else {
+            scheduler.noteFailures(of: job.vertex, in: Self.build, on: [job.node])
+            return report + finished(job, .stopped)
         }
-        misses[layer] = 0
         places.forget(layer)
         if let discarded = discardEarlySteps(onLost: [layer]) { return report + discarded + finished(job, .stopped) }
         let loss = loss(of: [layer])
-        guard loss.beyondMending == nil, !loss.gone.isEmpty else {
+        let builder = loss.gone.first { images[$0.index.image].states[$0.index.number].result?.layer?.diffID == layer }
+        guard loss.beyondMending == nil, let builder else {
             return report + planAgain("a layer of \(title(of: job.vertex)) is lost") + finished(job, .stopped)
         }
         var effects = report
         for (index, vertex) in loss.gone { effects += makeAgain(index, vertex, "is no longer on any node") }
         // The job stands on it: it waits for the layer again.
         effects += schedule(.lost(Self.build, loss.gone.map(\.vertex)))
-        return effects + finished(job, .stopped)
+        let usesAttempt = misses.noteLoss(builtBy: builder.vertex)
+        return effects + finished(job, usesAttempt ? .failed(retryable: true) : .stopped)
     }
 
     /// What a stage was made on is to be had: that it was missed before was a matter of the way to it.
     mutating func forgetMisses(below index: StageIndex) {
         guard !misses.isEmpty else { return }
-        for layer in contents(of: index).lazy.flatMap(\.layers) { misses[layer.diffID] = nil }
+        for layer in contents(of: index).lazy.flatMap(\.layers) { misses.noteFetch(of: layer.diffID) }
     }
 
     // MARK: Layers

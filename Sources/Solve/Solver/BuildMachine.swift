@@ -72,8 +72,7 @@ package struct BuildMachine: Sendable {
     var temporaries = TemporaryHosts()
     /// Since when stages are ready and no node takes them; nil while one does.
     var idleSince: Scheduler.Moment?
-    /// Times that a layer could not be had although nodes should have it.
-    var misses: [BlobDigest: Int] = [:]
+    var misses = LayerMisses()
     /// What is gone in a way that only a new plan can mend.
     var lostForGood = ""
     /// It ended because of that.
