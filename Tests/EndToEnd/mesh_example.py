@@ -5,7 +5,7 @@ from mesh_faults import small_disk
 from mesh_world import SLOTS, Mesh, Node, built_by
 from services import wait_until
 from tiers import long
-from world import busybox, finish
+from world import SHELL, busybox, finish, image, werf
 
 EXAMPLE = os.path.join(os.path.dirname(os.path.abspath(__file__)), '../../cluster-config/example')
 # They hold tags of others, and those are each build's own.
@@ -81,6 +81,26 @@ def example(world, names, strike=lambda node: None, before=lambda mesh: None, is
     rows = world.build(ours, store=alone).report['Images']
     images = {name for name in rows if '/stage/' not in name} - NAMING_OTHERS
     assert_same_images(described(world, ours, names=images), described(world, ours, names=images, store=alone))
+
+
+@long
+def test_many_input_layers_are_evicted_at_once(world):
+    """More of them than a stage has attempts."""
+    mesh = Mesh(world, 'ab', start=False)
+    small_disks(mesh)
+    mesh.start()
+    steps = ''.join(f'RUN echo {number} >> /numbers\n' for number in range(12)) + 'RUN sleep 8; echo end >> /numbers\n'
+    ours = world.project({'busybox': busybox(), 'Dockerfile': SHELL + steps, 'werf.yaml': werf(image('app'))})
+    process = mesh.start_build(ours)
+
+    def running():
+        return [node for node in mesh.nodes.values() if any('/RUN15' in title for title in node.titles())]
+    wait_until(running, 'the last step', BASE_SECONDS_MAX)
+    fill(running()[0])
+    run = finish(process)
+    assert run.code == 0, run
+    assert 'is no longer on any node and will be rebuilt' in run.all, run
+    assert world.weft(ours, 'run', 'app', '--', 'cat', '/numbers').output.split() == [*map(str, range(12)), 'end']
 
 
 def trial(names, fault, is_short):

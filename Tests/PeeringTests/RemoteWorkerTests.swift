@@ -26,6 +26,18 @@ import Transport
         #expect(mesh.elsewhere.asked == [layer.diffID])
     }
 
+    @Test func `names the lowest of several lost layers`() async throws {
+        let mesh = try await ScriptedMesh()
+        let layers = (0..<20).map { LayerName(diffID: BlobDigest(of: [$0]), byteCount: 1) }
+        let script = ScriptedNode(lacks: { _ in Lacking(objects: [], layers: layers[2...].map(\.diffID)) })
+        try await mesh.run(script) { worker in
+            let lost = await #expect(throws: LostLayer.self) {
+                try await worker.perform([ScriptedMesh.order(0, on: layers)], report: { _ in }, progress: { _ in })
+            }
+            #expect(lost?.layer == layers[2].diffID)
+        }
+    }
+
     @Test func `is sent the bases of each stage of a shard that it can't fetch`() async throws {
         let mesh = try await ScriptedMesh()
         let made = StageOutcome.made(StageResult(layer: nil, pulledFrom: nil, duration: .zero))

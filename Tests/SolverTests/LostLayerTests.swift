@@ -56,7 +56,7 @@ import Testing
         return story
     }
 
-    /// Layers are fetched in parallel, so each attempt may report another one.
+    /// While eviction goes on, each attempt may report another layer.
     @Test(arguments: [[3, 1, 2, 0, 0], [0, 1, 2, 3, 4, 5, 0], [5, 5, 4, 4, 3, 3, 2, 2, 1, 1, 0, 0]])
     func `is rebuilt when more layers are missing than a stage has attempts`(missed: [Int]) {
         var story = Self.waitingOnSixLayers()

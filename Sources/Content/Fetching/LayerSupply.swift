@@ -7,6 +7,7 @@ package import Registry
 package import Reports
 import Solver
 package import Stages
+import Synchronization
 import Tasks
 
 /// Where the layers of a published stage come from.
@@ -136,14 +137,18 @@ package struct LayerSupply: Sendable {
             throw BuildingError(
                 "the layer \(missing[0].diffID) was built here but is missing from \(store.root): build again")
         }
-        _ = try await mapBounded(missing, atOnce: Self.layersAtOnce) { layer in
+        // The lowest, not the first to fail: rebuilding it rebuilds all above it.
+        let lowestLost = Atomic(missing.count)
+        _ = try await mapBounded(Array(missing.enumerated()), atOnce: Self.layersAtOnce) { index, layer in
+            guard index < lowestLost.load(ordering: .relaxed) else { return }
             let isHere = try await gate.run(layer.diffID) {
                 if store.layers.contains(layer.diffID) { return true }
                 return try await elsewhere.bring(layer, report: report)
             }
             if isHere { return }
-            guard try await bringPublished(layer.diffID, report: report) else { throw LostLayer(layer.diffID) }
+            if try await !bringPublished(layer.diffID, report: report) { lowestLost.min(index, ordering: .relaxed) }
         }
+        if let lost = missing.dropFirst(lowestLost.load(ordering: .relaxed)).first { throw LostLayer(lost.diffID) }
     }
 
     /// Makes sure that a blob is here that its registry has lost. Nodes with the layer `diffID` are asked first; false when

@@ -21,21 +21,25 @@ extension RemoteWorker {
     /// The order with bases in place of stages of the repo, which the node may not be able to read, and every layer that no
     /// registry has.
     func rooted(_ order: StageOrder) async throws -> (StageOrder, [ShippedLayer]) {
-        var layers: [BlobDigest: ShippedLayer] = [:]
+        var layers: [LayerName] = []
         func root(_ content: StageContent) async throws -> StageContent {
-            for layer in content.layers { layers[layer.diffID] = shipped(layer, order) }
+            defer { layers += content.layers }
             guard let image = try await build.supply.image(of: content) else { return content }
             if build.supply.isLocal(content.root) {
                 for (layer, diffID) in zip(image.manifest.layers, image.config.diffIDs) {
-                    layers[diffID] = shipped(LayerName(diffID: diffID, byteCount: layer.size), order)
+                    layers.append(LayerName(diffID: diffID, byteCount: layer.size))
                 }
             }
             return StageContent(root: .base(image), layers: content.layers, changes: content.changes)
         }
         var rooted = order
         rooted.parent = order.work.needsNothingBelow ? StageContent(root: .scratch) : try await root(order.parent)
-        for (stage, content) in order.sources { rooted.sources[stage] = try await root(content) }
-        return (rooted, layers.values.sorted { $0.diffID.description < $1.diffID.description })
+        for (stage, content) in order.sources.sorted(by: { $0.key < $1.key }) {
+            rooted.sources[stage] = try await root(content)
+        }
+        // Lowest first: a miss names the first one that is lost.
+        var seen: Set<BlobDigest> = []
+        return (rooted, layers.filter { seen.insert($0.diffID).inserted }.map { shipped($0, order) })
     }
 
     private func shipped(_ layer: LayerName, _ order: StageOrder) -> ShippedLayer {
