@@ -118,14 +118,8 @@ package struct MeshClient {
     package func answer<Value: Sendable>(
         of address: PeerAddress, _ question: @escaping @Sendable (NodeDesk) async throws -> Value?
     ) async -> Value? {
-        await withTaskGroup(of: Value?.self) { group in
-            group.addTask { [links] in try? await question(links.node(at: address).desk) }
-            group.addTask {
-                try? await Task.sleep(for: Self.answerTimeMax)
-                return nil
-            }
-            defer { group.cancelAll() }
-            return await group.next() ?? nil
+        try? await Deadline.within(Self.answerTimeMax, otherwise: CancellationError()) { [links] in
+            try await question(links.node(at: address).desk)
         }
     }
 

@@ -6,6 +6,7 @@ import Ledgers
 import Registry
 import Reports
 import Solver
+import Tasks
 
 extension Agreement {
     /// A publication without its tag is another builder's, who may be at it: for 5 s it is left to that one.

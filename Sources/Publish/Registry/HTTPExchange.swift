@@ -3,6 +3,7 @@ import HTTPClient
 import HTTPTypes
 import Images
 import Logging
+import Tasks
 
 /// What is sent.
 struct Request: Sendable {

@@ -5,6 +5,7 @@ import Ledgers
 import Linux
 import Registry
 import SystemPackage
+import Tasks
 
 struct SweepTimes {
     private let folder: FilePath

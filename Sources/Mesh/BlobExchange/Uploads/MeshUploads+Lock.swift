@@ -5,6 +5,7 @@ import HTTPTypes
 import NodeState
 import PeerConnections
 import Registry
+import Tasks
 import Transport
 
 extension MeshUploads {

@@ -1,6 +1,7 @@
 // Upstreams that could not be reached, and are not asked again for a while: who waits gets on with what is known.
 import Registry
 import Synchronization
+import Tasks
 
 final class RestingUpstreams: Sendable {
     /// A question that takes longer has no answer. Blobs have as long as they come.
