@@ -14,6 +14,7 @@ let modules: [Target] = [
     .target(name: "CCurl", path: "Sources/Base/CCurl"),
     .target(name: "CArchive", path: "Sources/Base/CArchive"),
     .target(name: "CAnsible", path: "Sources/Base/CAnsible", exclude: ["runner"]),
+    .target(name: "CDashboard", path: "Sources/Mesh/CDashboard", exclude: ["page"]),
 
     // Values: what a build is. No clock, disk, network, actor or lock.
     module("GoCompat", in: .base),
@@ -57,6 +58,7 @@ let modules: [Target] = [
 
     // World: disks, processes and sockets.
     module("Linux", in: .base, uses: ["CLinux", .system]),
+    module("CommandSupport", in: .base, uses: [.system]),
     module("SSH", in: .base, uses: ["CLinux", "Digests", "Linux", .system]),
     module("FileTrees", in: .content, uses: ["BatchHashing", "CLinux", "Digests", "GoCompat", "Linux", .system]),
     module("Git", in: .content, uses: ["Digests", "FileTrees", "GoCompat", "Linux", "SSH", .system]),
@@ -151,7 +153,8 @@ let modules: [Target] = [
     module(
         "BlobExchange", in: .mesh,
         uses: [
-            "BlobStore", "Digests", "Fetching", "FileTrees", "Gossip", "HTTPMessages", "Images", "Layers", "Linux",
+            "BlobStore", "CommandSupport", "Digests", "Fetching", "FileTrees", "Gossip", "HTTPMessages", "Images",
+            "Layers", "Linux",
             "MeshProtocol", "NodeState", "PeerConnections", "RPC", "Registry", "RegistryServer", "Reports", "Settings",
             "Stages", "Tasks", "Transport", .httpTypes, .logging, .system,
         ]),
@@ -160,7 +163,10 @@ let modules: [Target] = [
         uses: ["Digests", "Ledgers", "MeshProtocol", "NodeState", "PeerConnections", "RPC", "Tasks", "Transport"]),
     module(
         "BuildRecords", in: .mesh,
-        uses: ["Digests", "Linux", "MeshProtocol", "NodeState", "RPC", "Reports", "Stages", "Tasks", .system]),
+        uses: [
+            "CommandSupport", "Digests", "Linux", "MeshProtocol", "NodeState", "RPC", "Reports", "Stages", "Tasks",
+            .system,
+        ]),
     module(
         "RemoteExecution", in: .mesh,
         uses: [
@@ -178,7 +184,6 @@ let modules: [Target] = [
     .target(name: "Commit", path: "Sources/Base/Commit", swiftSettings: .house, plugins: [.commit]),
 
     // What commands do.
-    module("CommandSupport", in: .base, uses: [.system]),
     module("CIEnvironment", in: .publish, uses: ["CommandSupport", "Linux", "Registry", .system]),
     module(
         "HelmValues", in: .publish,
@@ -189,8 +194,16 @@ let modules: [Target] = [
     module(
         "MeshAccess", in: .mesh,
         uses: [
-            "CommandSupport", "Ledgers", "Linux", "MeshProtocol", "NodeState", "PKI", "PeerConnections", "RPC",
-            "RemoteExecution", "Sandbox", "Settings", "TLS", "Tasks", "YAML", .logging, .system,
+            "CommandSupport", "Images", "Ledgers", "Linux", "MeshProtocol", "NodeState", "PKI", "PeerConnections",
+            "RPC",
+            "RemoteExecution", "Sandbox", "Settings", "Stages", "TLS", "Tasks", "YAML", .logging, .system,
+        ]),
+    module(
+        "Dashboard", in: .mesh,
+        uses: [
+            "BuildRecords", "CDashboard", "CommandSupport", "Digests", "HTTPMessages", "Linux", "MeshAccess",
+            "MeshProtocol", "NodeState", "PKI", "PeerConnections", "RPC", "Settings", "Tasks", "Transport", .httpTypes,
+            .logging,
         ]),
     module(
         "BuildDriver", in: .solve,
@@ -226,7 +239,8 @@ let modules: [Target] = [
     module(
         "NodeDaemon", in: .mesh,
         uses: [
-            "BlobExchange", "BlobStore", "BuildDriver", "BuildRecords", "Claims", "CommandSupport", "Digests",
+            "BlobExchange", "BlobStore", "BuildDriver", "BuildRecords", "Claims", "CommandSupport", "Dashboard",
+            "Digests",
             "Enrollment",
             "Etcd", "Executor",
             "Fetching", "Gossip", "HTTPMessages", "Images", "LedgerRPC", "Ledgers", "Linux", "LockServer", "MeshAccess",
@@ -252,7 +266,8 @@ let modules: [Target] = [
     .executableTarget(
         name: "weft",
         dependencies: [
-            "BlobStore", "BuildDriver", "BuildRecords", "CIEnvironment", "CommandSupport", "Commit", "Digests",
+            "BlobStore", "BuildDriver", "BuildRecords", "CIEnvironment", "CommandSupport", "Commit", "Dashboard",
+            "Digests",
             "Executor", "Fetching",
             "FileTrees", "GoCompat", "Gossip", "HelmValues", "HostChecks", "ImageSpecFrontend", "Images", "LedgerRPC",
             "Kubernetes", "Ledgers", "Linux", "LockServer", "MeshAccess",
@@ -365,6 +380,7 @@ let modules: [Target] = [
             "Solver", .system,
         ]),
     tests(of: "BuildRecords", with: ["MeshProtocol", "NodeState", "RPC", "Reports", "Stages", .system]),
+    tests(of: "Dashboard", with: ["BuildRecords", "PKI", "RPC"]),
     tests(of: "VoterSupervisor", with: ["MeshProtocol", .system]),
     tests(of: "CIEnvironment", with: ["Registry"]),
     // Blob exchange and remote execution between nodes in one process.
@@ -537,7 +553,7 @@ func withoutStories(_ modules: [Target]) -> [Target] { modules.filter { $0.name 
 /// `targets`, each with everything below it as a dependency: values hold values of lower modules, so their layout
 /// changes with those, and a build that only looks at direct uses would link modules that do not fit together.
 func recompiled(_ targets: [Target]) -> [Target] {
-    let shims: Set = ["CAnsible", "CArchive", "CCurl", "CKeccak", "CLinux", "CSHA256"]
+    let shims: Set = ["CAnsible", "CArchive", "CCurl", "CDashboard", "CKeccak", "CLinux", "CSHA256"]
     let swift = Set(targets.filter { $0.type != .system && !shims.contains($0.name) }.map(\.name))
     var below: [String: Set<String>] = [:]
     for target in targets {

@@ -1,5 +1,6 @@
 // A node's records on a real disk: rights, retries, the budget and restarts.
 import MeshProtocol
+import RPC
 import SystemPackage
 import Testing
 
@@ -9,6 +10,19 @@ import Testing
     let fixture: RecordFixture
 
     init() throws { fixture = try RecordFixture() }
+
+    @Test func `are read by a node only with a token, which allows nothing else`() throws {
+        let fixture = try RecordFixture()
+        var set = try fixture.open()
+        try set.put(build())
+        let node = RecordCaller(PeerIdentity(name: "a", role: .node, classes: ["default"]), isAdministrator: true)
+        let (list, cancel) = (RecordQuery.list(BuildFilter(limit: 1)), RecordQuery.cancel(id: build().id))
+        #expect(throws: RecordDenial.self) { try set.answer(list, from: node, at: 0) }
+        #expect(try set.answer(.forViewer(token: "", list), from: caller(), at: 0).builds == [build()])
+        for query in [cancel, .append(build(), [], isPrimary: true), .forViewer(token: "", cancel)] {
+            #expect(throws: RecordDenial.self) { try set.answer(.forViewer(token: "", query), from: caller(), at: 0) }
+        }
+    }
 
     @Test func `take repeated bytes once, and no outcome after a gap`() throws {
         var set = try fixture.open()

@@ -17,7 +17,7 @@ package enum MessageReaders {
         LedgerAnswer.self, LedgerQuery.self,
         MemberRows.self, NeedsQuery.self, NodeCard.self, RememberedSteps.self, ShippedOrder.self, SSHReply.self,
         SSHRequest.self, StageEvents.self, RecordQuery.self, RecordAnswer.self, TerminalRequest.self,
-        TerminalReply.self, StageEntry.self, LogEntry.self,
+        TerminalReply.self, StageEntry.self, LogEntry.self, ImageEntry.self, UsageQuery.self, NodeUsage.self,
         ShardOutcome.self, StageOutcome.self, StageWork.self, StepQuery.self,
         HandoverRequest.self, BuildDemand.self, BuildSlots.self,
     ]

@@ -22,7 +22,7 @@ import Testing
     /// The executable and the modules that carry out its commands: they may use FoundationEssentials anywhere.
     static let commands: Set = [
         "weft", "BuildDriver", "CommandSupport", "HelmValues", "HostChecks", "MeshAccess", "MeshAdmin", "NodeDaemon",
-        "VoterSupervisor", "Enrollment", "MeshSetup",
+        "VoterSupervisor", "Enrollment", "MeshSetup", "Dashboard",
     ]
 
     /// Where else Foundation is used, and for what.
@@ -127,7 +127,7 @@ import Testing
             "CKeccak": ["Digests"], "CSHA256": ["BatchHashing"],
             "COpenSSL": ["PKI", "BatchHashing", "Digests", "TLS", "TemplateRuntime"], "CArchive": ["Layers"],
             "CISAL": ["Layers"], "CNghttp2": ["HTTP2"], "CYAML": ["YAML"], "ArgumentParser": ["weft"],
-            "CCurl": ["HTTPClient"], "CAnsible": ["Executor"],
+            "CCurl": ["HTTPClient"], "CAnsible": ["Executor"], "CDashboard": ["Dashboard"],
             "NIOCore": ["Etcd", "Transport"], "NIOHTTP1": ["Transport"], "NIOPosix": ["Etcd", "Transport"],
             "NIOHTTP2": ["Transport"],
         ]

@@ -20,6 +20,11 @@ extension GoldenMessages {
             name: "a", instruction: "b", place: "c", digest: "d", node: "e", hit: "f", missReason: "g", error: "h",
             state: .failed,
             attempts: 1, start: 2, waitMilliseconds: 3, runMilliseconds: 4, publishMilliseconds: 5, bytes: 6)
+        let span = StageSpan(
+            outcome: .failed, isPublication: true, node: "a", start: 1, end: 2, wait: 3, predecessor: "b",
+            followsPublication: true)
+        var since = BuildFilter(limit: 0)
+        since.startedSince = 7
         var reply = TerminalReply(.open)
         (reply.input, reply.columns, reply.rows, reply.kind) = ([9], 80, 24, "a")
         return [
@@ -29,6 +34,11 @@ extension GoldenMessages {
             ("record.read", RecordQuery.read(id: "a", from: RecordChunk(.stages, at: 2))),
             ("record.cancel", RecordQuery.cancel(id: "a")),
             ("record.stage", stage),
+            ("record.spans", StageEntry(name: "a", spans: [span], logStart: 1, logEnd: 2)),
+            ("record.image", ImageEntry(name: "a", needs: ["b"])),
+            ("record.viewer", RecordQuery.forViewer(token: "a", .list(since))),
+            ("usage.query", UsageQuery(start: 1, minutes: 2, count: 3)),
+            ("usage.answer", NodeUsage(diskBytes: 1, freeBytes: 2, servedBytes: [0, 3])),
             ("record.line", LogEntry(stage: "a", text: "b", milliseconds: 3, isError: true)),
             ("terminal.open", TerminalRequest.open(notice: "a")),
             ("terminal.read", TerminalRequest.read),

@@ -80,7 +80,7 @@ import Testing
         var options = LogOptions()
         options.isSilentWhenCached = isSilent
         var log = ConsoleLog(options)
-        let text = told(&log, try events().prefix(5) + [.recording(id: "ab")]).output
+        let text = told(&log, try events().prefix(5) + [.recording(id: "ab", link: "https://a")]).output
         #expect((text + log.finish(failure: nil, at: .zero).output).count { $0 == "\n" } == lines)
     }
 

@@ -33,11 +33,28 @@ import Testing
                     time: .seconds(3_600), reuse: [])
             ],
             uploads: [], administrators: [], ledger: nil, repoNames: RepoNames(groups: []), locks: nil, metrics: nil,
+            dashboard: nil,
             records: RecordSettings(size: nil, age: .seconds(30 * 86_400)),
             log: LogSettings(level: .info, format: .text), drainTimeout: .seconds(60))
         #expect(node == expected)
         // Nulls are as good as absent.
         #expect(try Self.node("name: a\ncapacity:\nlog: {level: ~}\nclasses: []\nmetrics: null") == expected)
+    }
+
+    @Test func `tells builds a dashboard's address only if they can reach it`() throws {
+        func read(_ peers: String, _ keys: String = "") throws -> DashboardSettings? {
+            let tls = "tls: {certificate: a.pem, key: a.key, authority: authority.pem}"
+            return try Self.node("name: a\n\(tls)\npeers: {listen: '\(peers):1'}\ndashboard: {\(keys)}").dashboard
+        }
+        let usual = try #require(try read("10.0.0.1"))
+        #expect(usual.listen.description == "127.0.0.1:5075" && usual.url == nil && !usual.isRequired)
+        #expect(try read("127.0.0.3")?.url == "http://127.0.0.3:5075")
+        #expect(try read("10.0.0.1", "enabled: false") == nil)
+        #expect(
+            try read("[fd00::1]", "listen: '[::]:9', tls: {certificate: a.pem, key: a.key}")?.url
+                == "https://[fd00::1]:9")
+        let proxied = try read("10.0.0.1", "url: 'https://CI.example.com/weft/'")
+        #expect(proxied?.url == "https://CI.example.com/weft" && proxied?.hosts == ["ci.example.com"])
     }
 
     @Test func `may name the node's platform and forbid emulation`() throws {

@@ -23,6 +23,21 @@ import Testing
         #expect(story.publications["app/RUN3"]?.labels["werf.io/parent-stage-id"]?.hasSuffix("-0000000001002") == true)
     }
 
+    @Test func `report what each stage waited for, across images too`() {
+        var story = Teller(
+            DrawnProject(
+                .staged("base", .base("alpine"), .run("a"), .run("b")),
+                .staged("other", .base("alpine"), .run("c"), .run("e")),
+                DrawnImage.staged("app", .base("base"), .run("d")).standing(on: 0)))
+        story.tell()
+        #expect(
+            story.predecessors.filter { !$0.key.contains("other") } == [
+                "run base/RUN2": "run base/RUN1", "publish base/RUN1": "run base/RUN1",
+                "publish base/RUN2": "publish base/RUN1", "run app/RUN1": "publish base/RUN2",
+                "publish app/RUN1": "run app/RUN1",
+            ])
+    }
+
     @Test func `reuse a chain from the beginning, and build from the first miss`() {
         var first = Teller(app)
         first.tell()

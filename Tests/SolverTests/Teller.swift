@@ -75,6 +75,8 @@ struct Teller {
     var broken: Set<String> = []
 
     private(set) var lines: [String] = []
+    /// `run app/RUN1` → `publish base/RUN1`
+    private(set) var predecessors: [String: String] = [:]
     private(set) var outcome: BuildOutcome?
     private(set) var orders: [String: StageOrder] = [:]
     private(set) var publications: [String: PublishOrder] = [:]
@@ -145,6 +147,11 @@ struct Teller {
                 let image = project.images[request.image]
                 arguments[image.name] = image.arguments(from: request.dependencies)
             case .stop(let job): stop(job)
+            case .report(.assigned(let title, let assignment)):
+                predecessors["\(assignment.kind == .publish ? "publish" : "run") \(title)"] = assignment.predecessor.map
+                {
+                    "\($0.isPublication ? "publish" : "run") \($0.title)"
+                }
             case .end(let outcome): self.outcome = outcome
             default: break
             }

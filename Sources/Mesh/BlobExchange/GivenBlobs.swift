@@ -1,11 +1,14 @@
 // What a node gives of its blobs at this moment, and gave: it does not leave while somebody takes them.
+import CommandSupport
 import HTTPMessages
+package import MeshProtocol
 import Synchronization
 
 package final class GivenBlobs: Sendable {
     private struct State {
         var underWay = 0
         var byteCount: Int64 = 0
+        var history = TrafficHistory()
         /// When the last one ended.
         var endedAt: ContinuousClock.Instant?
     }
@@ -19,6 +22,7 @@ package final class GivenBlobs: Sendable {
             given.state.withLock { state in
                 state.underWay += 1
                 state.byteCount += byteCount
+                state.history.add(byteCount, at: Clock.seconds / 60)
             }
         }
 
@@ -36,6 +40,8 @@ package final class GivenBlobs: Sendable {
 
     /// Bytes of all answers, also of those that broke off.
     package var byteCount: Int64 { state.withLock { $0.byteCount } }
+
+    package func byteCounts(_ query: UsageQuery) -> [Int64] { state.withLock { $0.history }.totals(query) }
 
     /// Whether nobody takes anything, nor did a moment ago: what is fetched in parts is asked for again and again.
     package func isQuiet(for pause: Duration) -> Bool {

@@ -20,13 +20,21 @@ package final class BuildRecorder: Sendable {
     let clock: MeshClock
     private let start: Duration
     private let mask: SecretMask
+    private let backlog: @Sendable () -> Int
     private let state: Mutex<State>
 
-    /// - Parameter spool: gives unused paths, which the caller removes.
-    package init(_ summary: BuildSummary, mask: SecretMask, clock: MeshClock, spool: () -> FilePath) {
+    /// - Parameters:
+    ///   - backlog: ready stages that have no node yet, and so no event.
+    ///   - spool: gives unused paths, which the caller removes.
+    package init(
+        _ summary: BuildSummary, images: [ImageEntry] = [], mask: SecretMask, clock: MeshClock,
+        backlog: @escaping @Sendable () -> Int = { 0 }, spool: () -> FilePath
+    ) {
+        self.backlog = backlog
         (id, self.clock, start, self.mask) = (summary.id, clock, clock.now(), mask)
         var first = State(summary: summary, stages: StageTable(mask: mask), log: LogWriter(mask: mask))
         for stream in RecordStream.allCases { first.spools[stream] = StreamSpool(at: spool()) }
+        for image in images { first.spools[.stages]?.append(EntryFrames.frame(image)) }
         state = Mutex(first)
     }
 
@@ -36,8 +44,8 @@ package final class BuildRecorder: Sendable {
         state.withLock { state in
             guard state.summary.outcome == .running else { return }
             let now = now
-            let (entry, lines) = (state.stages.step(event, at: now), state.log.step(event, at: now))
-            state.add(entry)
+            let (offset, lines) = (state.spools[.log]?.count ?? 0, state.log.step(event, at: now))
+            state.add(state.stages.step(event, at: now, log: offset..<offset + lines.count))
             if !lines.isEmpty { state.spools[.log]?.append(lines) }
         }
     }
@@ -67,7 +75,8 @@ package final class BuildRecorder: Sendable {
     func next(after ends: [RecordChunk], bytesMax: Int, cutsLog: Bool) throws -> (
         summary: BuildSummary, chunks: [RecordChunk], isLast: Bool
     ) {
-        try state.withLock { state in
+        let backlog = backlog()
+        return try state.withLock { state in
             let chunks = try ends.map { end in
                 let bytes = try state.spools[end.stream]?.read(from: end.offset) ?? []
                 return RecordChunk(end.stream, at: end.offset, bytes: Array(bytes.prefix(bytesMax)))
@@ -78,7 +87,11 @@ package final class BuildRecorder: Sendable {
             let isLast = behind.isEmpty || isCut
             var summary = state.summary
             (summary.counts, summary.isLogTruncated) = (state.stages.counts, state.log.isTruncated || isCut)
-            if summary.outcome == .running { summary.milliseconds = UInt32(clamping: now) }
+            if summary.outcome == .running {
+                summary.milliseconds = UInt32(clamping: now)
+                summary.activeStages = UInt32(clamping: state.stages.count(.running) + state.stages.count(.publishing))
+                summary.queuedStages = UInt32(clamping: state.stages.count(.waiting) + backlog)
+            }
             if !isLast { summary.outcome = .running }
             return (summary, chunks, isLast)
         }

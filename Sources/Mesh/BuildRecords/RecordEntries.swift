@@ -1,4 +1,4 @@
-// What the two streams of a record hold (Builds.md#format).
+// What the two streams of a record hold (Builds.md#format). The dashboard's records.js reads them too.
 package import RPC
 
 /// The last entry with a name replaces the earlier ones.
@@ -33,6 +33,42 @@ package struct StageEntry: Hashable, Sendable {
     package var runMilliseconds = 0
     package var publishMilliseconds = 0
     package var bytes = 0
+    /// The last ones, in their order.
+    var spans: [StageSpan] = []
+    /// All its lines so far lie between these offsets of the log.
+    var logStart = 0
+    var logEnd = 0
+}
+
+/// One attempt to run or to publish a stage. Times are milliseconds since the start of the build.
+struct StageSpan: Hashable, Sendable {
+    enum Outcome: UInt8, Sendable {
+        case open = 1
+        case succeeded = 2
+        case failed = 3
+        /// Stopped, or replaced by another attempt.
+        case interrupted = 4
+    }
+
+    var outcome = Outcome.open
+    var isPublication = false
+    /// Empty for the client's host.
+    var node = ""
+    var start = 0
+    var end = 0
+    /// Before `start`, for a slot.
+    var wait = 0
+    /// The stage whose run or publication made this one ready.
+    var predecessor = ""
+    var followsPublication = false
+}
+
+/// These come first in the stream of stages. Their tags are not those of a `StageEntry`, whose readers skip them.
+package struct ImageEntry: Hashable, Sendable {
+    let name: String
+    let needs: [String]
+
+    package init(name: String, needs: [String]) { (self.name, self.needs) = (name, needs) }
 }
 
 package struct LogEntry: Hashable, Sendable {
@@ -52,6 +88,9 @@ extension StageEntry: Message {
         fields.count(9, state.rawValue)
         let numbers = [attempts, start, waitMilliseconds, runMilliseconds, publishMilliseconds, bytes]
         for (tag, number) in zip(10..., numbers) { fields.count(tag, number) }
+        fields.messages(16, spans)
+        fields.count(17, logStart)
+        fields.count(18, logEnd)
     }
 
     package init(from fields: inout FieldReader) throws(MessageError) {
@@ -63,6 +102,39 @@ extension StageEntry: Message {
         (attempts, start) = (try fields.count(10, "attempts"), try fields.count(11, "start"))
         (waitMilliseconds, runMilliseconds) = (try fields.count(12, "wait"), try fields.count(13, "run"))
         (publishMilliseconds, bytes) = (try fields.count(14, "publish"), try fields.count(15, "bytes"))
+        spans = try fields.messages(16, "spans")
+        (logStart, logEnd) = (try fields.count(17, "logStart"), try fields.count(18, "logEnd"))
+    }
+}
+
+extension StageSpan: Message {
+    func write(to fields: inout FieldWriter) {
+        fields.count(1, outcome.rawValue)
+        fields.flag(2, isPublication)
+        fields.text(3, node)
+        for (tag, time) in zip(4..., [start, end, wait]) { fields.count(tag, time) }
+        fields.text(7, predecessor)
+        fields.flag(8, followsPublication)
+    }
+
+    init(from fields: inout FieldReader) throws(MessageError) {
+        (outcome, isPublication) = (try fields.choice(1, "outcome"), try fields.flag(2, "isPublication"))
+        (node, start) = (try fields.text(3, "node"), try fields.count(4, "start"))
+        (end, wait) = (try fields.count(5, "end"), try fields.count(6, "wait"))
+        (predecessor, followsPublication) = (
+            try fields.text(7, "predecessor"), try fields.flag(8, "followsPublication")
+        )
+    }
+}
+
+extension ImageEntry: Message {
+    package func write(to fields: inout FieldWriter) {
+        fields.text(100, name)
+        fields.texts(101, needs)
+    }
+
+    package init(from fields: inout FieldReader) throws(MessageError) {
+        (name, needs) = (try fields.text(100, "name"), try fields.texts(101, "needs"))
     }
 }
 

@@ -61,7 +61,7 @@ struct RecordIndex {
 
     func list(_ filter: BuildFilter, for caller: RecordCaller) -> [BuildSummary] {
         let found = records.values.map(\.summary).filter { build in
-            caller.maySee(build) && build.id.hasPrefix(filter.idPrefix)
+            caller.maySee(build) && build.id.hasPrefix(filter.idPrefix) && build.startedAt >= filter.startedSince
                 && (filter.project.isEmpty || build.project == filter.project)
                 && (!filter.isRunning || build.outcome == .running)
         }

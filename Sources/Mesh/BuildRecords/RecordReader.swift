@@ -32,9 +32,7 @@ package struct RecordReader: Sendable {
     /// For the members that `desk` knows.
     package init(_ links: any NodeLinks, asking desk: NodeDesk, warn: @escaping @Sendable (String) -> Void) async throws
     {
-        let rows = try await desk.members().rows.filter { $0.state == .alive || $0.state == .suspect }
-        let nodes = rows.compactMap { row in PeerAddress(row.peerAddress).map { NodePlace(name: row.name, address: $0) }
-        }
+        let nodes = try await desk.members().rows.compactMap { NodePlace($0) }
         self.init(nodes, call: links.recordCall, clock: links.system.clock, warn: warn)
     }
 

@@ -5,6 +5,8 @@ import RPC
 /// The caller lacks the right.
 package struct RecordDenial: Error, CustomStringConvertible {
     package let description: String
+
+    package init(description: String) { self.description = description }
 }
 
 package struct RecordError: Error, CustomStringConvertible {
@@ -33,7 +35,15 @@ struct ReplicaSet {
     }
 
     mutating func answer(_ query: RecordQuery, from caller: RecordCaller, at now: Int64) throws -> RecordAnswer {
+        guard caller.peer.role == .client else {
+            throw RecordDenial(description: "a node may read records only with a client's token")
+        }
         switch query {
+        case .forViewer(_, let query):
+            switch query {
+            case .list, .read: return try answer(query, from: caller, at: now)
+            case .append, .cancel, .forViewer: throw RecordDenial(description: "a dashboard token only allows reading")
+            }
         case .append(let summary, let chunks, let isPrimary):
             guard caller.owns(summary) else {
                 throw RecordDenial(description: "a client may record only its own builds")

@@ -12,27 +12,41 @@ struct StageTable {
         /// Of the current attempt, until it starts.
         var readyAt: Int?
         var publishingSince = 0
+        var spans = SpanList()
     }
 
     private let mask: SecretMask
     private var rows: [String: Row] = [:]
     private(set) var counts = BuildCounts()
+    private var stateCounts: [StageEntry.State: Int] = [:]
 
     init(mask: SecretMask) { self.mask = mask }
 
+    func count(_ state: StageEntry.State) -> Int { stateCounts[state] ?? 0 }
+
     /// The entry that the event changed.
     ///
-    /// - Parameter now: milliseconds since the start of the build.
-    mutating func step(_ event: BuildEvent, at now: Int) -> StageEntry? {
+    /// - Parameters:
+    ///   - now: milliseconds since the start of the build.
+    ///   - log: the offsets of what the event added to the log.
+    mutating func step(_ event: BuildEvent, at now: Int, log: Range<Int> = 0..<0) -> StageEntry? {
         guard let title = Self.subject(of: event) else { return nil }
         let name = title.description
         var row =
             rows[name]
-            ?? Row(entry: StageEntry(name: name, instruction: kept(title.text), place: title.place, start: now))
+            ?? Row(
+                entry: StageEntry(
+                    name: name, instruction: kept(title.text), place: title.place, start: now, logStart: log.lowerBound)
+            )
         let before = row.entry
         apply(event, to: &row, at: now)
-        rows[name] = row
-        return row.entry == before ? nil : row.entry
+        row.spans.step(event, at: now)
+        row.entry.spans = row.spans.spans
+        let isChanged = row.entry != before
+        row.entry.logEnd = log.upperBound
+        if let old = rows.updateValue(row, forKey: name) { stateCounts[old.entry.state, default: 0] -= 1 }
+        stateCounts[row.entry.state, default: 0] += 1
+        return isChanged ? row.entry : nil
     }
 
     mutating func explainMiss(of title: StageTitle, _ reason: String) -> StageEntry? {
@@ -106,7 +120,7 @@ struct StageTable {
         // A node may begin the next stage of a shard before the coordinator has announced it.
         guard row.entry.state != .running else { return }
         row.entry.state = .waiting
-        row.readyAt = row.readyAt ?? now - assignment.queueTime.milliseconds
+        row.readyAt = row.readyAt ?? row.spans.readyTime(of: assignment, at: now)
     }
 
     private mutating func noteWait(of row: inout Row, at now: Int) {

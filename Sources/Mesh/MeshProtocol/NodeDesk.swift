@@ -31,6 +31,8 @@ package distributed actor NodeDesk {
 
     package distributed func report(_ demand: BuildDemand) async -> BuildSlots { await services.report(demand) }
 
+    package distributed func usage(_ query: UsageQuery) async -> NodeUsage { await services.usage(query) }
+
     package distributed func members() async -> MemberRows { await services.members() }
 
     package distributed func gossip(_ packet: GossipPacket) async throws -> GossipPacket {
@@ -182,7 +184,8 @@ extension NodeDesk {
             .seconds(10)),
         target(
             "node.ledger/1", "C6ledgeryAA12LedgerAnswerOAA0F5QueryVYaKFTE", [.node, .client], .seconds(30)),
-        target("node.records/1", "C7recordsyAA12RecordAnswerVAA0F5QueryOYaKFTE", [.client], .seconds(10)),
+        target("node.records/1", "C7recordsyAA12RecordAnswerVAA0F5QueryOYaKFTE", [.node, .client], .seconds(10)),
+        target("node.usage/1", "C5usageyAA0C5UsageVAA0F5QueryVYaKFTE", [.node, .client], .seconds(10)),
         target("node.takeOver/1", "C8takeOveryAA7LackingVAA15HandoverRequestVYaKFTE", [.node], layersTime),
         target("node.drain/1", "C5drainyyAA11DrainReasonVYaKFTE", [.node, .client], .seconds(10)),
         target("node.resume/1", "C6resumeyyAA11DrainReasonVYaKFTE", [.node, .client], .seconds(10)),

@@ -21,6 +21,7 @@ package struct ListenProbe {
         var endpoints = [
             ("peers.listen", settings.peers?.listen), ("registry.listen", settings.registry.listen),
             ("locks.listen", settings.locks), ("metrics.listen", settings.metrics),
+            ("dashboard.listen", settings.dashboard.flatMap { $0.isRequired ? $0.listen : nil }),
         ]
         if case .voters(_, let voter?) = settings.ledger {
             endpoints += [("ledger.listen", voter.listen), ("ledger.client", voter.client)]

@@ -34,7 +34,7 @@ extension NodeProcess {
 
     /// Reads the files when they changed, and at once when a signal asks for it.
     func followFiles(_ reloads: ReloadSignals) async {
-        await FileMarks.follow({ trust.files.paths + ownRegistry.paths }, reloads, reload)
+        await FileMarks.follow({ trust.files.paths + ownRegistry.paths + (dashboard?.paths ?? []) }, reloads, reload)
     }
 
     /// New certificates and deny lists are used for new connections.
@@ -43,6 +43,7 @@ extension NodeProcess {
             let read = try trust.reload()
             gossip.rekey(read.leaf, read.key)
             try ownRegistry.reload()
+            try dashboard?.reload()
             logger.notice("certificates reloaded", metadata: ["until": "\(read.peer.notAfter)"])
             return true
         } catch {

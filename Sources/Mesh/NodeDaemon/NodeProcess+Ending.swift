@@ -26,9 +26,10 @@ extension NodeProcess {
         let peers: Listener
         let registry: Listener
         let locks: Listener?
-        let metrics: Listener?
+        var metrics: Listener?
+        var dashboard: Listener?
 
-        var all: [Listener] { [peers, registry] + [locks, metrics].compactMap(\.self) }
+        var all: [Listener] { [peers, registry] + [locks, metrics, dashboard].compactMap(\.self) }
     }
 
     private var isNeeded: Bool { host.card().running > 0 || !blobs.given.isQuiet(for: Self.quietTime) }

@@ -53,7 +53,7 @@ extension NodeProcess {
             transfers: capacity.transfers, memoryBytes: Int64(capacity.memory),
             classSlots: settings.classes.map { ClassSlots(buildClass: $0.name, slots: capacity.slots(of: $0)) },
             locksAddress: settings.locks?.reachable(from: peers.advertise)?.description ?? "",
-            platforms: try NodeRequirements.platforms(settings.platforms))
+            platforms: try NodeRequirements.platforms(settings.platforms), dashboardURL: settings.dashboard?.url ?? "")
     }
 
     static func claims(_ name: NodeName, _ links: PeerLinks, _ view: MeshView) -> ClaimKeeper {

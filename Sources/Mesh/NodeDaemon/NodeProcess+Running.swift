@@ -137,9 +137,9 @@ extension NodeProcess {
         }
         let registryListener = try await ownRegistry.listen(settings.registry, logger: logger)
         let lockListener = try await locks?.listen(logger)
-        guard let metrics = settings.metrics else {
-            return Listeners(peers: peerListener, registry: registryListener, locks: lockListener, metrics: nil)
-        }
+        var listeners = Listeners(peers: peerListener, registry: registryListener, locks: lockListener)
+        listeners.dashboard = try await dashboard?.listen()
+        guard let metrics = settings.metrics else { return listeners }
         let sources = NodeMetrics.Sources(
             host: host, given: blobs.given, store: store,
             rows: { [view] in view.rows }, member: gossip.member,
@@ -147,14 +147,14 @@ extension NodeProcess {
             layers: layers, uploads: uploads,
             registry: ownRegistry.service,
             listeners: [("peers", peerListener), ("registry", registryListener)]
-                + (lockListener.map { [("locks", $0)] } ?? []), distrust: trust.distrust,
+                + (lockListener.map { [("locks", $0)] } ?? [])
+                + (listeners.dashboard.map { [("dashboard", $0)] } ?? []), distrust: trust.distrust,
             ledger: ledger,
             certificateEnd: { [trust] in (try? trust.files.read())?.peer.notAfter ?? 0 })
-        let metricsListener = try await Listener.bind(
+        listeners.metrics = try await Listener.bind(
             address: metrics.host, port: metrics.port, tls: nil, service: NodeMetrics(sources: sources),
             limits: .pages, logger: logger)
-        return Listeners(
-            peers: peerListener, registry: registryListener, locks: lockListener, metrics: metricsListener)
+        return listeners
     }
 
     /// Between two looks at uploads to the registry that nobody goes on with.

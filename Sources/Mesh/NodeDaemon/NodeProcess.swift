@@ -56,6 +56,7 @@ package struct NodeProcess {
     let refusals: Refusals
     /// Nil where the config names no address for them.
     let locks: NodeLocks?
+    let dashboard: NodeDashboard?
 
     package init(_ settings: NodeSettings, _ logger: Logger) throws {
         guard let tls = settings.tls, let peers = settings.peers else {
@@ -110,13 +111,18 @@ package struct NodeProcess {
         ledger = NodeLedger(settings, peers, world, logger)
         locks = try NodeLocks(settings, ledger, logger)
         let runner = Self.runner(store, bases, threads, layers, trust.verdicts, logger)
+        var surroundings = Self.surroundings(settings, view, gossip, trust, bounds, claims, ledger, refusals, store)
+        surroundings.viewer = { try await trust.viewer($0) }
+        surroundings.given = blobs.given
         host = NodeHost(
             facts, store: store, runner: runner, layers: layers,
             contexts: PeerContexts(store: store, links: links, nodes: { view.nearest }), threads: threads,
             health: Self.health(runner, bounds, logger), records: Self.records(settings, store),
-            surroundings: Self.surroundings(settings, view, gossip, trust, bounds, claims, ledger, refusals, store),
-            logger: logger)
+            surroundings: surroundings, logger: logger)
         host.restoreDrain()
         desk = NodeDesk.open(host, on: system)
+        dashboard = try settings.dashboard.map { [host, desk, links] in
+            try NodeDashboard($0, trust, host, desk, links, logger)
+        }
     }
 }

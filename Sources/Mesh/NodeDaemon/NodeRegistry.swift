@@ -88,7 +88,7 @@ struct NodeRegistry {
 
     // MARK: Certificates and tokens
 
-    private static func tls(_ pair: KeyPair, _ authority: String?) throws -> TLSSettings {
+    static func tls(_ pair: KeyPair, _ authority: String?) throws -> TLSSettings {
         func bytes(_ path: String) throws -> [UInt8] { Array(try CertificateFiles.read(FilePath(path)).utf8) }
         let identity = TLSSettings.Identity(certificates: try bytes(pair.certificate), key: try bytes(pair.key))
         return .registry(identity: identity, authorities: try authority.map(bytes) ?? [])

@@ -1,10 +1,13 @@
 // Who a node is, and whom it believes: its certificates, whom the mesh denied, and the keys of results.
 import BlobExchange
+import CommandSupport
+import Dashboard
 import Enrollment
 import Logging
 import MeshAccess
 import PKI
 import PeerConnections
+import RPC
 import RemoteExecution
 import Settings
 import SystemPackage
@@ -22,13 +25,14 @@ struct NodeTrust {
     /// The certificate that the node starts with, and its key.
     let leaf: [UInt8]
     let key: NodeKey
+    private let authority: AuthorityCertificate
     private let acceptsTokens: Bool
 
     init(_ settings: NodeSettings, _ tls: TLSFiles, _ logger: Logger) throws {
         let files = MeshFiles(tls)
+        authority = try AuthorityCertificate(file: FilePath(tls.authority))
         let denied = DeniedPeers(
-            try AuthorityCertificate(file: FilePath(tls.authority)),
-            memory: FilePath(settings.store).appending(DeniedPeers.memoryName), logger: logger)
+            authority, memory: FilePath(settings.store).appending(DeniedPeers.memoryName), logger: logger)
         try files.readDenied(into: denied)
         var certificates = try CertificateRenewal(tls, denied, logger)
         if let path = tls.enrollment { EnrollmentDirectory(FilePath(path)).follow(&certificates, logger) }
@@ -43,6 +47,11 @@ struct NodeTrust {
             files, signer: try files.signer(read), denial: { denied.current.isDenied($0) }, logger)
         distrust = Distrust(logger: logger)
         (self.files, self.denied) = (files, denied)
+    }
+
+    /// The client that signed a dashboard token.
+    func viewer(_ token: String) async throws -> PeerIdentity {
+        try await ViewerToken.verify(token, authority: authority, now: Clock.seconds, revocation: denied.refusal)
     }
 
     /// Files that changed are used for new connections and new results. Gives the certificate.

@@ -19,6 +19,7 @@ package final class MeshNodes: Sendable {
         var interpreters: Capabilities = []
         var platforms: PlatformSupport?
         var classes: [String] = []
+        var dashboardURL = ""
         /// The node that took over its results.
         var successor = ""
     }
@@ -120,6 +121,14 @@ package final class MeshNodes: Sendable {
                 .map { NodePlace(name: $0, address: $1.address) }
         }
     }
+
+    /// Always the same one while its node is up, as a browser keeps a token for each address.
+    package var dashboardURL: String? {
+        state.withLock { $0.nodes.values.filter { $0.isPresent && !$0.dashboardURL.isEmpty }.map(\.dashboardURL).min() }
+    }
+
+    /// Ready stages that were not sent to any node.
+    package var backlog: Int { state.withLock { $0.demand?.backlog ?? 0 } }
 
     /// What the coordinator's own process takes on when no node is left, and when there is one again.
     package func whenAlone(_ own: (alone: NodeArrival, withOthers: NodeArrival)?) { state.withLock { $0.own = own } }
@@ -318,7 +327,7 @@ package final class MeshNodes: Sendable {
             var known =
                 state.nodes[answer.name] ?? Known(number: Scheduler.NodeID(state.next - 1), address: answer.address)
             let drains = known.isPresent && refusal != nil && known.refusal == nil
-            known.address = answer.address
+            (known.address, known.dashboardURL) = (answer.address, card.dashboardURL)
             (known.isPresent, known.refusal, known.version) = (true, refusal, answer.version)
             (known.interpreters, known.platforms) = (card.interpreters, platforms)
             (known.classes, known.successor) = (card.classSlots.map(\.buildClass), card.successor)

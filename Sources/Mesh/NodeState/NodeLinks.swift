@@ -15,6 +15,14 @@ package struct NodePlace: Hashable, Sendable {
         self.address = address
         self.isFar = isFar
     }
+
+    /// Nil for a member that is dead or has left.
+    package init?(_ member: MemberRow) {
+        guard member.state == .alive || member.state == .suspect, let address = PeerAddress(member.peerAddress) else {
+            return nil
+        }
+        self.init(name: member.name, address: address)
+    }
 }
 
 /// Who was reached, and how the link to it ended.

@@ -33,11 +33,12 @@ package final class NodeHost: NodeServices {
         package let classSlots: [ClassSlots]
         package let locksAddress: String
         package let platforms: PlatformSupport
+        package let dashboardURL: String
 
         package init(
             name: String, version: String, zone: String, peerAddress: String, registryAddress: String, slots: Int,
             transfers: Int, memoryBytes: Int64?, classSlots: [ClassSlots] = [],
-            locksAddress: String = "", platforms: PlatformSupport
+            locksAddress: String = "", platforms: PlatformSupport, dashboardURL: String = ""
         ) {
             self.name = name
             self.version = version
@@ -50,6 +51,7 @@ package final class NodeHost: NodeServices {
             self.classSlots = classSlots
             self.locksAddress = locksAddress
             self.platforms = platforms
+            self.dashboardURL = dashboardURL
         }
     }
 
@@ -80,6 +82,9 @@ package final class NodeHost: NodeServices {
         package let ledger: LedgerService?
         /// How this node's part of the ledger is; "" where it has none.
         package let ledgerWord: @Sendable () -> String
+        /// The client that signed a dashboard token. Nil for a node that accepts none.
+        package var viewer: (@Sendable (_ token: String) async throws -> PeerIdentity)?
+        package var given: GivenBlobs?
 
         package init(
             rows: @escaping @Sendable () async -> [MemberRow],
@@ -172,11 +177,17 @@ package final class NodeHost: NodeServices {
             classSlots: classSlots, locksAddress: facts.locksAddress)
         (card.interpreters, card.platforms) = (interpreters, facts.platforms)
         card.successor = clients.successorForCaller()
-        card.fault = fault ?? ""
+        (card.fault, card.dashboardURL) = (fault ?? "", facts.dashboardURL)
         return card
     }
 
     package func report(_ demand: BuildDemand) async -> BuildSlots { demands.note(demand) }
+
+    @concurrent package func usage(_ query: UsageQuery) async -> NodeUsage {
+        NodeUsage(
+            diskBytes: store.diskBytes, freeBytes: store.freeBytes,
+            servedBytes: surroundings.given?.byteCounts(query) ?? [])
+    }
 
     package func members() async -> MemberRows { MemberRows(rows: await surroundings.rows()) }
 
@@ -198,8 +209,12 @@ package final class NodeHost: NodeServices {
     }
 
     @concurrent package func records(_ query: RecordQuery, from peer: PeerIdentity) async throws -> RecordAnswer {
-        let caller = RecordCaller(peer, isAdministrator: surroundings.mayAdminister(peer))
         do {
+            var client = peer
+            if case .forViewer(let token, _) = query, let viewer = surroundings.viewer {
+                client = try await viewer(token)
+            }
+            let caller = RecordCaller(client, isAdministrator: surroundings.mayAdminister(client))
             return try await recordStore.answer(query, from: caller)
         } catch let denial as RecordDenial {
             surroundings.refusals.note(.rights, of: peer.name, denial.description)

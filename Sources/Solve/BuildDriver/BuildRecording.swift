@@ -41,7 +41,7 @@ struct BuildRecording {
     private let hasKeepers: Bool
 
     /// Nil where the client's config turns records off.
-    init?(_ mesh: MeshBuild, _ opened: OpenedProject) {
+    init?(_ mesh: MeshBuild, _ opened: OpenedProject, _ targets: [BuildTarget]) {
         guard mesh.client.settings.records else { return nil }
         let (parts, links) = (mesh.parts, mesh.client.links)
         var summary = mesh.summary
@@ -50,16 +50,18 @@ struct BuildRecording {
         let mask = SecretMask(opened.project.images, environment: ProcessInfo.processInfo.environment)
         self.mesh = mesh
         hasKeepers = !mesh.nodes.recordKeepers.isEmpty
-        recorder = BuildRecorder(summary, mask: mask, clock: links.system.clock) {
-            parts.store.work.temporaryPath("record")
-        }
+        let names = targets.map { $0.label.isEmpty ? "~" : $0.label }
+        recorder = BuildRecorder(
+            summary, images: zip(names, targets).map { ImageEntry(name: $0, needs: $1.needs.map { names[$0] }) },
+            mask: mask, clock: links.system.clock, backlog: { mesh.nodes.backlog },
+            spool: { parts.store.work.temporaryPath("record") })
         replicator = RecordReplicator(
             recorder, nodes: { mesh.nodes.recordKeepers }, call: links.recordCall, cancel: { parts.signals.stop() })
     }
 
     func run(_ build: () async throws -> BuildOutcome) async throws -> BuildOutcome {
         let parts = mesh.parts
-        if hasKeepers { parts.report(.recording(id: mesh.name)) }
+        if hasKeepers { parts.report(.recording(id: mesh.name, link: link)) }
         parts.recordTap.connect(recorder)
         defer { parts.recordTap.connect(nil) }
         var outcome: BuildOutcome
@@ -76,6 +78,12 @@ struct BuildRecording {
         let isIrreproducible = outcome.verification?.different ?? 0 > 0
         await finish(failure: outcome.errorMessage ?? (isIrreproducible ? "some stages are not reproducible" : nil))
         return outcome
+    }
+
+    private var link: String {
+        let page = DashboardSettings.page(ofBuild: mesh.name)
+        return mesh.nodes.dashboardURL.map { $0 + page }
+            ?? "http://\(DashboardSettings.loopback)\(page) (after `weft mesh dashboard`)"
     }
 
     private func finish(failure: String?) async {

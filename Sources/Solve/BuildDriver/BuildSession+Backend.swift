@@ -100,7 +100,7 @@ extension BuildSession {
         async let _: Void = mesh.look(at: mode == .build ? ledger : nil)
         return try await mesh.nodes.watched {
             let outcome =
-                if mode == .build, let recording = BuildRecording(mesh, opened) {
+                if mode == .build, let recording = BuildRecording(mesh, opened, reading.images.map(\.target)) {
                     try await recording.run { try await body(backend) }
                 } else {
                     try await body(backend)

@@ -36,7 +36,7 @@ package enum BuildEvent: Sendable {
     /// Once more than one candidate was looked at: what must exist and does not (`--check-built-images`).
     case missing(StageTitle, digest: StageDigest)
     /// Nodes of the mesh keep a record of the build under this ID.
-    case recording(id: String)
+    case recording(id: String, link: String)
     /// The terminal belongs to a shell until `shellClosed`.
     case shellOpened(notice: String)
     case shellClosed
@@ -52,6 +52,16 @@ package struct StageAssignment: Hashable, Sendable {
         case publish
     }
 
+    /// The run or publication whose end made a stage ready.
+    package struct Predecessor: Hashable, Sendable {
+        package let title: StageTitle
+        package let isPublication: Bool
+
+        package init(_ title: StageTitle, isPublication: Bool) {
+            (self.title, self.isPublication) = (title, isPublication)
+        }
+    }
+
     package let kind: Kind
     /// As the scheduler numbers nodes.
     package let node: UInt32
@@ -61,6 +71,7 @@ package struct StageAssignment: Hashable, Sendable {
     /// Since its inputs were ready.
     package var queueTime = Duration.zero
     package var miss = CacheMiss.absent
+    package var predecessor: Predecessor?
 
     package init(kind: Kind, node: UInt32, nodeName: String = "", digest: StageDigest?) {
         self.kind = kind

@@ -104,7 +104,7 @@ package struct ConsoleLog: Sendable {
         default: break
         }
         switch event {
-        case .recording(let id): introduce(["Mesh build \(id)"])
+        case .recording(let id, let link): introduce(["Mesh build \(id): \(HarmlessText.title(link))"])
         case .shellOpened(let notice): complain(HarmlessText.lines(notice).map { style.paint($0, .warning) })
         case .shellClosed, .stepSkipped: break
         case .stageProgress(let title, let line): stages[StageKey(title)]?.progress = HarmlessText.lines(line).last

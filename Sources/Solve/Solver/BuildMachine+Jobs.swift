@@ -41,9 +41,16 @@ extension BuildMachine {
         var assignment = StageAssignment(
             kind: kind, node: job.node.raw, nodeName: nodeNames[job.node] ?? "", digest: image.digest(index.number))
         assignment.miss = image.miss(index.number)
-        if isQueued {
-            let parents = scheduler.parents(of: job.vertex, in: Self.build)
-            assignment.queueTime = queueTimes.wait(of: job.vertex, after: parents, at: now)
+        let parents = scheduler.parents(of: job.vertex, in: Self.build)
+        if isQueued { assignment.queueTime = queueTimes.wait(of: job.vertex, after: parents, at: now) }
+        let needs = images[index.image].target.needs
+        assignment.predecessor = queueTimes.predecessor(
+            of: job.vertex, parents: parents, image: index.image, needs: needs
+        ).map {
+            switch vertices[$0] {
+            case .run(let stage): StageAssignment.Predecessor(title(of: stage), isPublication: false)
+            case .publish(let stage): StageAssignment.Predecessor(title(of: stage), isPublication: true)
+            }
         }
         return .report(.assigned(title(of: index), assignment))
     }
@@ -106,6 +113,7 @@ extension BuildMachine {
         guard case .run(let index) = vertices[job.vertex], running.remove(job) != nil else { return [] }
         noteLayers(of: job, index, result)
         forgetMisses(below: index)
+        queueTimes.noteResult(of: job.vertex, in: index.image)
         let follower = upNext.removeValue(forKey: job)
         guard images[index.image].states[index.number].result == nil else {
             return overtaken(job, before: follower)
@@ -148,6 +156,7 @@ extension BuildMachine {
         guard case .publish(let index) = vertices[job.vertex], running.remove(job) != nil else { return [] }
         let published = outcome.published
         notePublished(index, by: job.vertex)
+        queueTimes.noteResult(of: job.vertex, in: index.image)
         var effects: [Effect] = [
             .report(
                 .stagePublished(
@@ -164,6 +173,7 @@ extension BuildMachine {
         effects += take(index, published, record, isAsMade: isAsMade) + advance(index.image)
         for follower in followers.removeValue(forKey: index) ?? [] {
             images[follower.image].underWay -= 1
+            queueTimes.noteResult(of: job.vertex, in: follower.image)
             effects += share(published, with: follower) + advance(follower.image)
         }
         return effects + finished(job, .done)

@@ -3,12 +3,10 @@ import ArgumentParser
 import CommandSupport
 import Digests
 import Gossip
-import Images
 import Logging
 import MeshAccess
 import MeshProtocol
 import NodeState
-import Stages
 import Tasks
 import VoterSupervisor
 
@@ -25,6 +23,7 @@ struct MeshCommand: AsyncParsableCommand {
               weft mesh join ADDRESS TOKEN   join it as a node or client
               weft mesh token create client  make another join token
               weft mesh status             nodes with their state, load and address
+              weft mesh dashboard          nodes and builds in a browser
               weft mesh builds             running and past builds
               weft mesh logs BUILD -f      follow the log of one
               weft mesh cancel BUILD       stop it
@@ -41,7 +40,7 @@ struct MeshCommand: AsyncParsableCommand {
         subcommands: [
             MeshInitCommand.self, MeshJoinCommand.self, MeshTokenCommand.self,
             MeshStatusCommand.self, MeshMembersCommand.self, MeshAvailabilityCommand.self, MeshHomeCommand.self,
-            MeshBuildsCommand.self, MeshLogsCommand.self, MeshCancelCommand.self,
+            MeshBuildsCommand.self, MeshLogsCommand.self, MeshCancelCommand.self, MeshDashboardCommand.self,
             MeshDrainCommand.self, MeshLedgerCommand.self, MeshVoterCommand.self,
         ], defaultSubcommand: MeshStatusCommand.self)
 }
@@ -68,37 +67,6 @@ struct MeshFlags: ParsableArguments {
     }
 
     func show(_ rows: some Encodable) throws { Output.line(try JSONText.of(rows)) }
-}
-
-/// A node as `weft mesh status` shows it.
-private struct StatusRow: Encodable {
-    let name: String
-    let state: String
-    let address: String
-    let registry: String
-    let zone: String
-    let version: String
-    /// The newest that the node and this client share; 0 without an answer. It tells apart the releases named 0.1.0.
-    let protocolVersion: UInt32
-    let slots: Int
-    let running: Int
-    let waiting: Int
-    let draining: Bool
-    /// It takes no work until its disk has room.
-    let full: Bool
-    /// Why it cannot run steps; empty for a healthy node.
-    let fault: String
-    /// Empty for a node that keeps no ledger.
-    let ledger: String
-    /// The ledger's records will soon fill its quota there.
-    let ledgerShort: Bool
-    /// Empty for a node that announces none.
-    let platform: String
-    /// Its own first.
-    let nativePlatforms: [String]
-    let emulatedPlatforms: [String]
-
-    var summary: String { draining ? "draining" : !fault.isEmpty ? "unhealthy" : full ? "full" : state }
 }
 
 struct MeshStatusCommand: AsyncParsableCommand {
@@ -132,25 +100,16 @@ struct MeshStatusCommand: AsyncParsableCommand {
         for row in rows where !row.fault.isEmpty { Failure.note("Warning: \(row.name) is unhealthy: \(row.fault)") }
     }
 
-    private static func row(_ member: MemberRow, _ client: MeshClient) async -> StatusRow {
+    private static func row(_ member: MemberRow, _ client: MeshClient) async -> NodeStatus {
         var card: NodeCard?
         var voter: VoterStatus?
-        if member.state == .alive || member.state == .suspect, let address = PeerAddress(member.peerAddress) {
+        if let address = NodePlace(member)?.address {
             card = await client.card(at: address)
             if card?.ledger.isEmpty == false { voter = await client.voterStatus(at: address) }
         }
-        let platforms = card?.platforms
-        return StatusRow(
-            name: member.name, state: card == nil && member.state == .alive ? "silent" : "\(member.state)",
-            address: member.peerAddress, registry: card?.registryAddress ?? "", zone: member.zone,
-            version: card?.version ?? "",
-            protocolVersion: card == nil ? 0 : client.protocolVersion(of: member.name) ?? 0,
-            slots: card?.slots ?? member.slots, running: card?.running ?? 0,
-            waiting: card?.waiting ?? 0, draining: card?.isDraining ?? member.isDraining, full: card?.isFull ?? false,
-            fault: card?.fault ?? "", ledger: card?.ledger ?? "", ledgerShort: voter?.isShort ?? false,
-            platform: platforms?.host.description ?? "",
-            nativePlatforms: platforms?.withoutEmulation.all.map(\.description) ?? [],
-            emulatedPlatforms: platforms?.emulated.map(\.description) ?? [])
+        return NodeStatus(
+            member, card, isLedgerShort: voter?.isShort ?? false,
+            protocolVersion: client.protocolVersion(of: member.name))
     }
 }
 

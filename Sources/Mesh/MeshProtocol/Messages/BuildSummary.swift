@@ -33,6 +33,9 @@ package struct BuildSummary: Hashable, Sendable {
     package var cancelledBy = ""
     package var isLogTruncated = false
     package var counts = BuildCounts()
+    /// At this moment: stages that run or are being published, and those that are ready and have no slot.
+    package var activeStages: UInt32 = 0
+    package var queuedStages: UInt32 = 0
 
     package init(owner: String, buildClass: String, nonce: String) {
         (self.owner, self.buildClass, self.nonce) = (owner, buildClass, nonce)
@@ -68,6 +71,8 @@ extension BuildSummary: Message {
         fields.count(11, outcome.rawValue)
         fields.flag(12, isLogTruncated)
         fields.message(13, counts)
+        fields.count(14, activeStages)
+        fields.count(15, queuedStages)
     }
 
     package init(from fields: inout FieldReader) throws(MessageError) {
@@ -83,6 +88,7 @@ extension BuildSummary: Message {
         outcome = try fields.choice(11, "outcome")
         isLogTruncated = try fields.flag(12, "isLogTruncated")
         counts = try fields.message(13, "counts")
+        (activeStages, queuedStages) = (try fields.count(14, "active"), try fields.count(15, "queued"))
     }
 }
 

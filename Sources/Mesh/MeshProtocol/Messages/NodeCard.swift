@@ -35,6 +35,8 @@ package struct NodeCard: Hashable, Sendable {
     package var successor = ""
     /// Why its host cannot run steps; "" for a healthy node.
     package var fault = ""
+    /// Of its dashboard; "" if other hosts cannot reach it.
+    package var dashboardURL = ""
 
     /// Stages of a class that it runs at once.
     package func slots(of buildClass: String) -> Int {
@@ -146,6 +148,7 @@ extension NodeCard: Message {
         fields.message(17, platforms)
         fields.text(18, successor)
         fields.text(19, fault)
+        fields.text(20, dashboardURL)
     }
 
     package init(from fields: inout FieldReader) throws(MessageError) {
@@ -168,6 +171,7 @@ extension NodeCard: Message {
         platforms = try fields.optionalMessage(17, "platforms")
         successor = try fields.text(18, "successor", max: WireName.nodeBytesMax)
         fault = try fields.text(19, "fault")
+        dashboardURL = try fields.text(20, "dashboardURL")
     }
 }
 

@@ -10,6 +10,7 @@ package protocol NodeServices: Sendable {
     func availability(_ query: AvailabilityQuery) async -> AvailabilityAnswer
     // What looks at disks runs beside the desk, which would answer nobody else meanwhile.
     @concurrent func remembered(_ query: StepQuery) async -> RememberedSteps
+    @concurrent func usage(_ query: UsageQuery) async -> NodeUsage
     @concurrent func lacking(_ query: NeedsQuery) async -> Lacking
     @concurrent func layerBlobs(_ query: LayerQuery) async -> LayerBlobs
     @concurrent func importChecksum(_ query: ImportQuery) async -> ImportAnswer
@@ -32,6 +33,11 @@ package protocol NodeServices: Sendable {
 extension NodeServices {
     /// For a node without slots.
     package func report(_ demand: BuildDemand) async -> BuildSlots { BuildSlots(running: 0) }
+
+    /// For a node without a store.
+    @concurrent package func usage(_ query: UsageQuery) async -> NodeUsage {
+        NodeUsage(diskBytes: 0, freeBytes: 0, servedBytes: [])
+    }
 
     @concurrent package func records(_ query: RecordQuery, from peer: PeerIdentity) async throws -> RecordAnswer {
         throw CallError.refused(peer: await card().name, reason: "it keeps no build records")

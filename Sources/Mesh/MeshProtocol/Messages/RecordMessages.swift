@@ -26,6 +26,8 @@ package struct BuildFilter: Hashable, Sendable {
     /// Of the newest.
     package var limit: Int
     package var isRunning = false
+    /// Unix milliseconds.
+    package var startedSince: Int64 = 0
 
     package init(limit: Int) { self.limit = limit }
 }
@@ -39,6 +41,8 @@ package enum RecordQuery: Hashable, Sendable {
     case list(BuildFilter)
     case read(id: String, from: RecordChunk)
     case cancel(id: String)
+    /// From a node's dashboard, with the rights of the client that signed the token.
+    indirect case forViewer(token: String, RecordQuery)
 }
 
 package struct RecordAnswer: Hashable, Sendable {
@@ -72,12 +76,14 @@ extension BuildFilter: Message {
         fields.text(2, idPrefix)
         fields.text(3, project)
         fields.flag(4, isRunning)
+        fields.count(5, startedSince)
     }
 
     package init(from fields: inout FieldReader) throws(MessageError) {
         limit = try fields.count(1, "limit")
         (idPrefix, project) = (try fields.text(2, "idPrefix"), try fields.text(3, "project"))
         isRunning = try fields.flag(4, "isRunning")
+        startedSince = try fields.count(5, "startedSince")
     }
 }
 
@@ -97,6 +103,11 @@ extension RecordQuery: Message {
                 fields.message(2, start)
             }
         case .cancel(let id): fields.text(4, present: id)
+        case .forViewer(let token, let query):
+            fields.group(5) { fields in
+                fields.text(1, token)
+                fields.message(2, query)
+            }
         }
     }
 
@@ -115,6 +126,10 @@ extension RecordQuery: Message {
                 .read(id: try fields.buildName(1, "id"), from: try fields.message(2, "start"))
             }
         case 4: self = .cancel(id: try fields.buildName(4, "cancel"))
+        case 5:
+            self = try fields.group(5, "forViewer") { fields throws(MessageError) in
+                .forViewer(token: try fields.text(1, "token"), try fields.message(2, "query"))
+            }
         case let tag: throw MessageError("", .unknownCase(tag))
         }
     }

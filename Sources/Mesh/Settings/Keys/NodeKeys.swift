@@ -186,6 +186,16 @@ extension KeyTable {
 
         DocumentedKey("metrics", "", "Prometheus metrics at /metrics, and a health check at /health."),
         DocumentedKey("metrics.listen", "127.0.0.1:5070", "Address to listen on. Default: disabled."),
+        DocumentedKey("dashboard", "", "The read-only web page of the mesh."),
+        DocumentedKey("dashboard.enabled", "true", "Whether this node serves it."),
+        DocumentedKey("dashboard.listen", "127.0.0.1:5075", "Address to listen on; requires `tls` except on loopback."),
+        DocumentedKey(
+            "dashboard.url", "https://weft.example.com",
+            "Address that browsers use, and that builds print. Default: from `listen`."),
+        DocumentedKey(
+            "dashboard.tls", "", "An RSA or ECDSA certificate: browsers reject the node's own. Default: none."),
+        DocumentedKey("dashboard.tls.certificate", "tls/dashboard.pem", "The certificate, followed by its chain."),
+        DocumentedKey("dashboard.tls.key", "tls/dashboard.key", "Its private key; mode 0600."),
         DocumentedKey("records", "", "Records and logs of builds, for `weft mesh builds` and `logs`."),
         DocumentedKey("records.size", "1GiB", "Disk space for them. Default: 1GiB, at most 2% of the disk."),
         DocumentedKey("records.age", "30d", "Older records are deleted."),

@@ -31,6 +31,7 @@ extension NodeSettings {
             metrics: try root.section("metrics").map { section throws(SettingsError) in
                 try section.required("listen", try section.endpoint("listen"))
             },
+            dashboard: try DashboardSettings.read(root, peers: peers),
             records: try RecordSettings(try root.inside("records")),
             log: try LogSettings(try root.inside("log")),
             drainTimeout: try root.span("drainTimeout", in: drainRange) ?? .seconds(60))

@@ -25,6 +25,8 @@ package struct NodeSettings: Equatable, Sendable {
     package let locks: Endpoint?
     /// Nil: no metrics.
     package let metrics: Endpoint?
+    /// Nil: none.
+    package let dashboard: DashboardSettings?
     package let records: RecordSettings
     package let log: LogSettings
     package let drainTimeout: Duration

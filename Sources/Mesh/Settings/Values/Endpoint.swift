@@ -41,7 +41,11 @@ package struct Endpoint: Hashable, Sendable, CustomStringConvertible {
 
     package var description: String { host.utf8.contains(UInt8(ascii: ":")) ? "[\(host)]:\(port)" : "\(host):\(port)" }
 
-    package var isLoopback: Bool { host == "localhost" || host == "::1" || host.hasPrefix("127.") }
+    package var isLoopback: Bool {
+        // Anybody can register a name such as 127.example.com.
+        host == "localhost" || host == "::1"
+            || host.hasPrefix("127.") && host.utf8.allSatisfy { Self.isDigit($0) || $0 == UInt8(ascii: ".") }
+    }
 
     /// Every address of the host: nothing that another host could call.
     package var isWildcard: Bool { host == "0.0.0.0" || host == "::" }

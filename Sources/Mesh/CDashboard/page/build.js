@@ -1,0 +1,94 @@
+// The page of one build: it follows the record, and keeps the views on the same selected stage.
+/** @import { Build } from "./api.js" */
+import { getJSON, Poll, readStream } from "./api.js";
+import { badge, byID, setFacts, setText, update } from "./dom.js";
+import { counted, date, duration, stageCounts, stateOf } from "./format.js";
+import { ImageGraph } from "./graph.js";
+import { LogView } from "./log.js";
+import { BuildModel } from "./model.js";
+import { drawDetails, StageList } from "./stages.js";
+import { Timeline } from "./timeline.js";
+
+/** @type {(build: Build, model: BuildModel) => void} */
+function drawSummary(build, model) {
+    document.title = `${stateOf(build)} · ${build.project} · weft`;
+    setText("title", build.project);
+    update(byID("outcome"), [badge(stateOf(build))]);
+    setText("error", build.outcome === "lost" ? "The build's client no longer reports." : (build.error ?? ""));
+    const onlyPublished = [...model.stages.values()].filter((stage) => stage.state === "published" && !stage.attempts).length;
+    setFacts("facts", {
+        Build: build.id,
+        Commit: build.commit.slice(0, 8),
+        Client: `${build.owner} (${build.class})`,
+        Repo: build.repo,
+        Started: date(build.started),
+        Time: duration(build.milliseconds),
+        Stages: stageCounts(build, onlyPublished),
+    });
+    const path = [...model.criticalPath];
+    const stages = counted(new Set(path.map((span) => span.stage)).size, "stage");
+    const work = path.reduce(
+        (sum, span, index) => sum + Math.max(0, Math.min(span.end, path[index - 1]?.start ?? Infinity) - span.start),
+        0,
+    );
+    const wait = path.reduce((sum, span) => sum + span.wait, 0);
+    setText("critical", path.length ? `Critical path: ${stages}, ${duration(work)} of work, ${duration(wait)} in queues` : "");
+}
+
+/** @type {(id: string, linkedStage: string | null, page: AbortSignal) => void} */
+export function showBuild(id, linkedStage, page) {
+    const model = new BuildModel();
+    /** @type {Build | undefined} */
+    let build;
+    let selected = linkedStage;
+    let hasChosen = linkedStage !== null;
+    const [list, timeline, log] = [new StageList(model, select), new Timeline(model, select, page), new LogView(page)];
+    const graph = new ImageGraph(model, (image) => list.showImage(image));
+
+    /** @returns {void} */
+    function draw() {
+        if (!build) return;
+        const stage = model.stages.get(selected ?? "");
+        // These two decide how much room the lists have.
+        timeline.draw(selected);
+        drawDetails(stage);
+        list.draw(selected);
+        log.show(build, stage);
+    }
+
+    /** @type {(stage: string | null) => void} */
+    function select(stage) {
+        [selected, hasChosen] = [stage, true];
+        draw();
+        history.replaceState(null, "", `#/builds/${id}${stage === null ? "" : `?stage=${encodeURIComponent(stage)}`}`);
+    }
+
+    /** @type {(showsGraph: boolean) => void} */
+    function showTab(showsGraph) {
+        byID("show-graph").ariaPressed = `${showsGraph}`;
+        byID("show-timeline").ariaPressed = `${!showsGraph}`;
+        byID("graph").hidden = !showsGraph;
+        byID("timeline-pane").hidden = byID("timeline-tools").hidden = showsGraph;
+        graph.draw();
+    }
+
+    byID("show-timeline").onclick = () => showTab(false);
+    byID("show-graph").onclick = () => showTab(true);
+    byID("whole-log").onclick = () => {
+        select(null);
+        byID("log").focus();
+    };
+    new Poll(1000, page, async (signal) => {
+        // The summary comes first: a replica that has the outcome has all of both streams.
+        /** @type {Build} */
+        const latest = await getJSON(`builds/${id}`, signal);
+        await readStream(latest, "stages", model, signal);
+        build = latest;
+        model.refresh(build);
+        if (!hasChosen) selected ??= [...model.stages.values()].find((stage) => stage.state === "failed")?.key ?? null;
+        drawSummary(build, model);
+        graph.draw();
+        draw();
+        return build.outcome === "running" || build.outcome === "lost";
+    }).start();
+}

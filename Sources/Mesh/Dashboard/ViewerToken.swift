@@ -1,0 +1,37 @@
+// A bearer token that lets its holder see what one client may see. Every node can verify it without asking another.
+import BuildRecords
+import FoundationEssentials
+package import PKI
+package import RPC
+
+/// `weft-view1.EXPIRY.CERTIFICATE.SIGNATURE`: Unix seconds, the client's certificate, and its key's signature of all before.
+package enum ViewerToken {
+    /// Nothing else that a mesh key signs begins so.
+    private static let prefix = "weft-view1"
+
+    package static func sign(_ certificate: [UInt8], with key: NodeKey, until expiry: Int64) throws -> String {
+        let claim = "\(prefix).\(expiry).\(Data(certificate).base64EncodedString())"
+        return claim + "." + Data(try key.sign(Array(claim.utf8))).base64EncodedString()
+    }
+
+    /// Throws `RecordDenial`.
+    ///
+    /// - Parameter revocation: why a certificate counts no more.
+    package static func verify(
+        _ token: String, authority: AuthorityCertificate, now: Int64, revocation: ([UInt8]) -> String?
+    ) async throws -> PeerIdentity {
+        let parts = token.split(separator: ".", maxSplits: 4, omittingEmptySubsequences: false).map(String.init)
+        guard parts.count == 4, parts[0] == prefix, let expiry = Int64(parts[1]),
+            let certificate = Data(base64Encoded: parts[2]).map({ [UInt8]($0) }),
+            let signature = Data(base64Encoded: parts[3]), let peer = try? CertifiedPeer(der: certificate),
+            NodeKey.verify(
+                Array(signature), of: Array(parts.dropLast().joined(separator: ".").utf8), by: peer.publicKey)
+        else { throw RecordDenial(description: "the token is incomplete, or is not a dashboard token") }
+        guard now <= expiry else { throw RecordDenial(description: "the token has expired") }
+        if let problem = try await authority.problem(certificate, now: now) ?? revocation(certificate) {
+            throw RecordDenial(description: "the token's certificate is not accepted: \(problem)")
+        }
+        let name = peer.role == .node ? PeerIdentity.guest(of: peer.name) : peer.name
+        return PeerIdentity(name: name, role: .client, classes: peer.classes)
+    }
+}

@@ -1,0 +1,48 @@
+// A node as `weft mesh status` and the dashboard show it.
+import Images
+package import MeshProtocol
+import Stages
+
+package struct NodeStatus: Encodable, Sendable {
+    package let name: String
+    package let state: String
+    package let address: String
+    package let registry: String
+    package let zone: String
+    package let version: String
+    /// The newest that the node and this client share; 0 without an answer. It tells apart the releases named 0.1.0.
+    package let protocolVersion: UInt32
+    package let slots: Int
+    package let running: Int
+    package let waiting: Int
+    package let draining: Bool
+    /// It takes no work until its disk has room.
+    package let full: Bool
+    /// Why it cannot run steps; empty for a healthy node.
+    package let fault: String
+    /// Empty for a node that keeps no ledger.
+    package let ledger: String
+    /// The ledger's records will soon fill its quota there.
+    package let ledgerShort: Bool
+    /// Empty for a node that announces none.
+    package let platform: String
+    /// Its own first.
+    package let nativePlatforms: [String]
+    package let emulatedPlatforms: [String]
+
+    /// - Parameter card: nil for a node that did not answer.
+    package init(_ member: MemberRow, _ card: NodeCard?, isLedgerShort: Bool = false, protocolVersion: UInt32?) {
+        (name, address, zone) = (member.name, member.peerAddress, member.zone)
+        state = card == nil && member.state == .alive ? "silent" : "\(member.state)"
+        (registry, version) = (card?.registryAddress ?? "", card?.version ?? "")
+        self.protocolVersion = card == nil ? 0 : protocolVersion ?? 0
+        (slots, running, waiting) = (card?.slots ?? member.slots, card?.running ?? 0, card?.waiting ?? 0)
+        (draining, full, fault) = (card?.isDraining ?? member.isDraining, card?.isFull ?? false, card?.fault ?? "")
+        (ledger, ledgerShort) = (card?.ledger ?? "", isLedgerShort)
+        platform = card?.platforms?.host.description ?? ""
+        nativePlatforms = card?.platforms?.withoutEmulation.all.map(\.description) ?? []
+        emulatedPlatforms = card?.platforms?.emulated.map(\.description) ?? []
+    }
+
+    package var summary: String { draining ? "draining" : !fault.isEmpty ? "unhealthy" : full ? "full" : state }
+}
