@@ -7,7 +7,7 @@ import tarfile
 from pathlib import Path
 
 from manual import MANUAL, broken_links
-from tiers import host_network, quick
+from tiers import host_network, long, quick
 from world import Skipped, finish, need
 
 REPOSITORY = os.path.abspath(os.path.join(os.path.dirname(__file__), '../..'))
@@ -93,6 +93,7 @@ def assert_works(world, root):
     assert printed.splitlines()[-1] == str(12 * 240 * 3 // 2 * 3)
 
 
+@long
 @host_network
 def test_the_package_installs_and_builds_the_example(world):
     need('mmdebstrap', 'git')

@@ -9,6 +9,7 @@ from mesh_example import EXAMPLE
 from multiarch import HOST, MACHINE, PLATFORMS, busybox_for, index_entries, platform_fields, platform_of
 from other_tools import Docker, checked
 from workers import PODMAN_RUNROOT
+from tiers import long
 from world import need
 
 QEMU = {'linux/amd64': 'qemu-x86_64-static', 'linux/arm64': 'qemu-aarch64-static', 'linux/arm/v7': 'qemu-arm-static'}
@@ -62,6 +63,7 @@ def podman(world, *arguments):
         env={**os.environ, 'TMPDIR': world.folder})
 
 
+@long
 def test_clients_pick_and_run_each_platform_of_the_example(world):
     need('skopeo', 'podman', *QEMU.values())
     registry, docker = world.registry(), Docker(world)
