@@ -39,6 +39,12 @@ import Testing
         #expect(found?.spans == [StageSpan(outcome: .succeeded, node: "a", start: 1, end: 5)])
     }
 
+    @Test func `leave out a copy that starts only after the result`() {
+        let found = entry([1: assigned("a"), 2: .stageStarted(step), 3: assigned("b"), 5: ran, 6: .stageStarted(step)])
+        #expect(found?.spans == [StageSpan(outcome: .succeeded, node: "a", start: 2, end: 5, wait: 1)])
+        #expect(found?.state == .built)
+    }
+
     @Test func `include a cache hit only if it was assigned`() {
         #expect(entry([1: .stepRemembered(step)])?.spans == [])
         let late = entry([1: assigned("a"), 9: .stepRemembered(step)])

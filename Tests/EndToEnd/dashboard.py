@@ -42,8 +42,9 @@ def token(mesh, *words, config=None):
     return run.output.strip()
 
 
-def get(mesh, space, path, bearer='', *words, url=LOOPBACK):
-    answer = subprocess.run([*mesh.inside(space), need('curl'), '-s', '-m', '30', '--path-as-is', '-w', '\n%{http_code}', '-H',
+def get(mesh, space, path, bearer='', *words, url=LOOPBACK, user=0):
+    curl = [*mesh.inside(space), 'setpriv', f'--reuid={user}', need('curl')]
+    answer = subprocess.run([*curl, '-s', '-m', '30', '--path-as-is', '-w', '\n%{http_code}', '-H',
                              f'Authorization: Bearer {bearer}', *words, url + path], capture_output=True, text=True, errors='replace')
     body, _, status = answer.stdout.rpartition('\n')
     return int(status), body
@@ -81,7 +82,9 @@ dependencies: [{{image: release, imports: [{{type: ImageName, targetBuildArg: BA
     page.click('#builds a')
     page.expect('#stages .stage', r'^base/COPY1 built [abc] .*no cache has a result')
     page.click('#show-graph')
-    wait_until(lambda: sum(text.endswith((' built', ' cached')) for text in page.texts('.image')) == 17, 'the other images', 120, 0.5)
+    for name in page.texts('.image b'):
+        page.expect('.image, #outcome', rf'^{name} (built|cached)|^failed' if name != NAME else f'^{NAME} running|^failed')
+    assert process.poll() is None, finish(process)
     page.keys('/ran=')
     page.expect('#stages .stage', f'^{NAME}/RUN1 running')
     page.keys(TAB + DOWN)
@@ -134,7 +137,7 @@ def test_a_node_shows_each_token_what_its_client_may_see(world):
     team = {'client': 'ci', 'class': 'team'}
     run = mesh.build(project(world, 'RUN echo private-$((6*7))\n'), mesh=mesh.flags(work=NEVER, **team))
     build = builds(mesh)[0]['id']
-    assert f'Mesh build {build}: {LOOPBACK}/#/builds/{build} (after `weft mesh dashboard`)' in run.output, run
+    assert f'Mesh build {build}: {LOOPBACK}/#/builds/{build} (or `weft mesh dashboard {build[:8]}`)' in run.output, run
     owner, guest = token(mesh, config=mesh.config(**team)), token(mesh, config=mesh.config('guest', **{'class': 'pr'}))
     short, admin, log = token(mesh, '--ttl=1s'), token(mesh), f'/api/builds/{build}/b/log/0'
     paths = ['/api/nodes', '/api/newest/9', '/api/history/1/60', f'/api/builds/{build}', log]
@@ -162,6 +165,7 @@ def test_a_node_shows_each_token_what_its_client_may_see(world):
     assert address == f'{LOOPBACK}/#/builds/{build}'
     wait_until(opened.exists, 'the browser is started')
     once = opened.read_text().strip().removeprefix(f'{address}?token=')
+    assert get(mesh, CLIENT, '/api/session', once, user=65534)[0] == 401
     assert json.loads(get(mesh, CLIENT, '/api/session', once)[1]) == {'viewer': CLIENT, 'token': lasting}
     assert [get(mesh, CLIENT, log, bearer)[0] for bearer in (once, '', lasting)] == [401, 401, 200]
     assert re.match(r'http://127\.0\.0\.1:(?!5075/)', serve(mesh))

@@ -79,7 +79,7 @@ struct StageTable {
         let isDone = [.built, .published, .cached].contains(row.entry.state)
         switch event {
         case .assigned(_, let assignment): assign(assignment, to: &row, at: now)
-        case .stageStarted:
+        case .stageStarted where !isDone && row.entry.state != .publishing:
             noteWait(of: &row, at: now)
             (row.entry.state, row.entry.start) = (.running, now)
         case .stageReused(let title, let facts) where !isDone:

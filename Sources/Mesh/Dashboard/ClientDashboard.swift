@@ -3,6 +3,7 @@ import BuildRecords
 import CommandSupport
 import Digests
 import Glibc
+import HTTPMessages
 import Linux
 import Logging
 package import MeshAccess
@@ -18,7 +19,7 @@ import Transport
 package final class ClientDashboard: Sendable {
     package struct Links: Sendable {
         package let lasting: String
-        /// Good for one visit: other users of the host can read a browser's command line.
+        /// Good for one visit by this user: other users of the host can read a browser's command line.
         let once: String
     }
 
@@ -26,7 +27,7 @@ package final class ClientDashboard: Sendable {
 
     private let client: MeshClient
     private let token = newToken()
-    private let launchToken = Mutex<String?>(newToken())
+    private let launch = Mutex<(token: String, port: Int)?>(nil)
     private let lastMembers = Mutex<(rows: [MemberRow], time: ContinuousClock.Instant)?>(nil)
 
     package init(_ client: MeshClient) { self.client = client }
@@ -42,7 +43,9 @@ package final class ClientDashboard: Sendable {
             listener = try await bind(0)
         }
         let link = "http://\(DashboardSettings.loopback.host):\(listener.port)\(page)?token="
-        ready(Links(lasting: link + token, once: link + (launchToken.withLock { $0 } ?? "")))
+        let once = Self.newToken()
+        launch.withLock { $0 = (once, listener.port) }
+        ready(Links(lasting: link + token, once: link + once))
         await listener.run()
     }
 
@@ -52,14 +55,20 @@ package final class ClientDashboard: Sendable {
         let refusals = Refusals(at: "dashboard", logger: logger)
         return try await Listener.bind(
             address: DashboardSettings.loopback.host, port: port, tls: nil,
-            service: DashboardService(hosts: [], refusals: refusals) { try self.viewer(with: $0) }, limits: .pages,
+            service: DashboardService(hosts: [], refusals: refusals) { try self.viewer(with: $0, $1) }, limits: .pages,
             refusals: refusals, logger: logger)
     }
 
-    private func viewer(with given: String) throws -> DashboardService.Viewer {
+    private func viewer(with given: String, _ caller: Caller) throws -> DashboardService.Viewer {
         // Hashes are compared, so the time taken says nothing about a token.
         func matches(_ known: String) -> Bool { BlobDigest(of: Array(known.utf8)) == BlobDigest(of: Array(given.utf8)) }
-        guard matches(token) || launchToken.withLock({ $0.map(matches) == true && $0.take() != nil }) else {
+        let isLaunch = launch.withLock { launch in
+            guard let (once, port) = launch, matches(once), LoopbackCaller.isOwnUser(caller.address, connectedTo: port)
+            else { return false }
+            launch = nil
+            return true
+        }
+        guard isLaunch || matches(token) else {
             throw RecordDenial(
                 description: "this address needs the link that the running `weft mesh dashboard` has printed")
         }

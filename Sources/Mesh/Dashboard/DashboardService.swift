@@ -29,12 +29,12 @@ package struct DashboardService: HTTPService {
 
     private let hosts: Set<String>
     private let refusals: Refusals
-    private let authenticate: @Sendable (_ token: String) async throws -> Viewer
+    private let authenticate: @Sendable (_ token: String, Caller) async throws -> Viewer
 
     /// - Parameter hosts: accepted in `Host` besides loopback addresses, with any port, as a tunnel may change it.
     package init(
         hosts: Set<String>, refusals: Refusals,
-        authenticate: @escaping @Sendable (_ token: String) async throws -> Viewer
+        authenticate: @escaping @Sendable (_ token: String, Caller) async throws -> Viewer
     ) {
         (self.hosts, self.refusals, self.authenticate) = (hosts, refusals, authenticate)
     }
@@ -55,7 +55,7 @@ package struct DashboardService: HTTPService {
         do {
             let words = request.head.headerFields[.authorization]?.split(separator: " ") ?? []
             viewer = try await authenticate(
-                words.count == 2 && words[0].lowercased() == "bearer" ? String(words[1]) : "")
+                words.count == 2 && words[0].lowercased() == "bearer" ? String(words[1]) : "", request.caller)
         } catch {
             refusals.note(.rights, of: request.caller.address, "\(error)")
             return Self.failure(.unauthorized, "\(error)", [.wwwAuthenticate: "Bearer"])
@@ -84,6 +84,8 @@ package struct DashboardService: HTTPService {
             return try json(
                 await viewer.mesh.history(UsageQuery(start: UInt32(clamping: start), minutes: minutes, count: count)))
         case ("builds", 2): return try json(await viewer.mesh.build(path[1]))
+        // builds/ID/NODE
+        case ("builds", 3): return try json(await viewer.mesh.build(path[1], on: path[2]))
         // builds/ID/NODE/STREAM/OFFSET: as stored, so that a long log costs a node no parsing.
         case ("builds", 5):
             guard Hexadecimal.isText(path[1], count: 16), let offset = UInt32(path[4]),

@@ -60,7 +60,10 @@ package struct MeshQueries: Sendable {
         return (newest + (try await running).filter { !known.contains($0.summary.id) }).map { BuildRow($0) }
     }
 
-    func build(_ id: String) async throws -> BuildRow { BuildRow(try await reader().find(id)) }
+    /// - Parameter node: nil asks all.
+    func build(_ id: String, on node: String? = nil) async throws -> BuildRow {
+        BuildRow(try await reader(of: node).find(id))
+    }
 
     /// Nil if that node has no such build, or the viewer may not see it.
     func read(_ start: RecordChunk, of id: String, from node: String) async throws -> [UInt8]? {
@@ -92,8 +95,9 @@ package struct MeshQueries: Sendable {
     }
 
     /// Without warnings: the page shows which nodes do not answer.
-    private func reader() async throws -> RecordReader {
-        RecordReader(try await members().compactMap { NodePlace($0) }, call: records, clock: system.clock) { _ in }
+    private func reader(of node: String? = nil) async throws -> RecordReader {
+        let nodes = try await members().filter { node == nil || $0.name == node }.compactMap { NodePlace($0) }
+        return RecordReader(nodes, call: records, clock: system.clock) { _ in }
     }
 
     private func ask<Value: Sendable>(_ member: MemberRow, _ call: @escaping @Sendable (NodeDesk) async throws -> Value)

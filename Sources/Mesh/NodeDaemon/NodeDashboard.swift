@@ -2,6 +2,7 @@
 import BuildRecords
 import CommandSupport
 import Dashboard
+import HTTPMessages
 import Logging
 import MeshProtocol
 import NodeState
@@ -27,7 +28,7 @@ struct NodeDashboard {
         tls = try settings.tls.map { try CurrentTLSContext(NodeRegistry.tls($0, nil)) }
         refusals = Refusals(at: "dashboard", logger: logger)
         let own = host.card().name
-        service = DashboardService(hosts: settings.hosts, refusals: refusals) { token in
+        service = DashboardService(hosts: settings.hosts, refusals: refusals) { token, _ in
             let viewer = try await trust.viewer(token)
             let mesh = MeshQueries(
                 links.system, members: { await host.members().rows },

@@ -138,7 +138,9 @@ extension NodeProcess {
         let registryListener = try await ownRegistry.listen(settings.registry, logger: logger)
         let lockListener = try await locks?.listen(logger)
         var listeners = Listeners(peers: peerListener, registry: registryListener, locks: lockListener)
-        listeners.dashboard = try await dashboard?.listen()
+        // The dashboard's default port yields to a configured one.
+        let isTaken = settings.dashboard.map { !$0.isRequired && $0.listen.port == settings.metrics?.port } ?? false
+        if !isTaken { listeners.dashboard = try await dashboard?.listen() }
         guard let metrics = settings.metrics else { return listeners }
         let sources = NodeMetrics.Sources(
             host: host, given: blobs.given, store: store,

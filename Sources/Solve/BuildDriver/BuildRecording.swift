@@ -83,7 +83,7 @@ struct BuildRecording {
     private var link: String {
         let page = DashboardSettings.page(ofBuild: mesh.name)
         return mesh.nodes.dashboardURL.map { $0 + page }
-            ?? "http://\(DashboardSettings.loopback)\(page) (after `weft mesh dashboard`)"
+            ?? "http://\(DashboardSettings.loopback)\(page) (or `weft mesh dashboard \(mesh.name.prefix(8))`)"
     }
 
     private func finish(failure: String?) async {

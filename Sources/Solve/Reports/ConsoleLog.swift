@@ -98,7 +98,7 @@ package struct ConsoleLog: Sendable {
 
     mutating func handle(_ event: BuildEvent, at time: Duration) -> [Line] {
         switch event {
-        case .stepRemembered, .stageStarted, .publishStarted, .stagePublished, .stageFailed:
+        case .stepRemembered, .assigned, .stageStarted, .publishStarted, .stagePublished, .stageFailed:
             isFull = true
             introduce([])
         default: break

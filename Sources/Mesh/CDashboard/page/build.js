@@ -35,6 +35,19 @@ function drawSummary(build, model) {
     setText("critical", path.length ? `Critical path: ${stages}, ${duration(work)} of work, ${duration(wait)} in queues` : "");
 }
 
+/**
+ * Asks all nodes only if the replica of `last` makes no progress.
+ * @type {(id: string, last: Build | undefined, signal: AbortSignal) => Promise<Build>}
+ */
+async function fetchSummary(id, last, signal) {
+    if (last?.outcome === "running") {
+        /** @type {Build} */
+        const next = await getJSON(`builds/${last.id}/${last.bestReplica}`, signal).catch(() => last);
+        if (next.outcome === "running" && next.milliseconds > last.milliseconds) return next;
+    }
+    return getJSON(`builds/${id}`, signal);
+}
+
 /** @type {(id: string, linkedStage: string | null, page: AbortSignal) => void} */
 export function showBuild(id, linkedStage, page) {
     const model = new BuildModel();
@@ -80,8 +93,7 @@ export function showBuild(id, linkedStage, page) {
     };
     new Poll(1000, page, async (signal) => {
         // The summary comes first: a replica that has the outcome has all of both streams.
-        /** @type {Build} */
-        const latest = await getJSON(`builds/${id}`, signal);
+        const latest = await fetchSummary(id, build, signal);
         await readStream(latest, "stages", model, signal);
         build = latest;
         model.refresh(build);

@@ -60,11 +60,11 @@ export class BuildModel {
      * @type {(span: Span) => Span | undefined}
      */
     #predecessor(span) {
-        const input = this.stages
+        const attempts = this.stages
             .get(span.predecessor)
-            ?.spans.findLast(
-                (other) => other !== span && other.isPublication === span.followsPublication && other.start <= span.start,
-            );
+            ?.spans.filter((other) => other.isPublication === span.followsPublication);
+        // A cache hit within a shard may be reported after the start of the next stage.
+        const input = attempts?.findLast((other) => other.start <= span.start) ?? attempts?.[0];
         const own = this.stages.get(span.stage)?.spans ?? [];
         const earlier = own[own.indexOf(span) - 1];
         return earlier && (!input || earlier.end > input.end) ? earlier : input;

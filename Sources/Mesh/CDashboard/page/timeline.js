@@ -110,6 +110,13 @@ export class Timeline {
         this.#paint();
     }
 
+    /** @returns {string} */
+    get #whyEmpty() {
+        if ([...this.#model.stages.values()].some((stage) => stage.run + stage.publish > 0))
+            return "This build's client is too old to record a timeline.";
+        return this.#model.isRunning ? "No stage has started yet." : "No stage was run or published.";
+    }
+
     /** @returns {number} */
     get #visible() {
         return Math.max(10, Math.min(this.#length, this.#model.end));
@@ -164,12 +171,7 @@ export class Timeline {
             strokeStyle: borderTopColor,
         });
         this.#bars = [];
-        if (this.#lanes.length === 0)
-            return context.fillText(
-                this.#model.isRunning ? "No stage has started yet." : "No stage was run or published.",
-                12,
-                height / 2,
-            );
+        if (this.#lanes.length === 0) return context.fillText(this.#whyEmpty, 12, height / 2);
         this.#left =
             24 +
             Math.min(
