@@ -13,8 +13,8 @@ from services import Deadline, wait_until
 
 TAB, ENTER, ESCAPE, END, HOME, DOWN = '\ue004', '\ue007', '\ue00c', '\ue010', '\ue011', '\ue015'
 SECONDS_MAX = 90
-FLAGS = ['--headless', '--no-sandbox', '--disable-gpu', '--disable-dev-shm-usage', '--disable-component-update', '--no-proxy-server',
-         '--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.*, EXCLUDE 10.89.*']
+FLAGS = ['--headless', '--no-sandbox', '--disable-gpu', '--disable-dev-shm-usage', '--disable-component-update',
+         '--no-proxy-server', '--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.*, EXCLUDE 10.89.*']
 
 
 class Browser:

@@ -45,7 +45,8 @@ def token(mesh, *words, config=None):
 def get(mesh, space, path, bearer='', *words, url=LOOPBACK, user=0):
     curl = [*mesh.inside(space), 'setpriv', f'--reuid={user}', need('curl')]
     answer = subprocess.run([*curl, '-s', '-m', '30', '--path-as-is', '-w', '\n%{http_code}', '-H',
-                             f'Authorization: Bearer {bearer}', *words, url + path], capture_output=True, text=True, errors='replace')
+                             f'Authorization: Bearer {bearer}', *words, url + path],
+                            capture_output=True, text=True, errors='replace')
     body, _, status = answer.stdout.rpartition('\n')
     return int(status), body
 
@@ -110,6 +111,7 @@ dependencies: [{{image: release, imports: [{{type: ImageName, targetBuildArg: BA
     assert finish(process).code == 1
 
     # Without a stage in the link, the failed one is opened.
+    page.open('about:blank')
     page.open(link.partition('?')[0])
     page.expect('#log-title', f'^{NAME}/RUN1$')
     page.expect('#log .bad', '^Error: .*exit code 1')
@@ -174,14 +176,15 @@ def test_a_node_shows_each_token_what_its_client_may_see(world):
 def test_a_queued_build_links_to_a_node_with_tls(world):
     mesh = Mesh(world, 'ab', start=False, capacity={'slots': 0, 'reserve': '1MiB'})
     files = {'certificate': world.path('page.pem'), 'key': world.path('page.key')}
-    subprocess.run([need('openssl'), 'req', '-x509', '-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-nodes', '-subj', '/CN=a',
-                    '-out', files['certificate'], '-keyout', files['key']], check=True, capture_output=True)
+    subprocess.run([need('openssl'), 'req', '-x509', '-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-nodes',
+                    '-subj', '/CN=a', '-out', files['certificate'], '-keyout', files['key']], check=True, capture_output=True)
     mesh['a'].settings = {'dashboard': {'listen': '0.0.0.0:8443', 'tls': files}, 'capacity': {'slots': 1, 'reserve': '1MiB'}}
     with within(mesh['b'].space, lambda: socket.create_server(('127.0.0.1', 5075))):
         mesh.start()
     assert 'cannot serve the dashboard at 127.0.0.1:5075' in mesh['b'].log
     first, _ = start_blocked(mesh, project(world, BLOCKING))
-    other = world.project({'busybox': busybox(), 'Dockerfile': SHELL + 'RUN echo other\n', 'werf.yaml': werf(image('app'))}, name='other')
+    other = world.project({'busybox': busybox(), 'Dockerfile': SHELL + 'RUN echo other\n', 'werf.yaml': werf(image('app'))},
+                          name='other')
     second = mesh.start_build(other, mesh=mesh.flags(work=NEVER))
     link = next(line.split()[-1] for line in second.stdout if line.startswith('Mesh build'))
     assert link.startswith(f'https://{mesh["a"].address}:8443/#/builds/'), link
@@ -233,8 +236,8 @@ def store_large_record(node):
     filler = frame((1, 'app/RUN1'), (2, 'x' * 80)) * 320_000
     log = [frame((2, 'first\nsecond')), filler, frame((1, f'{MARKUP}/RUN9999'), (2, 'old\r\u202eNeedle é')), filler, damage,
            frame((2, 'last'))]
-    summary = message((1, MARKUP), (2, 'default'), (3, 'n'), *((tag, MARKUP) for tag in (4, 5, 6, 7)), (9, int(time.time() * 1000)),
-                      (11, 3), (13, b''))
+    summary = message((1, MARKUP), (2, 'default'), (3, 'n'), *((tag, MARKUP) for tag in (4, 5, 6, 7)),
+                      (9, int(time.time() * 1000)), (11, 3), (13, b''))
     build = hashlib.sha256(f'{MARKUP}\0default\0n'.encode()).hexdigest()[:16]
     folder = pathlib.Path(node.store, 'builds')
     folder.mkdir(exist_ok=True)
@@ -268,7 +271,10 @@ def test_a_large_record_is_read_by_keyboard_with_few_elements(world):
     page.keys(TAB + ENTER + TAB + HOME)
     assert not page.evaluate('document.getElementById("stages").checkVisibility()')
     assert page.texts('#log .text')[:2] == ['first', 'second']
-    page.evaluate('document.getElementById("log").scrollTop = 1e8')
+    page.click('#expand')
+    page.evaluate('new Promise((done) => requestAnimationFrame(() => requestAnimationFrame(done)))')
+    # A resize and a scroll within one frame.
+    page.evaluate('document.getElementById("expand").click(), document.getElementById("log").scrollTop = 1e8')
     page.expect('#log .text', '^last$')
     assert page.evaluate('document.querySelectorAll("*").length') < 500
     assert_only_text(page)

@@ -8,8 +8,8 @@ from images import files
 from mesh_example import EXAMPLE
 from multiarch import HOST, MACHINE, PLATFORMS, busybox_for, index_entries, platform_fields, platform_of
 from other_tools import Docker, checked
-from workers import PODMAN_RUNROOT
 from tiers import long
+from workers import PODMAN_RUNROOT
 from world import need
 
 QEMU = {'linux/amd64': 'qemu-x86_64-static', 'linux/arm64': 'qemu-aarch64-static', 'linux/arm/v7': 'qemu-arm-static'}

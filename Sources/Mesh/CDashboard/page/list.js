@@ -29,10 +29,7 @@ export class VirtualList {
         view.tabIndex = 0;
         view.append(this.#spacer);
         view.onscroll = () => {
-            if (view.scrollTop === this.#scrollTop) return;
-            this.#scrollTop = view.scrollTop;
-            this.first = this.#clamp(Math.round((view.scrollTop / Math.max(1, this.#range)) * this.#lastFirst));
-            if (view.scrollTop >= this.#range - 1) this.first = this.#lastFirst;
+            this.#readScroll();
             this.draw();
         };
         view.onwheel = (event) => {
@@ -54,6 +51,18 @@ export class VirtualList {
         return Math.min(HEIGHT_MAX, this.#lastFirst * this.#rowHeight);
     }
 
+    /**
+     * By the element's own range, which differs from ours just after a resize.
+     * @returns {void}
+     */
+    #readScroll() {
+        const { scrollTop, scrollHeight, clientHeight } = this.#view;
+        if (scrollTop === this.#scrollTop || clientHeight === 0) return;
+        const range = scrollHeight - clientHeight;
+        this.#scrollTop = scrollTop;
+        this.first = scrollTop >= range - 1 ? this.#lastFirst : this.#clamp(Math.round((scrollTop / range) * this.#lastFirst));
+    }
+
     /** @type {(first: number) => number} */
     #clamp(first) {
         return Math.max(0, Math.min(first, this.#lastFirst));
@@ -64,6 +73,8 @@ export class VirtualList {
      * @type {(count: number, follows?: boolean) => void}
      */
     setCount(count, follows = false) {
+        // The event of a scroll comes a frame later.
+        this.#readScroll();
         const [isAtEnd, height] = [this.first >= this.#lastFirst, this.#view.clientHeight];
         this.count = count;
         this.pageRows = Math.max(1, Math.floor(height / this.#rowHeight));

@@ -145,7 +145,7 @@ export class StageList {
         const row = element(
             "div",
             this.#isCritical(stage) ? "stage critical" : "stage",
-            element("span", "name", stage.name),
+            element("span", "name", element("bdi", "", stage.name)),
             badge(this.#model.stateOf(stage)),
             element("span", "node", nodeOf(stage)),
             element("span", "", timeOf(stage) ? duration(timeOf(stage)) : ""),
