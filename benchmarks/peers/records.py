@@ -30,13 +30,14 @@ PRINTING = '''FROM scratch
 COPY busybox /busybox
 RUN ["/busybox", "sh", "-c", "/busybox yes compiling src/module/component/file.c -o build/file.o | /busybox head -n 100000"]
 '''
+FILES = {'Dockerfile': PRINTING, 'werf.yaml': 'configVersion: 1\nproject: output\n---\nimage: app\ndockerfile: Dockerfile\n'}
 
 
-def printing_project(path: pathlib.Path) -> str:
+def project_with_busybox(path: pathlib.Path, files: dict[str, str]) -> str:
     path.mkdir()
     shutil.copy('/bin/busybox', path)
-    (path / 'Dockerfile').write_text(PRINTING)
-    (path / 'werf.yaml').write_text('configVersion: 1\nproject: output\n---\nimage: app\ndockerfile: Dockerfile\n')
+    for name, text in files.items():
+        (path / name).write_text(text)
     for words in (['init', '-q'], ['add', '-A'], ['commit', '-qm', 'Add the project']):
         subprocess.run(['git', '-c', 'user.name=bench', '-c', 'user.email=bench@localhost', *words], cwd=path, check=True)
     return str(path)
@@ -64,7 +65,7 @@ def main() -> None:
     bounds.enter(options)
     with (tempfile.TemporaryDirectory(prefix='weft-records-') as work,
           meshnodes.Mesh(program, f'{work}/mesh', 'abc', slots=2) as mesh):
-        example, printing = f'{work}/example', printing_project(pathlib.Path(work, 'output'))
+        example, printing = f'{work}/example', project_with_busybox(pathlib.Path(work, 'output'), FILES)
         subprocess.run([soak.ROOT / 'cluster-config/copy-example', example], check=True, stdout=subprocess.DEVNULL)
         samples = rounds.measure({'no-op': commands(mesh, example)}, 10 * count, warm=1)
         for case, project in (('example', example), ('output', printing)):
