@@ -200,6 +200,21 @@ metrics:
   # Address to listen on. Default: disabled.
   listen: 127.0.0.1:5070
 
+# The read-only web page of the mesh.
+# dashboard:
+#   # Whether this node serves it.
+#   enabled: true
+#   # Address to listen on; requires `tls` except on loopback.
+#   listen: 127.0.0.1:5075
+#   # Address that browsers use, and that builds print. Default: from `listen`.
+#   url: https://weft.example.com
+#   # An RSA or ECDSA certificate: browsers reject the node's own. Default: none.
+#   tls:
+#     # The certificate, followed by its chain.
+#     certificate: tls/dashboard.pem
+#     # Its private key; mode 0600.
+#     key: tls/dashboard.key
+
 # Records and logs of builds, for `weft mesh builds` and `logs`.
 # records:
 #   # Disk space for them. Default: 1GiB, at most 2% of the disk.
