@@ -100,10 +100,7 @@ package struct DashboardService: HTTPService {
     private static var notFound: ServedResponse { failure(.notFound, "not found") }
 
     private static func json(_ value: some Encodable) throws -> ServedResponse {
-        let encoder = JSONEncoder()
-        // The page redraws a row when its JSON differs.
-        encoder.outputFormatting = .sortedKeys
-        return response(.ok, Array(try encoder.encode(value)), type: "application/json")
+        response(.ok, Array(try JSONEncoder().encode(value)), type: "application/json")
     }
 
     private static func failure(_ status: HTTPResponse.Status, _ text: String, _ fields: HTTPFields = [:])

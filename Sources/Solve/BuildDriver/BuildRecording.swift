@@ -50,7 +50,7 @@ struct BuildRecording {
         let mask = SecretMask(opened.project.images, environment: ProcessInfo.processInfo.environment)
         self.mesh = mesh
         hasKeepers = !mesh.nodes.recordKeepers.isEmpty
-        let names = targets.map { $0.label.isEmpty ? "~" : $0.label }
+        let names = targets.map(\.displayName)
         recorder = BuildRecorder(
             summary, images: zip(names, targets).map { ImageEntry(name: $0, needs: $1.needs.map { names[$0] }) },
             mask: mask, clock: links.system.clock, backlog: { mesh.nodes.backlog },
