@@ -12,7 +12,8 @@
           FROM scratch and copies a file out of the one before, so all have the same size. It is built on one host without a
           registry (`local`) or with one (`registry`), or on the three nodes with a registry (`mesh`).
 
-Every build has a new store, registry and mesh. In `slots`, requests pass through slowlink.py, which adds --latency.
+Every build has a new store, registry and mesh, which has run for 4 s.
+In `slots`, requests pass through slowlink.py, which adds --latency.
 Slots are idle before the first step and during the last publications. With many slots, this host's cores are the limit.
 Needs root, git, iproute2, an OCI runtime, etcd, docker-registry and a static busybox. Run it on a quiet machine.
 """
@@ -26,6 +27,7 @@ import re
 import shutil
 import statistics
 import sys
+import time
 from collections.abc import Iterator
 from typing import Any
 
@@ -41,6 +43,8 @@ from world import World, busybox, image, werf  # noqa: E402
 
 NODES = 'abc'
 STEP_SECONDS = 1
+# Nodes that have just started grant no claim for 3 s (ClaimLimits.settleTime).
+SETTLE_SECONDS = 4
 REPOSITORY = 'shop'
 Sample = dict[str, float]
 
@@ -87,6 +91,7 @@ def start_mesh(world: World, registry: str, slots: int) -> meshnodes.Mesh:
     mesh = meshnodes.Mesh(world.program, folder, NODES, slots, settings=settings, ca_flags=['--voters=1'])
     world.services.append(mesh)
     mesh.weft('mesh', 'ledger', 'init', f'--mesh={mesh.client()}')
+    time.sleep(SETTLE_SECONDS)
     return mesh
 
 
