@@ -72,7 +72,7 @@ private struct Stack {
         var request = CopyRequest(sources: [source], destination: destination)
         try change(&request)
         let direct = try world.folder("direct\(copies)")
-        guard try FileCopier.copyWithoutOverlay(request, into: RootDirectory(path: direct), over: lower) else {
+        guard try FileCopier.copyWithoutOverlay(request, into: RootDirectory(path: direct), over: lower) == .done else {
             #expect(try world.tree("direct\(copies)") == [])
             return false
         }
@@ -91,6 +91,33 @@ private struct Stack {
             try writer.summarize(FilePath(direct)) == writer.summarize(FilePath(upper)), "\(patterns) to \(destination)"
         )
         return true
+    }
+
+    /// The same for a disposable source, which it uses up. Gives what is left of that.
+    func move(
+        _ patterns: [String], to destination: String, _ change: (inout CopyRequest) throws -> Void = { _ in }
+    ) throws -> (outcome: DirectCopy, left: [String]) {
+        let before = try world.tree("source")
+        for entry in before {
+            try Kernel.chown(FileName("\(world.path)/source/\(entry)"), at: Kernel.workingDirectory, .root)
+        }
+        var source = CopySource(root: try world.root("source"), origin: .context, patterns: patterns)
+        source.isDisposable = true
+        var request = CopyRequest(sources: [source], destination: destination)
+        try change(&request)
+        let (upper, direct, merged) = (try world.folder("upper"), try world.folder("direct"), world.path + "/merged")
+        try Overlay(lower: lower, writable: .init(upper: upper, work: world.folder("work"))).mount(at: merged)
+        let result = Result { try FileCopier.copy(request, into: RootDirectory(path: merged)) }
+        try Overlay.unmount(merged)
+        let outcome = try FileCopier.copyWithoutOverlay(request, into: RootDirectory(path: direct), over: lower)
+        let (left, writer) = (try world.tree("source"), LayerWriter(times: .kept))
+        if outcome == .done {
+            _ = try result.get()
+            #expect(try writer.summarize(FilePath(direct)) == writer.summarize(FilePath(upper)), "\(request)")
+        } else {
+            #expect(outcome == .needsOverlay(isSourceIntact: left == before))
+        }
+        return (outcome, left)
     }
 }
 
@@ -142,6 +169,20 @@ private struct Stack {
             })
     }
 
+    @Test func `the last source is moved if it is disposable`() throws {
+        func stack() throws -> Stack {
+            try Stack(
+                layers: [["old/dir/y", "marked/last/@", "etc/passwd", "etc/group"]],
+                source: ["dir/sub/x", "file", "last/z", "link>dir"])
+        }
+        #expect(try stack().move(["."], to: "/new") == (.done, ["link"]))
+        #expect(try stack().move(["."], to: "/old") == (.done, ["dir/", "link"]))
+        #expect(try stack().move(["."], to: "/") { $0.owner = "7" } == (.done, ["dir/", "dir/sub/", "last/", "link"]))
+        #expect(try stack().move(["*", "file", "dir/sub/x"], to: "/new/").outcome == .done)
+        #expect(try stack().move(["*"], to: "/new/").outcome == .done)
+        #expect(try stack().move(["."], to: "/marked").outcome == .needsOverlay(isSourceIntact: false))
+    }
+
     @Test func `random layers give the same result both ways`() throws {
         var random = SeededNumbers(seed: 1)
         func tree(_ prefix: String, depth: Int, isLayer: Bool) -> [String] {
@@ -169,5 +210,18 @@ private struct Stack {
             }
         }
         #expect(direct > 40)
+        let changes: [(inout CopyRequest) throws -> Void] = [
+            { _ in }, { _ in }, { $0.owner = "7:8" }, { $0.mode = "4750" }, { $0.keepsParents = true },
+            { $0.excludes = try IgnorePatterns(flags: ["*/a", "!b/a/b"]) },
+        ]
+        var moved = 0
+        for number in 0..<90 {
+            let layers = (0..<2).map { _ in tree("", depth: 2, isLayer: true) } + [["etc/passwd", "etc/group"]]
+            let stack = try Stack(layers: layers, source: ["file"] + tree("", depth: 3, isLayer: false))
+            let patterns = [["."], ["*"], ["a*", "."], [".", "b*"], ["file", "file"]][number % 5]
+            let result = try stack.move(patterns, to: ["/", "/a/", "/new/"][number / 30], changes[number % 6])
+            if result.outcome == .done, !result.left.contains("file") { moved += 1 }
+        }
+        #expect(moved > 20)
     }
 }

@@ -32,13 +32,6 @@ struct StepFlight: Hashable {
 }
 
 extension NodeRunner {
-    private struct Found {
-        let key: StageDigest
-        /// Nil: this host.
-        let node: String?
-        let result: StatedStep
-    }
-
     /// What keeps a key from being computed also fails the step, and is reported there.
     @concurrent package func keys(of order: StageOrder) async -> StepKeys {
         guard let digest = order.digest else { return StepKeys(order: order, keys: []) }
@@ -79,7 +72,8 @@ extension NodeRunner {
         let (order, start) = (keys.order, ContinuousClock.now)
         guard !order.ignoresCache, let digest = order.digest else { return nil }
         return await withTaskExecutorPreference(threads) {
-            guard let found = await find(keys.keys, peers, where: order.accepts) else { return nil }
+            let lookup = StepLookup(memory: memory, scope: scope, peers: peers)
+            guard let found = await lookup.find(keys.keys, where: order.accepts) else { return nil }
             let step = found.result.step
             let statement =
                 found.key == digest ? found.result.statement : memory.statement(of: step, as: digest, by: scope)
@@ -94,56 +88,23 @@ extension NodeRunner {
         }
     }
 
-    /// The result that was refreshed last, and among equals this host's own. One of a peer is kept here, too.
-    private func find(
-        _ keys: [StageDigest], _ peers: (any PeerStepCaches)?, where fits: (RememberedStep) -> Bool
-    ) async -> Found? {
-        let own = memory.remembered(keys, by: scope)
-        var all = keys.compactMap { key in own[key].map { Found(key: key, node: nil, result: $0) } }
-        for key in keys {
-            all += await peers?.results(of: key).map { Found(key: key, node: $0.node, result: $0.result) } ?? []
-        }
-        // The sort is stable.
-        let fitting = all.filter { fits($0.result.step) }
-        for found in fitting.sorted(by: { $0.result.step.refreshedAt > $1.result.step.refreshedAt }) {
-            guard let node = found.node else { return found }
-            guard await peers?.bring(found.result.step.layer, from: node) == true else { continue }
-            try? memory.remember(found.result, as: found.key, by: scope)
-            return found
-        }
-        return nil
-    }
-
-    /// Takes what the step wrote into the store, or the layer of an earlier COPY from a stage that wrote the same files at
-    /// other times: the steps above it then stand on the layers that they are cached on.
+    /// Takes what the step wrote into the store, unless `copies` has a layer with the same files.
     func result(
-        in place: StagePlace, on base: StepBase, _ keys: StepKeys, _ peers: (any PeerStepCaches)?
+        of order: StageOrder, in place: StagePlace, on base: StepBase, _ copies: CopyCache?
     ) async throws -> (step: RememberedStep, isCached: Bool) {
-        let order = keys.order
         let now = order.ignoresCache ? Self.unixMilliseconds : 0
-        func step(_ layer: LayerName?, refreshedAt: Int64) -> RememberedStep {
-            RememberedStep(layer: layer, on: base, reading: order.sourceChains ?? [], refreshedAt: refreshedAt)
+        func step(_ layer: LayerName?) -> RememberedStep {
+            RememberedStep(layer: layer, on: base, reading: order.sourceChains ?? [], refreshedAt: now)
         }
         async let summary = LayerWriter(times: .kept) { try Task.checkCancellation() }.summarize(place.upper)
-        let written = order.copiesFromStage && !keys.keys.isEmpty ? try Self.digestWithoutTimes(place.upper) : nil
-        let key = written.flatMap(order.outputKey)
-        if let key, !order.ignoresCache, let found = await find([key], peers, where: { $0.base == base }),
-            let layer = found.result.step.layer,
-            memory.isOwn(found.result, as: key, by: scope) || holds(layer, written)
-        {
-            return (step(layer, refreshedAt: found.result.step.refreshedAt), true)
-        }
+        let output = copies == nil ? nil : try CopyCache.output(of: place.upper)
+        if let output, let found = await copies?.result(for: output) { return (found, true) }
         let made = try await summary
-        guard !made.isEmpty else { return (step(nil, refreshedAt: now), false) }
+        guard !made.isEmpty else { return (step(nil), false) }
         try store.layers.adopt(place.path, made)
         let layer = LayerName(diffID: made.diffID, byteCount: made.byteCount)
-        if let key { try memory.keep(RememberedStep(layer: layer, on: base, refreshedAt: now), as: [key], by: scope) }
-        return (step(layer, refreshedAt: now), false)
-    }
-
-    /// This node is going to sign for the layer, so it does not take another's word for its files.
-    private func holds(_ layer: LayerName, _ written: BlobDigest?) -> Bool {
-        (try? Self.digestWithoutTimes(store.layers.path(layer.diffID))) == written
+        if let output { try copies?.keep(layer, for: output, refreshedAt: now) }
+        return (step(layer), false)
     }
 
     // Safety: the call only fills in `now`.
@@ -151,9 +112,5 @@ extension NodeRunner {
         var now = timespec()
         _ = unsafe clock_gettime(CLOCK_REALTIME, &now)
         return Int64(now.tv_sec) * 1000 + Int64(now.tv_nsec) / 1_000_000
-    }
-
-    private static func digestWithoutTimes(_ path: FilePath) throws -> BlobDigest {
-        try LayerWriter(times: .fixed(0)) { try Task.checkCancellation() }.summarize(path).diffID
     }
 }

@@ -10,18 +10,20 @@ import Stages
 import SystemPackage
 
 extension NodeRunner {
+    /// - Parameter mounted: the source, if it is mounted already.
     func copy(
-        _ work: CopyWork, _ order: StageOrder, on lower: [String], _ place: StagePlace,
+        _ work: CopyWork, from mounted: RootDirectory?, _ order: StageOrder, on lower: [String], _ place: StagePlace,
         report: @escaping @Sendable (BuildEvent) -> Void
     ) async throws {
-        let local = try await localRequest(work, order, place, report: report)
+        var local = try await localRequest(work, mounted, order, place, report: report)
         let isAllLocal = work.repositories.isEmpty && work.remoteFiles.isEmpty
-        if let local, isAllLocal {
+        if let request = local, isAllLocal {
             let upper = try RootDirectory(path: place.upper.string)
-            let isDone = try FileCopier.copyWithoutOverlay(local, into: upper, over: lower) {
+            let outcome = try FileCopier.copyWithoutOverlay(request, into: upper, over: lower) {
                 try Task.checkCancellation()
             }
-            if isDone { return }
+            guard case .needsOverlay(let isSourceIntact) = outcome else { return }
+            if !isSourceIntact { local = try await localRequest(work, mounted, order, place, report: report) }
         }
         try await place.withRoot(on: lower) { merged in
             let target = try RootDirectory(path: merged)
@@ -35,13 +37,18 @@ extension NodeRunner {
 
     /// For the files of a context, a stage or the Dockerfile itself; nil when there are none.
     private func localRequest(
-        _ work: CopyWork, _ order: StageOrder, _ place: StagePlace, report: @escaping @Sendable (BuildEvent) -> Void
+        _ work: CopyWork, _ mounted: RootDirectory?, _ order: StageOrder, _ place: StagePlace,
+        report: @escaping @Sendable (BuildEvent) -> Void
     ) async throws -> CopyRequest? {
         var sources: [CopySource] = []
         if !work.patterns.isEmpty {
-            let root = try await root(of: work.source, patterns: work.patterns, order, place, report: report)
+            let root =
+                if let mounted { mounted } else {
+                    try await root(of: work.source, patterns: work.patterns, order, place, report: report)
+                }
             let origin: CopySource.Origin = if case .context = work.source { .context } else { .image }
             sources.append(CopySource(root: root, origin: origin, patterns: work.patterns))
+            sources[0].isDisposable = work.source == .context
         }
         guard !sources.isEmpty || !work.inlineFiles.isEmpty else { return nil }
         var request = try self.request(work, sources)

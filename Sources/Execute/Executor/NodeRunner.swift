@@ -129,22 +129,30 @@ package struct NodeRunner: StageRunner {
         let lower = try store.layers.overlayLowerPaths(supplied?.diffIDs ?? []) {
             try Task.checkCancellation()
         }.map(\.string)
-        try await fill(on: lower, order, place, report: report)
         let base: StepBase = supplied.map { .chain(.chain($0.diffIDs)) } ?? .anything
+        var copies: CopyCache?
+        if !keys.keys.isEmpty, case .copy(let work) = order.work, case .stage(let index) = work.source {
+            let source = try await mount(index, order, place, for: nil, report: report)
+            let lookup = StepLookup(memory: memory, scope: scope, peers: peers)
+            copies = CopyCache(work, of: keys.order, on: base, source: source, lookup: lookup)
+        }
+        if let step = await copies?.resultBeforeCopy() { return (step, true, supplied?.pulledFrom) }
+        try await fill(on: lower, order, place, copying: copies?.source, report: report)
         if order.introspection == .stage { return (RememberedStep(layer: nil, on: base), false, nil) }
-        let (step, isCached) = try await result(in: place, on: base, keys, peers)
+        let (step, isCached) = try await result(of: keys.order, in: place, on: base, copies)
         return (step, isCached, supplied?.pulledFrom)
     }
 
     private func fill(
-        on lower: [String], _ order: StageOrder, _ place: StagePlace, report: @escaping @Sendable (BuildEvent) -> Void
+        on lower: [String], _ order: StageOrder, _ place: StagePlace, copying source: RootDirectory?,
+        report: @escaping @Sendable (BuildEvent) -> Void
     ) async throws {
         switch order.work {
         case .run(let work):
             try await place.withRoot(on: lower, for: place.users) {
                 try await run(work, order, $0, on: lower, place, report: report)
             }
-        case .copy(let work): try await copy(work, order, on: lower, place, report: report)
+        case .copy(let work): try await copy(work, from: source, order, on: lower, place, report: report)
         case .makeDirectory(let path, let owner):
             try await place.withRoot(on: lower) { try RootDirectory(path: $0).makeDirectory(path, user: owner) }
         case .stapel(let work): try await stapel(work, order, on: lower, place, report: report)
@@ -165,20 +173,32 @@ package struct NodeRunner: StageRunner {
             let folder = place.unusedPath("context")
             try inputs.writeContext(of: order.stage, patterns, into: folder)
             return try RootDirectory(path: folder.string)
-        case .stage(let index):
-            guard let content = order.sources[index] else {
-                throw BuildingError("stage \(order.title) depends on a stage that was not built")
-            }
-            let layers = try await supply.layers(of: content, report: report).diffIDs
-            place.hold(try store.layers.hold(layers))
-            let lower = try store.layers.overlayLowerPaths(layers) { try Task.checkCancellation() }
-            let folder = try place.makeFolder("source").string
-            let target = try users?.path(of: folder) ?? folder
-            if !lower.isEmpty {
-                try Overlay(lower: lower.map(\.string), users: users).mount(at: target)
-                place.unmountAtEnd(FilePath(target))
-            }
-            return try RootDirectory(path: target)
+        case .stage(let index): return try await mount(index, order, place, for: users, report: report).root
         }
     }
+
+    private func mount(
+        _ stage: StageIndex, _ order: StageOrder, _ place: StagePlace, for users: StepUsers?,
+        report: @escaping @Sendable (BuildEvent) -> Void
+    ) async throws -> MountedStage {
+        guard let content = order.sources[stage] else {
+            throw BuildingError("stage \(order.title) depends on a stage that was not built")
+        }
+        let layers = try await supply.layers(of: content, report: report).diffIDs
+        place.hold(try store.layers.hold(layers))
+        let lower = try store.layers.overlayLowerPaths(layers) { try Task.checkCancellation() }.map(\.string)
+        let folder = try place.makeFolder("source").string
+        let target = try users?.path(of: folder) ?? folder
+        if !lower.isEmpty {
+            try Overlay(lower: lower, users: users).mount(at: target)
+            place.unmountAtEnd(FilePath(target))
+        }
+        return MountedStage(root: try RootDirectory(path: target), lower: lower)
+    }
+}
+
+struct MountedStage {
+    let root: RootDirectory
+    /// The overlay's lower directories, top first.
+    let lower: [String]
 }

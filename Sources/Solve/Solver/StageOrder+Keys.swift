@@ -36,10 +36,22 @@ extension StageOrder {
     ///
     /// - Parameter written: the digest of its layer with all file times set to zero.
     package func outputKey(of written: BlobDigest) -> StageDigest? {
+        copyKey.map { StageDigest(of: ["weft-copy-output", $0.hex, written.hex]) }
+    }
+
+    /// The same by what it reads.
+    ///
+    /// - Parameter trees: the digest of what each pattern names.
+    package func sourceKey(of trees: [BlobDigest]) -> StageDigest? {
+        let read = JoinedHash.sha256(trees.map(\.hex))
+        return copyKey.map { StageDigest(of: ["weft-copy-source", $0.hex, read]) }
+    }
+
+    /// The content key without the stage that is copied from.
+    private var copyKey: StageDigest? {
         guard copiesFromStage, var origins = contentOrigins else { return nil }
         origins.sources = [:]
-        guard let key = try? key(by: origins, files: { _ in "" }) else { return nil }
-        return StageDigest(of: ["weft-copy-output", key.hex, written.hex])
+        return try? key(by: origins, files: { _ in "" })
     }
 
     package var copiesFromStage: Bool {

@@ -71,9 +71,9 @@ extension Kernel {
     }
 
     package static func rename(
-        _ name: FileName, to newName: FileName, at: Handle = workingDirectory
+        _ name: FileName, to newName: FileName, at: Handle = workingDirectory, newAt: Handle? = nil
     ) throws(SystemError) {
-        try check(unsafe renameat(at.raw, name.bytes, at.raw, newName.bytes), "rename", name: name)
+        try check(unsafe renameat(at.raw, name.bytes, (newAt ?? at).raw, newName.bytes), "rename", name: name)
     }
 
     /// False when something has the name `target`. Where the file system knows no such rename (ZFS before 2.2), an empty

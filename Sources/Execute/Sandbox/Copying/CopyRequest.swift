@@ -20,6 +20,9 @@ package struct CopySource: Sendable {
     package var patterns: [String]
     /// False where the patterns are plain paths, whatever they hold.
     package var hasWildcards = true
+    /// The files were written for this copy alone, which may move them. They are on the destination's file system, have one
+    /// owner, and no hard links or extended attributes.
+    package var isDisposable = false
 
     package init(root: RootDirectory, origin: Origin, patterns: [String]) {
         self.root = root
@@ -81,6 +84,13 @@ package struct CopyRequest: Sendable {
         self.sources = sources
         self.destination = destination
     }
+}
+
+/// How a copy without an overlay ended.
+package enum DirectCopy: Sendable, Equatable {
+    case done
+    /// - Parameter isSourceIntact: false if files of a disposable source are gone.
+    case needsOverlay(isSourceIntact: Bool)
 }
 
 /// What was copied.

@@ -15,6 +15,9 @@ struct CopyWriter {
     var keepsHardLinks = true
     /// Where `root` is an upper directory that is not mounted: what lies below it.
     var lower: LowerLayers?
+    /// The source is disposable, and `root` is no overlay.
+    var movesFiles = false
+    private(set) var hasMoved = false
     var summary = CopySummary()
     /// Where a file with several names was put first, by device and inode.
     var links: [FileStatus.Identity: (directory: FileName, name: FileName)] = [:]
@@ -102,6 +105,8 @@ struct CopyWriter {
     ) throws {
         try clear(name, in: parent, at: path)
         switch status.kind {
+        case .regular where movesFiles:
+            try move(source, in: sourceDirectory, status: status, to: name, in: parent)
         case .regular:
             try copyFile(source, in: sourceDirectory, status: status, to: name, in: parent, at: path)
         case .symbolicLink:
@@ -114,6 +119,32 @@ struct CopyWriter {
             try makeSpecial(name, in: parent, at: path, like: status)
         }
         summary.files += 1
+    }
+
+    /// Moves a directory with all that is in it. False if its files need another owner or mode, or must be merged with others.
+    mutating func moveDirectory(_ name: FileName, in source: Handle, status: FileStatus, to target: CopyTarget) throws
+        -> Bool
+    {
+        guard movesFiles, mode == nil, owner(for: status) == FileOwner(uid: status.owner, gid: status.group),
+            let parent = target.opened, try Kernel.status(name, at: parent) == nil,
+            try lower?.hasEntry(name, in: target.path) == false
+        else { return false }
+        try move(name, in: source, status: status, to: name, in: parent)
+        // Some file systems count the new `..` as a modification.
+        try setTimes(name, at: parent, from: status)
+        return true
+    }
+
+    private mutating func move(
+        _ source: FileName, in sourceDirectory: Handle, status: FileStatus, to name: FileName, in parent: Handle
+    ) throws {
+        try Kernel.rename(source, to: name, at: sourceDirectory, newAt: parent)
+        hasMoved = true
+        let owner = owner(for: status)
+        guard mode != nil || owner != FileOwner(uid: status.owner, gid: status.group) else { return }
+        try Kernel.chown(name, at: parent, owner)
+        try Kernel.changeMode(
+            name, at: parent, mode?.apply(to: status.permissions, isDirectory: false) ?? status.permissions)
     }
 
     private func clear(_ name: FileName, in parent: Handle, at path: FileName) throws {

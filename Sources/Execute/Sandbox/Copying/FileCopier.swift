@@ -18,44 +18,44 @@ package struct FileCopier {
     package static func copy(
         _ request: CopyRequest, into root: RootDirectory, checkpoint: @escaping () throws -> Void = {}
     ) throws -> CopySummary {
-        try copy(request, into: root, over: nil, checkpoint: checkpoint)
+        var copier = try FileCopier(request, into: root, over: nil, checkpoint: checkpoint)
+        try copier.copyAll()
+        return copier.writer.summary
     }
 
-    /// Writes into the empty directory `upper` what the same copy into an overlay of it on `lower` (top first) would. False,
-    /// with `upper` empty again, where that takes the overlay; also after an error, which the overlay then reports.
+    /// Writes into the empty directory `upper` what the same copy into an overlay of it on `lower` (top first) would.
+    /// `upper` is empty again where that takes the overlay; also after an error, which the overlay then reports.
     package static func copyWithoutOverlay(
         _ request: CopyRequest, into upper: RootDirectory, over lower: [String],
         checkpoint: @escaping () throws -> Void = {}
-    ) throws -> Bool {
+    ) throws -> DirectCopy {
+        var copier: FileCopier?
         do {
-            _ = try copy(request, into: upper, over: try LowerLayers(lower), checkpoint: checkpoint)
-            return true
+            copier = try FileCopier(request, into: upper, over: try LowerLayers(lower), checkpoint: checkpoint)
+            try copier?.copyAll()
+            return .done
         } catch {
             try checkpoint()
             for name in try Kernel.names(in: upper.handle) { try Kernel.removeTree(name, at: upper.handle) }
-            return false
+            return .needsOverlay(isSourceIntact: copier?.writer.hasMoved != true)
         }
     }
 
-    private static func copy(
-        _ request: CopyRequest, into root: RootDirectory, over lower: LowerLayers?,
-        checkpoint: @escaping () throws -> Void
-    ) throws -> CopySummary {
-        var copier = try FileCopier(request, into: root, over: lower, checkpoint: checkpoint)
+    private mutating func copyAll() throws {
         for source in request.sources {
-            copier.writer.origin = source.origin
-            for pattern in source.patterns {
+            writer.origin = source.origin
+            for (number, pattern) in source.patterns.enumerated() {
                 if request.keepsParents {
-                    try copier.copyWithParents(pattern, from: source.root)
+                    try copyWithParents(pattern, from: source.root)
                 } else if source.hasWildcards {
-                    try copier.copy(pattern, from: source.root)
+                    let isLast = number == source.patterns.count - 1
+                    try copy(pattern, from: source.root, mayMove: isLast && source.isDisposable && writer.lower != nil)
                 } else {
-                    try copier.copy(try FileName("/" + pattern), from: source.root)
+                    try copy(try FileName("/" + pattern), from: source.root)
                 }
             }
         }
-        for file in request.inlineFiles { try copier.write(file) }
-        return copier.writer.summary
+        for file in request.inlineFiles { try write(file) }
     }
 
     private init(
@@ -81,12 +81,15 @@ package struct FileCopier {
 
     private var namesDirectory: Bool { request.destination.hasSuffix("/") || request.destination.hasSuffix("/.") }
 
-    private mutating func copy(_ pattern: String, from root: RootDirectory) throws {
+    /// Only the last match is moved: a later source may name the same files, or be a link to them.
+    private mutating func copy(_ pattern: String, from root: RootDirectory, mayMove: Bool) throws {
         let matches = try SourceGlob.expand(pattern, in: root)
         if matches.isEmpty, !request.allowsEmptyWildcard {
             throw SandboxError.missing("no source files matched \"\(pattern)\"")
         }
+        defer { writer.movesFiles = false }
         for match in matches {
+            writer.movesFiles = mayMove && match == matches.last
             writer.links = [:]
             try copy(match, from: root)
         }
@@ -245,6 +248,9 @@ extension FileCopier {
             let parts = names + [name.content]
             let choice = choose(Array(parts.joined(separator: [GoPath.slash])))
             if status.kind == .directory, choice != .skip {
+                if request.excludes.isEmpty, try writer.moveDirectory(name, in: source, status: status, to: target) {
+                    continue
+                }
                 let directory = try Kernel.openDirectory(name, at: source)
                 let origin = CopyTarget.Origin(directory: directory, status: status, isSelected: choice == .take)
                 let below = CopyTarget(name, in: target, from: origin)

@@ -54,6 +54,19 @@ final class LowerLayers {
         _ = try isOpaque(entry)
     }
 
+    func hasEntry(_ name: FileName, in parent: FileName) throws -> Bool {
+        try entry(name, in: parent.components) != nil
+    }
+
+    /// The regular file at `path`, or the directories that are merged there, top first. Nil for anything else.
+    func hostPaths(at path: [FileName]) throws -> (paths: [FileName], isDirectory: Bool)? {
+        if let name = path.last, let entry = try entry(name, in: path.dropLast()), entry.status.kind == .regular {
+            return ([entry.path], false)
+        }
+        let directories = try directories(at: path)
+        return directories.isEmpty ? nil : (directories, true)
+    }
+
     func accounts() throws -> Accounts {
         func text(_ name: FileName) throws -> String {
             guard let entry = try entry(name, in: ["etc"]), entry.status.kind == .regular,
