@@ -5,21 +5,21 @@ import Testing
 @testable import Scheduling
 
 @Suite struct `Shards and places` {
-    @Test func `a chain of stages with one parent each runs in one go`() {
+    @Test func `a chain whose stages have all their parents in it runs in one go`() {
         var stepped = SteppedBuild(nodes: 2, slots: 4)
         let head = stepped.add(StageWork())
         let middle = stepped.add(StageWork(chainable: true), [head])
-        let last = stepped.add(StageWork(chainable: true), [middle])
+        let last = stepped.add(StageWork(chainable: true), [middle, head])
         stepped.tell()
         #expect(stepped.running.map { Array($0.shard) } == [[head, middle, last]])
     }
 
-    @Test func `a chain ends where a stage may not be chained, has two parents, or takes another slot`() {
+    @Test func `a chain ends where a stage may not be chained, has a parent outside it, or takes another slot`() {
         var stepped = SteppedBuild(slots: 4)
         let head = stepped.add(StageWork())
         let next = stepped.add(StageWork(chainable: true), [head])
-        stepped.add(StageWork(chainable: false), [next])
-        stepped.add(StageWork(chainable: true), [next, head])
+        let outside = stepped.add(StageWork(chainable: false), [next])
+        stepped.add(StageWork(chainable: true), [next, outside])
         stepped.add(StageWork(slot: .transfer, chainable: true), [next])
         stepped.tell()
         #expect(stepped.running.map { Array($0.shard) } == [[head, next]])

@@ -111,6 +111,14 @@ import Testing
         #expect(runs(project, stages.merging(["image top": 60]) { $1 }).dropFirst().first == "short/RUN1")
     }
 
+    @Test func `without any, an image that more images wait for goes first`() {
+        let project = DrawnProject(
+            .unstaged("first", .base("alpine"), .run("0")), .unstaged("alone", .base("alpine"), .run("1")),
+            .unstaged("below", .base("alpine"), .run("2")),
+            DrawnImage.unstaged("top", .base("alpine"), .run("3")).needing(2))
+        #expect(runs(project, [:]).prefix(2) == ["first/RUN1", "below/RUN1"])
+    }
+
     @Test func `a build measures what it ran and published, and nothing that it found`() {
         let project = DrawnProject(
             .staged("a", .base("alpine"), .run("make")), .unstaged("b", .base("alpine"), .run("b")))

@@ -13,6 +13,9 @@ struct ShardOffer: Sendable {
 }
 
 extension BuildGraph {
+    /// A request lists, for each parent, the layers that earlier stages of its shard will make.
+    private static let chainedParentsMax: Int32 = 8
+
     /// The shard that begins with a ready stage. Mutating only so that no copy of the graph is made for it.
     ///
     /// - Parameter common: platforms that all nodes run natively.
@@ -37,12 +40,12 @@ extension BuildGraph {
         return offer
     }
 
-    /// The longest way down from a ready stage through children that have no other parent.
+    /// The longest way down from a ready stage through children whose parents are all on that way.
     private func chain(from head: Int, platforms: UInt32) -> Scheduler.Shard {
         var shard = Scheduler.Shard(Scheduler.StageIndex(Int32(head)))
         var last = head
         while stages[last].leadsChain, shard.count < Scheduler.Shard.stagesMax,
-            let next = follower(of: last, head: head, platforms: platforms)
+            let next = follower(of: last, in: shard, platforms: platforms)
         {
             shard.append(Scheduler.StageIndex(Int32(next)))
             last = next
@@ -51,17 +54,18 @@ extension BuildGraph {
     }
 
     // Of several children the most urgent; the others become ready when their parent is done.
-    private func follower(of stage: Int, head: Int, platforms: UInt32) -> Int? {
+    private func follower(of stage: Int, in shard: Scheduler.Shard, platforms: UInt32) -> Int? {
+        let head = Int(shard[0].raw)
         var best: Int?
         var edge = stages[stage].firstEdge
         while edge >= 0 {
             let child = Int(edges[Int(edge)].child)
             edge = edges[Int(edge)].next
             let record = stages[child]
-            guard record.phase == .waiting, record.pending == 1, record.slot == stages[head].slot,
+            guard record.phase == .waiting, record.pending <= Self.chainedParentsMax, record.slot == stages[head].slot,
                 works[child].chainable, works[child].version <= works[head].version,
                 works[child].capabilities & ~works[head].capabilities == 0, works[child].platforms & ~platforms == 0,
-                parentRange(of: child).count == 1,
+                parentRange(of: child).count == 1 || parents(of: child).allSatisfy(shard.contains),
                 record.bound < 0 || record.bound == stages[head].bound || record.followsParent
             else { continue }
             if let known = best, (stages[known].rank, -known) >= (record.rank, -child) { continue }

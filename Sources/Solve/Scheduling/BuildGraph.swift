@@ -84,14 +84,13 @@ struct BuildGraph: Sendable {
                 rank: cost.clampedSum(work.after), cost: cost, parentsStart: Int32(edges.count), slot: work.slot,
                 followsParent: work.place == .withParent)
             let end = Int(batch.ends[position])
-            let onlyParent = end - edge == 1 && work.chainable
             while edge < end {
                 let parent = Int(batch.parents[edge].raw)
                 edges.append(Edge(child: Int32(first + position), next: stages[parent].firstEdge))
                 stages[parent].firstEdge = Int32(edges.count - 1)
                 if stages[parent].phase != .done { stage.pending += 1 }
                 if edges.count - 1 == Int(stage.parentsStart) { stage.parentNode = stages[parent].node }
-                if onlyParent { stages[parent].leadsChain = true }
+                if work.chainable { stages[parent].leadsChain = true }
                 edge += 1
             }
             stages.append(stage)

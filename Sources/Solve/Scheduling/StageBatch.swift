@@ -18,7 +18,7 @@ extension Scheduler {
         /// The node that rendezvous hashing names: wins where costs are equal.
         package var home: NodeID?
         package var slot: SlotClass
-        /// May run in one shard with its only parent.
+        /// May run in one shard with all its parents.
         package var chainable: Bool
         /// May be recalled from a node or copied to another: not so with secrets.
         package var movable: Bool

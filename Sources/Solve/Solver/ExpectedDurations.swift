@@ -111,11 +111,15 @@ extension BuildMachine {
         return images[image].expectedAfter[index.number]
     }
 
+    /// Nanoseconds for an image that this host never built. With 0, chains of images would run one after the other, and the
+    /// last ones would leave slots idle.
+    private static let unknownImage: Int64 = 1_000_000_000
+
     /// Of the images that wait for one the slowest way counts. Dependents come later in the request than what they need.
     private mutating func learnAfterImages() {
         var after = [Int64](repeating: 0, count: images.count)
         for image in images.indices.reversed() {
-            let own = durations.expected(DurationKey.image(images[image].name))
+            let own = durations.known(DurationKey.image(images[image].name)) ?? Self.unknownImage
             let total = after[image].addingWithoutOverflow(own)
             for dependency in images[image].target.needs where dependency < image {
                 after[dependency] = max(after[dependency], total)

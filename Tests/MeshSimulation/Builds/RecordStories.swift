@@ -43,7 +43,7 @@ struct RecordStories {
     private mutating func changeRepos() {
         if random.chance(40) { world.decay(percent: 15) }
         if random.chance(40) { world.moveToSecondary(percent: 70) }
-        if random.chance(40) { world.loseLayers(percent: 25) }
+        if random.chance(70) { world.loseLayers(percent: 25) }
     }
 
     private mutating func predictAndBuild(_ project: DrawnProject, ignoresCache: Bool) async -> Built {
