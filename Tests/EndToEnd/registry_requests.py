@@ -1,8 +1,9 @@
 """How many requests a build of many images sends, and its service tags on registries that take only some manifests."""
+import hashlib
 import json
 import threading
 
-from registry_proxy import error, start_proxy
+from registry_proxy import error, respond, start_proxy
 from registry_pushes import is_put, oci_only
 from tiers import quick
 from world import image, werf
@@ -42,6 +43,60 @@ def test_requests_for_each_image(world):
     # The API check, two listings, a HEAD for the layer, and two requests for the config.
     assert len(proxy.requests) == IMAGES + 6, proxy.requests
     assert_service_tags(proxy.registry, 3 * IMAGES)
+
+
+def paging(extra):
+    """Lists in pages, with 2,500 more stages and the tags in `extra`."""
+    stages = [hashlib.sha224(bytes(number)).hexdigest() + '-1577836800000' for number in range(2500)]
+
+    def handle(request):
+        if request.kind != 'tags':
+            return None
+        last, count = request.query.get('last', [''])[0], int(request.query['n'][0])
+        tags = sorted(tag for tag in [*stages, *extra, *request.registry.tags('shop')] if tag > last)
+        link = {'Link': f'<{request.path}?n={count}&last={tags[count - 1]}>; rel="next"'} if len(tags) > count else {}
+        return respond(200, {'tags': tags[:count]}, **link)
+    return handle
+
+
+def test_a_large_repo_is_listed_twice_for_any_number_of_images(world):
+    proxy = start_proxy(world, paging([]))
+    world.build(monorepo(world), f'--repo={proxy.host}/shop')
+    assert sum(request.query == {'n': ['1000']} for request in proxy.seen('GET', 'tags')) == 2, proxy.requests
+    assert len(proxy.registry.stages('shop')) == IMAGES
+
+
+def once_before(is_due, action, handle):
+    pending = [action]
+
+    def wrapped(request):
+        if is_due(request) and pending:
+            pending.pop()()
+        return handle(request)
+    return wrapped
+
+
+def test_a_stage_that_another_host_adds_to_a_large_repo_is_seen(world):
+    proxy, project = start_proxy(world), monorepo(world, count=1)
+    theirs = []
+
+    def publish():
+        run = world.build(project, f'--repo={proxy.registry.host}/shop', store=world.path('other'), home=world.path('other-home'))
+        theirs.append(run.report['Images']['app0']['DockerTag'])
+    # Before this host looks for the stage, and between that and its own tag.
+    for is_due, tag_count in (lambda request: request.kind == 'uploads', 1), (is_put, 2):
+        project.write({'word': str(tag_count)})
+        project.commit()
+        proxy.handle = once_before(is_due, publish, paging([]))
+        run = world.build(project, f'--repo={proxy.host}/shop')
+        assert run.report['Images']['app0']['DockerTag'] == theirs[-1], run
+        assert len(proxy.registry.stages('shop')[theirs[-1][:56]]) == tag_count
+
+
+def test_a_ledger_that_takes_a_large_repo_during_the_build_is_seen(world):
+    extra = []
+    handle = once_before(lambda request: request.kind == 'uploads', lambda: extra.append('weft-ledger-1'), paging(extra))
+    world.fails(monorepo(world, count=1), 'build', f'--repo={start_proxy(world, handle).host}/shop', says='belongs to a mesh')
 
 
 def without_annotations(media):

@@ -1,8 +1,10 @@
 // The second choice, under the lock: the order's selection among the repo's tags and the ledger's records.
 import Digests
 import Ledgers
+import Locks
 import Reports
 import Solver
+import Tasks
 
 extension Agreement {
     enum Choice {
@@ -18,14 +20,28 @@ extension Agreement {
     /// The repo's tags. In a repo of this ledger alone the ledger knows all that came since the last listing; so another one
     /// is wanted only where there is something to choose. A large repo's costs more than all else that a publication asks.
     func listing(of digest: StageDigest, _ list: PublicationList) async throws -> TagListing {
-        if let last = await tags.lastListed(), let epoch = try await ledger.epoch(),
+        guard let last = await tags.lastListed() else { return try await tags.listed() }
+        if !tags.isLockNamed, !tags.hasStrangers(last), let epoch = try await ledger.epoch(),
             last.others.contains(Self.ledgerTagPrefix + epoch), last.ahead == nil,
             last.candidates(of: digest).isEmpty, !list.publications.contains(where: \.state.isUsable),
             list.publications.count(where: { $0.state == .cleaned }) <= Self.cleanedMax
         {
             return last
         }
-        return try await tags.listed()
+        return try await list.publications.isEmpty ? refreshed(last, for: digest) : tags.listed()
+    }
+
+    /// `last` itself if the digest still has no tag, and no ledger or lock client has come or gone. A cleanup's marks are
+    /// not read again: they matter only to a digest with tags.
+    private func refreshed(_ last: TagListing, for digest: StageDigest) async throws -> TagListing {
+        guard last.greatestTimestamp(of: digest) == nil else { return try await tags.listed() }
+        let watchesClients = !isSharedUnknown && !tags.isLockNamed
+        let prefixes = [digest.hex, Self.ledgerTagPrefix] + (watchesClients ? [ClientID.prefix] : [])
+        let areSame = try await mapBounded(prefixes, atOnce: prefixes.count) { prefix in
+            guard let found = try await tags.listed(startingWith: prefix) else { return false }
+            return Set(found) == last.others.filter { $0.utf8.starts(with: prefix.utf8) }
+        }
+        return areSame.contains(false) ? try await tags.listed() : last
     }
 
     /// A stage of which the ledger does not know is recorded before it is adopted.

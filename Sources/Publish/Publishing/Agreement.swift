@@ -136,6 +136,7 @@ struct Agreement: Sendable {
     /// Whether another host published a stage at the same time that the selection prefers: later builds choose that one,
     /// so this build does, too (Publishing.md).
     private func isOutrun(_ own: PublishedStage, _ order: PublishOrder) async throws -> Bool {
+        if try await tags.listed(startingWith: order.digest.hex) == [own.id.description] { return false }
         var search = StageSearch(order, among: try await tags.listed().candidates(of: order.digest))
         search.add(own)
         return try await search.next(reading: describe).map { $0.id != own.id } ?? false

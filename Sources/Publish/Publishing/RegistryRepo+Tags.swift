@@ -15,17 +15,16 @@ extension RegistryRepo: StageTags {
 
     func list() async throws -> (names: [String], listing: TagListing) {
         try await listings.value {
-            let names = try await withoutMarkedStages(try await client.tagsOrNone(of: repository))
+            let names = try await withoutMarkedStages(try await lister.all())
             let listing = TagListing(names, now: now())
             await seen.set(listing)
             return (names, listing)
         }
     }
 
-    func lastListed() async -> TagListing? {
-        guard !isLockNamed, let listing = await seen.listing, !hasStrangers(listing) else { return nil }
-        return listing
-    }
+    func listed(startingWith prefix: String) async throws -> [String]? { try await lister.tags(startingWith: prefix) }
+
+    func lastListed() async -> TagListing? { await seen.listing }
 
     /// Builds publish to it that hold locks at a synchronization server.
     func hasStrangers(_ listing: TagListing) -> Bool {

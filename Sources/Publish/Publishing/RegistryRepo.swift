@@ -42,6 +42,7 @@ package final class RegistryRepo: RejectingRepo {
     let nodesClockOffsets: @Sendable () -> [String: Int64]
     let report: @Sendable (BuildEvent) -> Void
     let seen = SeenTags()
+    let lister: TagLister
     let listings = SharedRead<(names: [String], listing: TagListing)>()
     let uploadedLayers = UploadedLayers()
     let markerWrites = KeyedFlights<String>()
@@ -85,6 +86,7 @@ package final class RegistryRepo: RejectingRepo {
     ) {
         client = place.client
         repository = place.repository
+        lister = TagLister(client: client, repository: repository)
         name = place.name
         project = place.project
         store = place.store

@@ -7,11 +7,14 @@ import Solver
 protocol StageTags: Sendable {
     /// As the user wrote it: the report's and the dependents' name of the repo.
     var name: String { get }
+    /// The user named a lock server, so builders that ask no ledger may publish to the repo.
+    var isLockNamed: Bool { get }
 
     /// All tags, as they are now.
     func listed() async throws -> TagListing
-    /// The last listing of this build; nil where there is none yet, and where builders publish to the repo that hold other
-    /// locks, and ask no ledger.
+    /// Those with a prefix, as they are now; nil where that takes a listing of all.
+    func listed(startingWith prefix: String) async throws -> [String]?
+    /// The last listing of this build.
     func lastListed() async -> TagListing?
     /// The repo's tags say that builders publish to it that hold other locks, and ask no ledger.
     func hasStrangers(_ listing: TagListing) -> Bool

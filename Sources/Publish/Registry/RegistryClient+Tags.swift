@@ -7,6 +7,8 @@ package struct TagPages: Sendable {
     package let names: [String]
     /// The responses that had new tags. With more than one, the listing is not of a single moment.
     package let pageCount: Int
+    /// The last of several pages was asked for with a tag as `last`, and not with a cursor of the registry's own.
+    package var honoursLast = false
 
     package init(names: [String], pageCount: Int) { (self.names, self.pageCount) = (names, pageCount) }
 }
@@ -26,7 +28,7 @@ extension RegistryClient {
         let endpoint = try await endpoint(repository.registry, asked)
         var pager = TagPager(endpoint.api("\(repository.path)/tags/list"))
         var address = pager.firstPage
-        var (pageCount, filledCount) = (0, 0)
+        var (pageCount, filledCount, honoursLast) = (0, 0, false)
         while true {
             pageCount += 1
             var event: TagPager.Event
@@ -37,10 +39,17 @@ extension RegistryClient {
             }
             let knownCount = pager.names.count
             let effect = pager.step(event)
-            if pager.names.count > knownCount { filledCount += 1 }
+            if pager.names.count > knownCount {
+                filledCount += 1
+                let parameters = address.target.split { "?&".contains($0) }
+                honoursLast = knownCount > 0 && parameters.contains("last=\(pager.names[knownCount - 1])")
+            }
             guard pager.names.count <= configuration.bounds.tagsMax else { throw tooMany(asked, pageCount) }
             switch effect {
-            case .done: return TagPages(names: pager.names.filter { ImageReference.isTag($0) }, pageCount: filledCount)
+            case .done:
+                var pages = TagPages(names: pager.names.filter { ImageReference.isTag($0) }, pageCount: filledCount)
+                pages.honoursLast = honoursLast
+                return pages
             case .fail(let reason):
                 throw RegistryError(
                     .unusable, asked, reason: reason,
@@ -52,6 +61,21 @@ extension RegistryClient {
                 address = next
             }
         }
+    }
+
+    /// With one request; nil if only a whole listing can tell.
+    package func tags(in range: TagRange, of repository: RepositoryName) async throws -> [String]? {
+        let asked = Asked(what: "list the tags of \(repository)", host: repository.registry)
+        let endpoint = try await endpoint(repository.registry, asked)
+        var address = endpoint.api("\(repository.path)/tags/list").adding("n", "\(TagRange.pageSize)")
+        if let last = range.last { address = address.adding("last", last) }
+        do {
+            guard case .page(let names, let link) = try await page(address, endpoint, repository, number: 1, asked)
+            else {
+                return nil
+            }
+            return range.tags(in: names, hasLink: link != nil)
+        } catch let error as RegistryError where Self.rejectsPage(error) { return nil }
     }
 
     /// Another way to ask for the page may work.

@@ -112,7 +112,7 @@ struct TagPager {
         return names.count - count
     }
 
-    private static func isRound(_ count: Int) -> Bool {
+    static func isRound(_ count: Int) -> Bool {
         count >= 10 && (count.isMultiple(of: 10) || count.isMultiple(of: 25) || count.nonzeroBitCount == 1)
     }
 

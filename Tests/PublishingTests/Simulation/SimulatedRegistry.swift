@@ -43,9 +43,13 @@ final class SimulatedRegistry: Sendable {
 
     let world: SimulatedWorld
     let ledger: SimulatedLedger
+    /// It honours `last=`.
+    let listsRanges: Bool
     private let state = Mutex(State())
 
-    init(_ world: SimulatedWorld, _ ledger: SimulatedLedger) { (self.world, self.ledger) = (world, ledger) }
+    init(_ world: SimulatedWorld, _ ledger: SimulatedLedger, listsRanges: Bool = false) {
+        (self.world, self.ledger, self.listsRanges) = (world, ledger, listsRanges)
+    }
 
     /// With a ledger of its own.
     static func drawn(
@@ -53,7 +57,8 @@ final class SimulatedRegistry: Sendable {
     ) -> SimulatedRegistry {
         let random = SeededGenerator(seed: ~seed)
         return SimulatedRegistry(
-            world, SimulatedLedger(random: random, clock: world.clock, faults: faults, epoch: "first"))
+            world, SimulatedLedger(random: random, clock: world.clock, faults: faults, epoch: "first"),
+            listsRanges: seed.isMultiple(of: 2))
     }
 
     // MARK: What builders ask

@@ -33,11 +33,15 @@ struct SimulatedTags: StageTags {
     let warnings = Warnings()
 
     let name = DrawnProject.repo
+    let isLockNamed = false
     /// Builds have left it that ask no ledger.
     static let strangersTag = "client-id-werf-1"
 
     /// Of 100 tags: the registry makes them, and says that it failed.
     private static let unsaidPuts = 10
+
+    /// Of 100 pages: they do not show the whole range.
+    private static let uselessRanges = 10
 
     private struct Unsaid: Error {}
 
@@ -57,6 +61,10 @@ struct SimulatedTags: StageTags {
             listings.note(listing)
             return listing
         }
+    }
+    func listed(startingWith prefix: String) async throws -> [String]? {
+        guard simulated.listsRanges, !world.chance(Self.uselessRanges) else { return nil }
+        return try await ask { simulated.listed().filter { $0.hasPrefix(prefix) } }
     }
     func lastListed() async -> TagListing? { listings.last }
     func hasStrangers(_ listing: TagListing) -> Bool { listing.others.contains(Self.strangersTag) }
