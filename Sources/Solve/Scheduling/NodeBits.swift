@@ -11,8 +11,12 @@ struct NodeBits: Sendable {
         return node >= 0 && word < words.count && words[word] & (1 << UInt64(node & 63)) != 0
     }
 
-    mutating func set(_ node: Int, to member: Bool) {
-        guard contains(node) != member else { return }
+    /// Most calls change nothing, and a call costs more than the test.
+    @inline(__always) mutating func set(_ node: Int, to member: Bool) {
+        if contains(node) != member { flip(node, to: member) }
+    }
+
+    private mutating func flip(_ node: Int, to member: Bool) {
         while words.count <= node >> 6 { words.append(0) }
         words[node >> 6] ^= 1 << UInt64(node & 63)
         count += member ? 1 : -1

@@ -1,5 +1,6 @@
 // A node as the scheduler sees it: what it can hold and what it holds.
 
+/// A method that is not inlined gets a copy of the whole value, so those of every dispatch are.
 struct NodeLoad: Sendable {
     enum Presence: Sendable { case absent, present, draining }
 
@@ -34,13 +35,15 @@ struct NodeLoad: Sendable {
     func byOthers(_ slot: Scheduler.SlotClass) -> Int { slot == .run ? runByOthers : 0 }
 
     /// Shards that may be assigned to it at once.
-    func limit(_ slot: Scheduler.SlotClass) -> Int {
+    @inline(__always) func limit(_ slot: Scheduler.SlotClass) -> Int {
         slot == .run && capacity.run > 0 ? capacity.run + max(capacity.queued, 0) : slots(slot)
     }
 
     func slots(_ slot: Scheduler.SlotClass) -> Int { max(slot == .run ? capacity.run : capacity.transfer, 0) }
 
-    func hasRoom(_ slot: Scheduler.SlotClass) -> Bool { presence == .present && used(slot) < limit(slot) }
+    @inline(__always) func hasRoom(_ slot: Scheduler.SlotClass) -> Bool {
+        presence == .present && used(slot) < limit(slot)
+    }
 
     mutating func noteFreedSlot(at now: Scheduler.Moment) { freed = (now, runUsed) }
 
@@ -52,7 +55,7 @@ struct NodeLoad: Sendable {
     func isTooSmall(for memory: Int64) -> Bool { memory > capacity.memory ?? .max }
 
     /// An empty node takes a stage of any size: refusing it would make it wait for ever.
-    func fits(_ memory: Int64) -> Bool {
+    @inline(__always) func fits(_ memory: Int64) -> Bool {
         guard memory > 0, let total = capacity.memory, runUsed > 0 else { return true }
         return memory <= total - memoryUsed
     }

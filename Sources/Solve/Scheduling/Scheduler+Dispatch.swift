@@ -35,10 +35,10 @@ extension Scheduler {
     // Stages that can run on one node only go first: they can't make use of another's slot.
     private mutating func assignNext(of build: Int, _ slot: SlotClass, _ effects: inout [Effect]) -> Bool {
         let full = slot == .run ? builds[build].fullNodes : NodeBits()
-        let open = openNodes[slot.index]
         var start = 0
         while !builds[build].boundNodes[slot.index].isEmpty,
-            let node = open.first(from: start, notIn: full, within: builds[build].boundNodes[slot.index])
+            let node = openNodes[slot.index].first(
+                from: start, notIn: full, within: builds[build].boundNodes[slot.index])
         {
             if let stage = builds[build].nextReady(slot, boundTo: node) {
                 assignOrReserve(stage, of: build, to: node, &effects)
@@ -47,7 +47,9 @@ extension Scheduler {
             start = node + 1
         }
         if slot == .run, !builds[build].parked.isEmpty { unpark(build) }
-        guard open.first(from: 0, notIn: full) != nil, let stage = builds[build].nextReady(slot) else { return false }
+        guard openNodes[slot.index].first(from: 0, notIn: full) != nil, let stage = builds[build].nextReady(slot) else {
+            return false
+        }
         builds[build].dropNext(slot)
         let offer = builds[build].graph.offer(from: stage, common: commonPlatforms)
         var closed = closedNodes(to: offer.requirements, slot, of: build)

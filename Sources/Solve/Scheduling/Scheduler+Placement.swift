@@ -45,7 +45,7 @@ extension Scheduler {
     }
 
     /// - Parameter fetchTime: nanoseconds until the node has what the stage is built on.
-    func cost(
+    @inline(__always) func cost(
         of slot: SlotClass, after fetchTime: Int64, on node: Int, home: Int, avoided: Int
     ) -> PlacementCost {
         let load = nodes[node]
