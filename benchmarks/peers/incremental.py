@@ -156,7 +156,7 @@ def engines(case: str, options: argparse.Namespace) -> dict[str, str]:
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument('cases', choices=list(WORKLOADS), nargs='+', metavar='CASE')
-    rounds.add_options(parser, count=bounds.Sized(1, 3))
+    rounds.add_options(parser, count=bounds.Sized(1, 2))
     installed_buildkit.add_option(parser)
     parser.add_argument('--weft', default=f'{HERE}/../../.build/release/weft', metavar='PATH')
     parser.add_argument('--baseline', metavar='PATH', help='a build of an earlier commit')
