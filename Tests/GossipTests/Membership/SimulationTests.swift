@@ -63,6 +63,12 @@ import Testing
                 mesh.send(.changed(SimulatedMesh.card(mesh.nodes[3].name)), to: 3)
                 mesh.run(seconds: 3)
             }
+            let name = mesh.nodes[3].name
+            // Gossip may miss a node until its next sync, and the restarted node can only go beyond what it is told.
+            let spread = mesh.seconds(atMost: 60) { mesh in
+                mesh.nodes.allSatisfy { $0.swim.row(name)?.incarnation == 6 }
+            }
+            guard spread != nil else { return "its last incarnation did not reach all nodes" }
             mesh.kill(3)
             // Sometimes before the others notice.
             mesh.run(seconds: Double(seed % 3) * 15)
