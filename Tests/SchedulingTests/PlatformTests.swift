@@ -72,6 +72,19 @@ import Testing
         #expect(stepped.running.map(\.shard.count) == [2, 1])
     }
 
+    @Test(arguments: [(90, false), (110, true)] as [(Int64, Bool)])
+    func `behind a stage that the native node emulates its emulated duration counts`(ahead: Int64, isEmulated: Bool) {
+        let armV7: UInt32 = 4
+        var stepped = mesh(node(amd64, emulates: arm64), node(arm64, emulates: armV7))
+        stepped.add(work(armV7, native: 1, emulated: ahead))
+        stepped.tell()
+        stepped.start(0)
+        stepped.add(work(arm64, native: 1, emulated: 101))
+        stepped.tell()
+        tick(&stepped, at: 0)
+        #expect(stepped.nodes == (isEmulated ? [1, 0] : [1]))
+    }
+
     @Test func `behind a stage of unknown duration the time already waited counts`() {
         var stepped = mesh(node(amd64, emulates: arm64), node(arm64))
         stepped.add(work(arm64))

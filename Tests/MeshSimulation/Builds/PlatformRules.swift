@@ -38,7 +38,12 @@ final class PlatformRules: Sendable {
         (self.world, self.project) = (world, project)
         let client = PlatformSupport(host: .amd64, emulated: random.chance(60) ? [.arm64, .armV7] : [])
         hosts = [client] + (0..<nodes).map { _ in .drawn(&random) }
-        learned = project.images.map { _ in random.pick(Learned.allCases + [.fastEmulation]) }
+        let drawn = project.images.map { _ in random.pick(Learned.allCases + [.fastEmulation]) }
+        // Only one platform is slow: behind a slow emulation on its native node, a stage of a second one is rightly emulated.
+        let slowPlatform = drawn.firstIndex(of: .slowEmulation).map { project.images[$0].platform }
+        learned = zip(drawn, project.images).map { kind, image in
+            kind == .slowEmulation && image.platform != slowPlatform ? .nativeOnly : kind
+        }
     }
 
     var durations: [UInt8] {
