@@ -1,0 +1,49 @@
+{{/* The name of the clients' Service, and the prefix of all other names. The limit leaves room for the suffixes of pods. */}}
+{{- define "weft.name" -}}
+{{- if not (regexMatch "^[a-z][a-z0-9-]{0,39}$" .Release.Name) -}}
+{{- fail "the release's name must begin with a letter, and have at most 40 letters, digits and hyphens" -}}
+{{- end -}}
+{{- .Release.Name -}}
+{{- end }}
+
+{{- define "weft.labels" -}}
+app.kubernetes.io/name: weft
+app.kubernetes.io/instance: {{ .Release.Name | quote }}
+{{- end }}
+
+{{- define "weft.voterLabels" -}}
+{{ include "weft.labels" . }}
+app.kubernetes.io/component: voter
+{{- end }}
+
+{{/* Takes (list ROOT POOL). */}}
+{{- define "weft.workerLabels" -}}
+{{ include "weft.labels" (first .) }}
+app.kubernetes.io/component: worker
+weft/pool: {{ last . | quote }}
+{{- end }}
+
+{{/* Takes (list ROOT SUFFIX). */}}
+{{- define "weft.metadata" -}}
+name: {{ print (include "weft.name" (first .)) (last .) | quote }}
+namespace: {{ (first .).Release.Namespace | quote }}
+labels:
+  {{- include "weft.labels" (first .) | nindent 2 }}
+{{- end }}
+
+{{/* The DNS names of the voters, separated by commas. */}}
+{{- define "weft.voters" -}}
+{{- range $index := until (int .Values.voters.replicas) -}}
+{{- if $index }},{{ end -}}
+{{ $.Release.Name }}-voter-{{ $index }}.{{ $.Release.Name }}-voter.{{ $.Release.Namespace }}.svc.{{ $.Values.clusterDomain }}
+{{- end -}}
+{{- end }}
+
+{{- define "weft.clientAddress" -}}
+{{- $service := printf "%s.%s.svc.%s" .Release.Name .Release.Namespace .Values.clusterDomain -}}
+{{- .Values.ci.address | default (printf "%s:%d" $service (int .Values.service.port)) -}}
+{{- end }}
+
+{{- define "weft.monitoringMetadata" -}}
+{{- toYaml (mergeOverwrite (include "weft.metadata" (list . "") | fromYaml) (pick .Values.monitoring "labels")) -}}
+{{- end }}

@@ -1,0 +1,105 @@
+{{/* What voters and workers share. Each template takes (list ROOT GROUP), where GROUP is `voters` or a merged pool. */}}
+
+{{- define "weft.config" -}}
+{{- $root := first . }}{{ $group := last . -}}
+{{- $config := mergeOverwrite (deepCopy ($root.Values.config | default dict)) (deepCopy ($group.config | default dict)) -}}
+{{- range list "name" "store" "tls" "peers" "ledger" "metrics" "drainTimeout" -}}
+  {{- if hasKey $config . }}{{ fail (printf "config.%s is set by the chart; see values.yaml" .) }}{{ end -}}
+{{- end -}}
+{{- $capacity := $config.capacity | default dict -}}
+{{- if hasKey $capacity "slots" }}{{ fail "config.capacity.slots is set by the chart; use workers.slots" }}{{ end -}}
+{{- $_ := set $config "capacity" (set $capacity "slots" (int $group.slots)) -}}
+{{- $_ = set $config "metrics" (dict "listen" "0.0.0.0:5070") -}}
+{{- $_ = set $config "drainTimeout" (printf "%ds" (int $group.drainSeconds)) -}}
+{{- if hasKey $config "administrators" -}}
+  {{- /* All possible voters: a new one adds itself before the old ones restart with a new list. */ -}}
+  {{- range until 7 -}}
+    {{- $voter := printf "node:%s-voter-%d" $root.Release.Name . -}}
+    {{- $_ = set $config "administrators" (append $config.administrators $voter | uniq) -}}
+  {{- end -}}
+{{- end -}}
+{{- toYaml $config -}}
+{{- end }}
+
+{{/*
+The config is an annotation, mounted as a file. Unlike a ConfigMap it changes only with the pod, so a faulty one stops the
+rollout and never reaches an old pod that restarts.
+*/}}
+{{- define "weft.podAnnotations" -}}
+{{- toYaml (merge (dict "weft/config" (print (include "weft.config" .) "\n")) ((last .).podAnnotations | default dict)) -}}
+{{- end }}
+
+{{/* Ends in the list `volumes`, to which a caller may add. */}}
+{{- define "weft.pod" -}}
+{{- $root := first . }}{{ $group := last . -}}
+{{- $hosts := dict "kubernetes.io/os" "linux" -}}
+{{- with $group.platform }}{{ $_ := set $hosts "kubernetes.io/arch" (base .) }}{{ end -}}
+enableServiceLinks: false
+{{- /* A node exits at most 20 s after its drainTimeout; a voter's preStop hook takes 5 s. */}}
+terminationGracePeriodSeconds: {{ add $group.drainSeconds 30 }}
+nodeSelector: {{ merge $hosts ($group.nodeSelector | default dict) | toJson }}
+{{- range $key, $value := merge (pick $group "affinity" "tolerations" "priorityClassName") (pick $root.Values "imagePullSecrets") }}
+{{- if $value }}
+{{ $key }}: {{ toJson $value }}
+{{- end }}
+{{- end }}
+volumes:
+  {{- range $group.volumes }}
+  - {{ toJson . }}
+  {{- end }}
+  - name: config
+    downwardAPI:
+      items:
+        - path: extra.yaml
+          fieldRef: {fieldPath: "metadata.annotations['weft/config']"}
+{{- end }}
+
+{{- define "weft.container" -}}
+{{- $root := first . }}{{ $group := last . -}}
+image: {{ $group.image | default $root.Values.image | required "name the node image: --set image=REPO:TAG" | quote }}
+imagePullPolicy: {{ $root.Values.imagePullPolicy | quote }}
+resources: {{ $group.resources | default dict | toJson }}
+terminationMessagePolicy: FallbackToLogsOnError
+{{- /* A node tries to join for 5 minutes before it listens. /health is no sign of life: it fails on a full disk. */}}
+startupProbe:
+  tcpSocket: {port: metrics}
+  periodSeconds: 2
+  failureThreshold: 180
+livenessProbe:
+  httpGet: {port: metrics, path: /metrics}
+  periodSeconds: 20
+  timeoutSeconds: 10
+  failureThreshold: 6
+{{- end }}
+
+{{- define "weft.volumeMounts" -}}
+- {name: data, mountPath: /var/lib/weft}
+- {name: config, mountPath: /etc/weft-config, readOnly: true}
+{{- range (last .).volumeMounts }}
+- {{ toJson . }}
+{{- end }}
+{{- end }}
+
+{{- define "weft.env" -}}
+{{- $values := (first .).Values -}}
+- {name: WEFT_NODE_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
+- {name: WEFT_NODE_DIR, value: /var/lib/weft/config}
+- {name: WEFT_NODE_STORE, value: /var/lib/weft/store}
+- {name: WEFT_NODE_EXTRA_CONFIG, value: /etc/weft-config/extra.yaml}
+{{- with $values.ledger.repos }}
+- {name: WEFT_NODE_LEDGER_REPOS, value: {{ toJson . | quote }}}
+{{- end }}
+{{- range (last .).env }}
+- {{ toJson . }}
+{{- end }}
+{{- end }}
+
+{{- define "weft.claim" -}}
+accessModes: [ReadWriteOnce]
+resources:
+  requests:
+    storage: {{ (last .).storage.size | quote }}
+{{- with (last .).storage.class }}
+storageClassName: {{ quote . }}
+{{- end }}
+{{- end }}

@@ -1,0 +1,59 @@
+{{- range $name, $overrides := .Values.pools }}
+{{- $pool := mergeOverwrite (deepCopy $.Values.workers) $overrides }}
+{{- $node := list $ $pool }}
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  {{- include "weft.metadata" (list $ (print "-worker-" $name)) | nindent 2 }}
+spec:
+  {{- if not $pool.autoscaling.enabled }}
+  replicas: {{ int $pool.replicas }}
+  {{- end }}
+  selector:
+    matchLabels:
+      {{- include "weft.workerLabels" (list $ $name) | nindent 6 }}
+  template:
+    metadata:
+      labels:
+        {{- include "weft.workerLabels" (list $ $name) | nindent 8 }}
+      annotations:
+        {{- include "weft.podAnnotations" $node | nindent 8 }}
+    spec:
+      {{- include "weft.pod" $node | nindent 6 }}
+        - name: token
+          secret:
+            secretName: {{ $.Release.Name }}-worker
+            defaultMode: 256
+            # Naming the key holds the pod back until the first voter has written it.
+            items: [{key: token, path: token}]
+        - name: data
+          {{- if $pool.storage.size }}
+          ephemeral:
+            volumeClaimTemplate:
+              spec:
+                {{- include "weft.claim" $node | nindent 16 }}
+          {{- else }}
+          emptyDir: {}
+          {{- end }}
+      automountServiceAccountToken: false
+      containers:
+        - name: weft
+          {{- include "weft.container" $node | nindent 10 }}
+          securityContext: {privileged: true}
+          ports:
+            - {name: peers, containerPort: 5090}
+            - {name: metrics, containerPort: 5070}
+          readinessProbe:
+            httpGet: {port: metrics, path: /health}
+            periodSeconds: 5
+            timeoutSeconds: 5
+          env:
+            {{- include "weft.env" $node | nindent 12 }}
+            - {name: WEFT_NODE_ADDRESS, valueFrom: {fieldRef: {fieldPath: status.podIP}}}
+            - {name: WEFT_NODE_JOIN, value: {{ printf "%s:5090" (include "weft.voters" $ | splitList "," | first) | quote }}}
+            - {name: WEFT_NODE_TOKEN_FILE, value: /etc/weft-token/token}
+          volumeMounts:
+            {{- include "weft.volumeMounts" $node | nindent 12 }}
+            - {name: token, mountPath: /etc/weft-token, readOnly: true}
+{{- end }}

@@ -1,0 +1,101 @@
+# The node image of cluster-config/images, with its tag or digest. Required.
+image: ''
+imagePullPolicy: IfNotPresent
+# Such as [{name: registry}].
+imagePullSecrets: []
+# Part of the voters' addresses.
+clusterDomain: cluster.local
+
+# Top-level keys of every node's node.yaml, such as `classes` or `log`. The voters are added to a list of `administrators`.
+config: {}
+# The class in the nodes' own certificates.
+nodeClass: default
+
+ledger:
+  # `ledger.quota` and `ledger.repos` of node.yaml.
+  quota: 4GiB
+  repos: []
+
+# The identity in the Secret RELEASE-ci.
+ci:
+  class: default
+  # HOST:PORT at which jobs reach the Service. Default: its name in the cluster.
+  address: ''
+
+service:
+  type: ClusterIP
+  port: 5090
+  annotations: {}
+  loadBalancerSourceRanges: []
+
+voters:
+  # 1, 3 or 5. Before you lower it, run `weft mesh voter remove` for the last ones.
+  replicas: 3
+  # Kubernetes refuses a change of these two. An empty class is the cluster's default.
+  storage:
+    size: 10Gi
+    class: ''
+  # How long a pod that is deleted may finish its work.
+  drainSeconds: 30
+  # Merged over the top-level `config`.
+  config: {}
+  resources:
+    requests: {cpu: 100m, memory: 512Mi}
+  # Default: voters prefer different hosts and zones.
+  affinity: {}
+  nodeSelector: {}
+  tolerations: []
+  priorityClassName: ''
+  podAnnotations: {}
+  env: []
+  volumes: []
+  volumeMounts: []
+
+# One Deployment for each entry, which is merged over `workers`. `default: null` removes that pool.
+pools:
+  default: {}
+
+workers:
+  # Not used with `autoscaling`.
+  replicas: 2
+  # The hosts to run on, such as linux/arm64. Default: any Linux host.
+  platform: ''
+  # Default: the top-level `image`.
+  image: ''
+  # Concurrent stages of one worker.
+  slots: 2
+  # With a size, the store is a volume that is deleted with its pod. Without one, it is an emptyDir.
+  storage:
+    size: ''
+    class: ''
+  drainSeconds: 300
+  config:
+    capacity:
+      # Without a limit, the store would grow until the kubelet evicts the pod.
+      disk: 20GiB
+  # Needs KEDA, `monitoring.podMonitor` and `monitoring.prometheusURL`.
+  autoscaling:
+    enabled: false
+    minReplicas: 0
+    maxReplicas: 10
+    # How long spare workers stay. Their caches go with them.
+    idleSeconds: 600
+  resources:
+    requests: {cpu: 1, memory: 4Gi}
+    limits: {memory: 4Gi}
+  affinity: {}
+  nodeSelector: {}
+  tolerations: []
+  priorityClassName: ''
+  podAnnotations: {}
+  env: []
+  volumes: []
+  volumeMounts: []
+
+monitoring:
+  # A PodMonitor and a PrometheusRule for the Prometheus Operator, and the labels by which it selects them.
+  podMonitor: false
+  rules: false
+  labels: {}
+  # Where KEDA reaches that Prometheus.
+  prometheusURL: ''
