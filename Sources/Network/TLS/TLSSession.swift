@@ -69,6 +69,7 @@ import COpenSSL
             // OpenSSL's own check would require both name and address: `advanceHandshake` checks for either.
             if let name { unsafe weft_SSL_set_tlsext_host_name(ssl, name) }
             isSet = true
+        case .unnamed: isSet = true
         }
         guard isSet else { throw .badSettings("`\(peer)` is not a valid name to verify a certificate against") }
     }

@@ -71,4 +71,6 @@ package enum TLSPeerName: Hashable, Sendable {
     /// A server of another program. Its certificate has the address that was connected to or, if one was resolved, the
     /// name; a certificate without alternative names may have that as its common name.
     case server(name: String?, address: String)
+    /// Any server with a certificate of the trusted CAs. The caller checks whom it names.
+    case unnamed
 }

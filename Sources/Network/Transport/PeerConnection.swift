@@ -1,5 +1,4 @@
 // A connection to a peer: many exchanges at once over one HTTP/2 link.
-import Glibc
 import HTTP2
 package import HTTPMessages
 package import HTTPTypes
@@ -34,13 +33,43 @@ package final class PeerConnection: Sendable {
     deinit { mailbox.post(.leave) }
 
     /// Connects, and waits until the peer has accepted our certificate.
+    /// - Parameter connected: called between the TCP and the TLS handshake.
     /// - Throws: `TransportFailure`, or `CancellationError`.
     package static func connect(
-        to host: String, port: Int, tls: PeerTLS, deadline: Duration, limits: LinkLimits = .peers, logger: Logger
+        to host: String, port: Int, tls: PeerTLS, deadline: Duration, limits: LinkLimits = .peers, logger: Logger,
+        connected: () -> Void = {}
     ) async throws -> PeerConnection {
         try Task.checkCancellation()
         let shared = Shared()
-        let channel = try await open(host, port, tls, deadline, limits, shared)
+        let channel = try await SocketConnector.connect(
+            bootstrap(tls, limits, shared), to: host, port: port, deadline: deadline)
+        connected()
+        do { return try await handshake(on: channel, shared, deadline) } catch let failure as TransportFailure {
+            logger.debug("connection failed", metadata: ["peer": "\(host):\(port)", "reason": "\(failure)"])
+            throw failure
+        }
+    }
+
+    /// The same through a tunnel, which carries only ciphertext.
+    /// - Parameter open: gets the bytes for the peer, and gives those from it.
+    package static func tunnel(
+        tls: PeerTLS, deadline: Duration, limits: LinkLimits = .peers, open: (Body) async throws -> Body
+    ) async throws -> PeerConnection {
+        let shared = Shared()
+        let (socket, descriptor) = try await TunnelSocket.pair()
+        do {
+            let channel = try await bootstrap(tls, limits, shared).withConnectedSocket(descriptor).get()
+            socket.send(try await open(socket.received))
+            return try await handshake(on: channel, shared, deadline)
+        } catch {
+            socket.close()
+            throw error
+        }
+    }
+
+    private static func handshake(
+        on channel: any Channel, _ shared: Shared, _ deadline: Duration
+    ) async throws -> PeerConnection {
         let last = channel.eventLoop.scheduleTask(in: TimeAmount(deadline)) {
             shared.ended(.deadlineExceeded)
             channel.close(promise: nil)
@@ -55,65 +84,16 @@ package final class PeerConnection: Sendable {
         guard let mailbox = shared.mailbox, shared.failure == nil else {
             channel.close(promise: nil)
             try Task.checkCancellation()
-            let failure = shared.failure ?? .cancelled
-            logger.debug("connection failed", metadata: ["peer": "\(host):\(port)", "reason": "\(failure)"])
-            throw failure
+            throw shared.failure ?? .cancelled
         }
         return PeerConnection(shared, mailbox)
     }
 
-    private static func open(
-        _ host: String, _ port: Int, _ tls: PeerTLS, _ deadline: Duration, _ limits: LinkLimits, _ shared: Shared
-    ) async throws -> any Channel {
+    private static func bootstrap(_ tls: PeerTLS, _ limits: LinkLimits, _ shared: Shared) -> ClientBootstrap {
         var limits = limits
         limits.isIdleClosed = false
-        let bootstrap = ClientBootstrap(group: .singletonMultiThreadedEventLoopGroup)
-            .connectTimeout(TimeAmount(deadline))
-            .channelOption(.tcpOption(.tcp_nodelay), value: 1)
-            .channelOption(.writeBufferWaterMark, value: SocketBuffers.waterMark)
-            .channelOption(.recvAllocator, value: SocketBuffers.allocator)
-            .channelInitializer { [limits] channel in
-                channel.eventLoop.makeCompletedFuture { try install(on: channel, tls, limits, shared) }
-            }
-        do {
-            return try await Self.open(bootstrap, host, port)
-        } catch is CancellationError {
-            throw CancellationError()
-        } catch let failure as TLSFailure {
-            throw TransportFailure.tls(failure)
-        } catch {
-            if isRefusal(error) { throw TransportFailure.absent("\(host):\(port)") }
-            throw TransportFailure.unreachable("\(host):\(port): \(Self.reason(of: error))")
-        }
-    }
-
-    /// The loop goes on connecting when the task is cancelled, and closes what it then has.
-    private static func open(_ bootstrap: ClientBootstrap, _ host: String, _ port: Int) async throws -> any Channel {
-        let connecting = bootstrap.connect(host: host, port: port)
-        let outcome = connecting.eventLoop.makePromise(of: (any Channel).self)
-        connecting.cascade(to: outcome)
-        outcome.futureResult.whenFailure { _ in connecting.whenSuccess { $0.close(promise: nil) } }
-        return try await withTaskCancellationHandler {
-            try await outcome.futureResult.get()
-        } onCancel: {
-            outcome.fail(CancellationError())
-        }
-    }
-
-    /// NIO's own description of a failed connect shows its types.
-    private static func reason(of error: any Error) -> String {
-        guard let failure = error as? NIOConnectionError else { return "\(error)" }
-        guard !failure.connectionErrors.isEmpty else { return "the host name cannot be resolved" }
-        return failure.connectionErrors.map { "\($0.error)" }.joined(separator: ", ")
-    }
-
-    /// Whether every address of the peer refused the connection.
-    private static func isRefusal(_ error: any Error) -> Bool {
-        switch error {
-        case let error as IOError: error.errnoCode == ECONNREFUSED
-        case let error as NIOConnectionError:
-            !error.connectionErrors.isEmpty && error.connectionErrors.allSatisfy { isRefusal($0.error) }
-        default: false
+        return SocketConnector.bootstrap.channelInitializer { [limits] channel in
+            channel.eventLoop.makeCompletedFuture { try install(on: channel, tls, limits, shared) }
         }
     }
 
