@@ -213,7 +213,7 @@ final class TestNodes: Sendable {
         }
     }
 
-    fileprivate func settings(_ side: TLSSettings.Side, _ name: String) throws -> TLSSettings {
+    func settings(_ side: TLSSettings.Side, _ name: String) throws -> TLSSettings {
         let subject = try CertificateSubject(
             name: name, role: .node, classes: [], addresses: [HostAddress("127.0.0.1"), HostAddress("localhost")])
         let key = NodeKey()

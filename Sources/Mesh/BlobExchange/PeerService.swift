@@ -12,6 +12,7 @@ package struct PeerService: HTTPService {
     private let system: MeshSystem
     private let blobs: BlobService
     private let uploads: UploadService?
+    private let relay: RelayService?
     private let registry: any HTTPService
     private let denied: DeniedPeers
     private let refusals: Refusals
@@ -22,12 +23,14 @@ package struct PeerService: HTTPService {
     ///   - denied: whose certificates count no more.
     ///   - refusals: of the listener that this answers on.
     package init(
-        system: MeshSystem, blobs: BlobService, uploads: UploadService? = nil, registry: any HTTPService,
+        system: MeshSystem, blobs: BlobService, uploads: UploadService? = nil, relay: RelayService? = nil,
+        registry: any HTTPService,
         denied: DeniedPeers, refusals: Refusals, logger: Logger
     ) {
         self.system = system
         self.blobs = blobs
         self.uploads = uploads
+        self.relay = relay
         self.registry = registry
         self.denied = denied
         self.refusals = refusals
@@ -69,6 +72,8 @@ package struct PeerService: HTTPService {
         case (.post, PeerPath.denied): return await DenialNews.answer(request, denied)
         case (.post, PeerPath.uploads), (.post, PeerPath.uploadLocks):
             return uploads?.answer(request, from: peer) ?? .text(.notFound, "\(request.path) not found")
+        case (.get, PeerPath.relay), (.post, PeerPath.relay):
+            return await relay?.answer(request, from: peer) ?? .text(.notFound, "\(request.path) not found")
         case (.post, PeerPath.files): return await blobs.takeFiles(request)
         case (.post, PeerPath.wantedFiles): return await blobs.sendFiles(request)
         case (.get, let path) where path.hasPrefix(PeerPath.blobs): return blobs.send(path, request)

@@ -54,9 +54,10 @@ package struct MeshClient {
             name: name, program: "weft-" + Program.version,
             clock: MeshClock(ContinuousClock(), timerMax: MeshClock.realTimerMax))
         context = try CurrentTLSContext(read.settings(.client))
-        links = PeerLinks(
-            system: system, context: context, denied: denied, absenceMax: LastingStages.absenceMax, logger: logger)
         let join = Self.join(settings)
+        links = PeerLinks(
+            system: system, context: context, denied: denied, entries: join, absenceMax: LastingStages.absenceMax,
+            logger: logger)
         denials = DenialNews(denied, links) { join }
     }
 

@@ -13,9 +13,9 @@ package struct MeshIdentity: Codable {
     private static let loaded = Mutex<[String: (identity: ClientSettings.Identity, files: [Handle])]>([:])
 
     /// PEM: the client's, then the CA's.
-    private let certificate: String
+    package let certificate: String
     private let key: String
-    private let join: [String]
+    package let join: [String]
 
     package init(certificate: String, key: String, join: [String]) {
         (self.certificate, self.key, self.join) = (certificate, key, join)
@@ -42,7 +42,7 @@ package struct MeshIdentity: Codable {
         }
     }
 
-    private init(_ text: String) throws {
+    package init(_ text: String) throws {
         guard text.hasPrefix(Self.prefix) else { throw Self.invalid("it does not begin with `\(Self.prefix)`") }
         guard text.utf8.count <= Self.bytesMax else { throw Self.invalid("it is longer than \(Self.bytesMax) bytes") }
         guard let data = Data(base64Encoded: String(text.dropFirst(Self.prefix.count))),

@@ -44,5 +44,8 @@ package struct NodeStatus: Encodable, Sendable {
         emulatedPlatforms = card?.platforms?.emulated.map(\.description) ?? []
     }
 
-    package var summary: String { draining ? "draining" : !fault.isEmpty ? "unhealthy" : full ? "full" : state }
+    package var summary: String {
+        guard !["left", "dead"].contains(state) else { return state }
+        return draining ? "draining" : !fault.isEmpty ? "unhealthy" : full ? "full" : state
+    }
 }

@@ -20,12 +20,27 @@ package enum SettingsFile {
     /// Beside a node's config: the mesh of all who build on its host and have none of their own.
     package static let clientOfHost = "/etc/weft/mesh.yaml"
 
+    /// Of `weft node --from-env`, for commands in its container.
+    package static func nodeDirectory(in environment: [String: String] = ProcessInfo.processInfo.environment) -> String?
+    {
+        environment["WEFT_NODE_DIR"].flatMap { $0.isEmpty ? nil : $0 }
+    }
+
     /// Of `--mesh FILE`, `$WEFT_MESH`, `$WEFT_MESH_IDENTITY`, `~/.weft/mesh.yaml` or this host's; nil when nothing says
     /// that there is a mesh.
     /// - Parameter unfit: hears why this host's is not used.
     package static func client(
         option: String?, environment: [String: String] = ProcessInfo.processInfo.environment,
         ofHost: String = clientOfHost, unfit: (String) -> Void = { _ in }
+    ) throws -> ClientSettings? {
+        let ofHost = nodeDirectory(in: environment).map { $0 + "/mesh.yaml" } ?? ofHost
+        guard var settings = try findClient(option, environment, ofHost, unfit) else { return nil }
+        try ClientOverrides.apply(environment, to: &settings)
+        return settings
+    }
+
+    private static func findClient(
+        _ option: String?, _ environment: [String: String], _ ofHost: String, _ unfit: (String) -> Void
     ) throws -> ClientSettings? {
         let place = ClientSettingsPlace(option: option, environment: environment)
         if place != .refused, let identity = try MeshIdentity.load(from: environment) {

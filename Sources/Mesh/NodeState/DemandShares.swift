@@ -5,6 +5,8 @@ package struct DemandShares: Sendable {
     private let build: String
     /// Ready stages that were not sent to any node.
     package var backlog = 0
+    /// Other work that waits for a worker.
+    var waiting = 0
     /// By node that accepted its last report: the slots that the build had there.
     private var running: [String: Int] = [:]
 
@@ -13,7 +15,7 @@ package struct DemandShares: Sendable {
     /// The shares of all nodes add up to the backlog.
     package func report(to node: String) -> BuildDemand {
         let others = running.filter { $0.key != node }
-        let (share, rest) = backlog.quotientAndRemainder(dividingBy: others.count + 1)
+        let (share, rest) = (backlog + waiting).quotientAndRemainder(dividingBy: others.count + 1)
         let position = others.keys.count { $0 < node }
         // The others do not leave it a share until it has answered once.
         let isCounted = running[node] != nil

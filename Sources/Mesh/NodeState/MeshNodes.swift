@@ -8,24 +8,8 @@ import Synchronization
 
 /// Numbers for nodes, ways to their workers, and news of who came and went.
 package final class MeshNodes: Sendable {
-    private struct Known {
-        let number: Scheduler.NodeID
-        var address: PeerAddress
-        var isPresent = false
-        /// Why it takes no work; nil when it does.
-        var refusal: String?
-        /// Of the mesh protocol.
-        var version = ProtocolVersion.oldest
-        var interpreters: Capabilities = []
-        var platforms: PlatformSupport?
-        var classes: [String] = []
-        var dashboardURL = ""
-        /// The node that took over its results.
-        var successor = ""
-    }
-
     private struct State {
-        var nodes: [String: Known] = [:]
+        var nodes: [String: KnownNode] = [:]
         /// The coordinator's own process is 0.
         var next: UInt32 = 1
         var makeWorker: (@Sendable (PeerAddress) -> any WorkerLink)?
@@ -129,6 +113,11 @@ package final class MeshNodes: Sendable {
 
     /// Ready stages that were not sent to any node.
     package var backlog: Int { state.withLock { $0.demand?.backlog ?? 0 } }
+
+    /// Adds work other than stages to the backlog that nodes are told.
+    package func countWaiting(_ change: Int) { state.withLock { $0.demand?.waiting += change } }
+
+    package var hasNodeWithoutSlots: Bool { state.withLock { $0.nodes.values.contains { !$0.hasSlots } } }
 
     /// What the coordinator's own process takes on when no node is left, and when there is one again.
     package func whenAlone(_ own: (alone: NodeArrival, withOthers: NodeArrival)?) { state.withLock { $0.own = own } }
@@ -245,7 +234,7 @@ package final class MeshNodes: Sendable {
     }
 
     /// Asks everybody side by side: those of the config, then those of whom they tell. A node that says nothing is waited
-    /// for only while no other one has answered, and a little longer when others say that it is there.
+    /// for only while none with slots has answered, and a little longer when others say that it is there.
     private func firstAnswers() async -> [Answer] {
         await withTaskGroup(of: News.self) { group in
             var (answers, waiting, met, open) = ([Answer](), join, Set(join), 0)
@@ -259,7 +248,8 @@ package final class MeshNodes: Sendable {
             askNext()
             while open > 0, !Self.isWhole(answers), let news = await group.next() {
                 switch news {
-                case .silence(let count): if count == answers.count { open = 0 }
+                case .silence(let count):
+                    if count == answers.count, answers.contains(where: { $0.card.slots > 0 }) { open = 0 }
                 case .answer(let answer):
                     open -= 1
                     if let answer {
@@ -282,7 +272,8 @@ package final class MeshNodes: Sendable {
     /// Nil when nobody answers there.
     private func ask(_ address: PeerAddress, isTeller: Bool) async -> Answer? {
         do {
-            let (name, desk) = try await links.node(at: address)
+            let own = try await links.resolve(address)
+            let (name, desk) = try await links.node(at: own)
             let rows = isTeller ? try await desk.members().rows : []
             // Last: what it says of the node's work is soon out of date.
             let card = try await desk.card()
@@ -294,11 +285,11 @@ package final class MeshNodes: Sendable {
             }
             // Without a link it is lost in `meet`.
             let version = links.system.protocolVersion(of: name) ?? ProtocolVersion.oldest
-            return Answer(name: name, address: address, desk: desk, card: card, version: version, others: others)
+            return Answer(name: name, address: own, desk: desk, card: card, version: version, others: others)
         } catch {
             let lost = state.withLock { state in
                 if !Task.isCancelled { state.troubles[address] = error }
-                return error is NodeTrouble ? state.nodes.first { $0.value.address == address }?.key : nil
+                return error is NodeTrouble ? state.nodes.first { $1.isPresent && $1.address == address }?.key : nil
             }
             if let lost { lose(lost, "\(error)") }
             return nil
@@ -325,12 +316,11 @@ package final class MeshNodes: Sendable {
             let (before, isNew) = (state.coverage, state.nodes[answer.name] == nil)
             if isNew { state.next += 1 }
             var known =
-                state.nodes[answer.name] ?? Known(number: Scheduler.NodeID(state.next - 1), address: answer.address)
+                state.nodes[answer.name] ?? KnownNode(number: Scheduler.NodeID(state.next - 1), address: answer.address)
             let drains = known.isPresent && refusal != nil && known.refusal == nil
-            (known.address, known.dashboardURL) = (answer.address, card.dashboardURL)
+            (known.address, known.platforms) = (answer.address, platforms)
             (known.isPresent, known.refusal, known.version) = (true, refusal, answer.version)
-            (known.interpreters, known.platforms) = (card.interpreters, platforms)
-            (known.classes, known.successor) = (card.classSlots.map(\.buildClass), card.successor)
+            known.update(from: card)
             state.nodes[answer.name] = known
             return (known.number, isNew, drains, state.makeWorker, state.ownArrival(after: before))
         }

@@ -40,11 +40,15 @@ package protocol NodeLinks: Sendable {
     var system: MeshSystem { get }
     /// The node behind `address`, with a link to it that is made when there is none. Throws `NodeTrouble`.
     func node(at address: PeerAddress) async throws -> (name: String, desk: NodeDesk)
+    /// The node's own address, where `address` is that of a load balancer or another alias. Throws `NodeTrouble`.
+    func resolve(_ address: PeerAddress) async throws -> PeerAddress
     /// From now on `listener` hears of links that ended, and nobody else does; it returns at once.
     func hear(_ listener: @escaping @Sendable (EndedLink) -> Void)
 }
 
 extension NodeLinks {
+    package func resolve(_ address: PeerAddress) async throws -> PeerAddress { address }
+
     /// The desk of the node `name`, as far as `view` knows it. Throws `NodeTrouble`.
     package func desk(of name: String, in view: MeshView) async throws -> NodeDesk {
         // Who is dead is not called: its silence would take its time.

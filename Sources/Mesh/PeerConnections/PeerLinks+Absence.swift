@@ -8,6 +8,9 @@ import Tasks
 extension PeerLinks {
     /// A link may break while both of its ends are well.
     private static let accidentTime = Duration.seconds(1)
+    /// The same where a relay may be what broke: a load balancer takes a while to drop it. A relay that works says at
+    /// once that a node is gone.
+    private static let relayAccidentTime = Duration.seconds(15)
     /// When one node is reached again, the others are so a little later: their next packet is on its way.
     private static let followTimeMax = Duration.seconds(3)
     /// Between two tries, and between two looks at the others.
@@ -36,6 +39,8 @@ extension PeerLinks {
             return await withTaskGroup(of: Bool.self) { group in
                 group.addTask { await self.dialAgain(address) }
                 group.addTask {
+                    try? await Task.sleep(
+                        for: self.router.isIndirect(address) ? Self.relayAccidentTime : Self.accidentTime)
                     await self.waitWhileAway(since: lostAt)
                     return false
                 }
@@ -58,7 +63,6 @@ extension PeerLinks {
 
     /// Returns when the node is missing, and not this host; after `absenceMax` nobody can tell.
     private func waitWhileAway(since lostAt: ContinuousClock.Instant) async {
-        try? await Task.sleep(for: Self.accidentTime)
         while !Task.isCancelled, lostAt.duration(to: .now) < absenceMax {
             let others = state.withLock { Array($0.calls.values) }
             if await isAnyThere(others.filter { $0.madeAt < lostAt }) { return }

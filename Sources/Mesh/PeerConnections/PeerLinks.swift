@@ -39,9 +39,8 @@ package final class PeerLinks: NodeLinks {
     }
 
     package let system: MeshSystem
-    private let context: CurrentTLSContext
+    let router: PeerRouter
     package let denied: DeniedPeers
-    private let limits: LinkLimits
     private let logger: Logger
     private let dialled: AsyncStream<Dialled>
     private let dialler: AsyncStream<Dialled>.Continuation
@@ -52,15 +51,18 @@ package final class PeerLinks: NodeLinks {
 
     /// - Parameters:
     ///   - denied: who is not called, and whose links end as soon as that is known.
+    ///   - entries: a client's configured addresses. Any node may answer at one, and relays to the others.
     ///   - absenceMax: for a host that may lose its network for a while: how long it looks for all of its nodes then.
     package init(
         system: MeshSystem, context: CurrentTLSContext, denied: DeniedPeers, limits: LinkLimits = .peers,
-        absenceMax: Duration = .zero, logger: Logger
+        entries: [PeerAddress] = [], absenceMax: Duration = .zero, logger: Logger
     ) {
         self.system = system
-        self.context = context
         self.denied = denied
-        self.limits = limits
+        var limits = limits
+        limits.silenceTimeMax = Self.silenceMax
+        router = PeerRouter(
+            NodeConnector(context: context, denied: denied, limits: limits, logger: logger), entries: entries)
         self.absenceMax = absenceMax
         self.logger = logger
         // As many as there are nodes; each is taken at once.
@@ -124,6 +126,7 @@ package final class PeerLinks: NodeLinks {
 
     /// The node behind `address`, with a link to it. Throws `NodeTrouble`.
     package func node(at address: PeerAddress) async throws -> (name: String, desk: NodeDesk) {
+        let address = try await resolve(address)
         let failed = failedDials(address)
         return try await gate.run(address) {
             if let name = state.withLock({ $0.calls[address]?.name }) {
@@ -143,7 +146,8 @@ package final class PeerLinks: NodeLinks {
 
     func dial(_ address: PeerAddress, since failed: Int) async throws -> String {
         do {
-            let (connection, peer) = try await connect(address, since: failed)
+            let node = try await attempt(address, since: failed) { try await router.connect(to: address, for: .calls) }
+            let (connection, peer) = (node.connection, node.peer)
             let outgoing = Body()
             let asked = ContinuousClock.now
             let (head, incoming) = try await connection.exchange(.peer(.post, PeerPath.calls), body: outgoing)
@@ -178,42 +182,32 @@ package final class PeerLinks: NodeLinks {
         return await once.value(ifCancelled: .left("it was cancelled"))
     }
 
-    /// Only to nodes, and to none that is denied. Who waited while another one's dial failed does not try again: to a host
-    /// that is gone each try takes its whole time.
-    private func connect(
-        _ address: PeerAddress, since failed: Int
-    ) async throws -> (PeerConnection, PeerIdentity) {
+    /// A caller that waited while another's dial failed does not try again: each try to a dead host takes a whole timeout.
+    private func attempt<Value>(
+        _ address: PeerAddress, since failed: Int, _ connect: () async throws -> Value
+    ) async throws -> Value {
         if let known = state.withLock({ $0.failures[address] }), known.count > failed { throw known.last }
-        var limits = limits
-        limits.silenceTimeMax = Self.silenceMax
-        let connection: PeerConnection
         do {
-            connection = try await PeerConnection.connect(
-                to: address.host, port: address.port, tls: PeerTLS(context: context.current, name: address.tlsName),
-                deadline: PeerPatience.connectTimeMax, limits: limits, logger: logger)
-        } catch let failure as TransportFailure {
+            let value = try await connect()
+            state.withLock { $0.failures[address] = nil }
+            return value
+        } catch {
             try Task.checkCancellation()
-            let trouble =
-                if case .absent = failure {
-                    NodeTrouble("cannot connect to \(address): connection refused", isAbsent: true)
-                } else { NodeTrouble("no connection to \(address): \(failure)") }
-            state.withLock { $0.failures[address] = (($0.failures[address]?.count ?? 0) + 1, trouble) }
+            let trouble = NodeTrouble(connecting: address, error)
+            // A `NodeTrouble` is about a peer that was reached.
+            state.withLock {
+                $0.failures[address] = error is NodeTrouble ? nil : (($0.failures[address]?.count ?? 0) + 1, trouble)
+            }
             throw trouble
         }
-        state.withLock { $0.failures[address] = nil }
-        do {
-            guard let certificate = connection.certificate else {
-                throw NodeTrouble("\(address) presented no certificate")
-            }
-            let peer = try PeerIdentity(certificate: certificate)
-            guard peer.role == .node else { throw NodeTrouble("\(address) is \(peer.name), which is not a node") }
-            if let reason = denied.refusal(of: certificate) {
-                throw NodeTrouble("not connecting to \(address): \(reason)")
-            }
-            return (connection, peer)
-        } catch {
-            connection.close()
-            throw error
+    }
+
+    package func resolve(_ address: PeerAddress) async throws -> PeerAddress {
+        if let known = router.resolved(address) { return known }
+        let failed = failedDials(address)
+        return try await gate.run(address) {
+            if let known = router.resolved(address) { return known }
+            return try await attempt(address, since: failed) { try await router.resolve(address) }
         }
     }
 
@@ -221,10 +215,13 @@ package final class PeerLinks: NodeLinks {
 
     /// A connection for blobs and files, apart from calls, which they would hold up. Throws `NodeTrouble`.
     package func stream(to address: PeerAddress) async throws -> PeerConnection {
+        let address = try await resolve(address)
         let failed = failedDials(address)
         return try await gate.run(address) {
             if let known = state.withLock({ $0.streams[address] }), known.isUsable { return known }
-            let (made, _) = try await connect(address, since: failed)
+            let made = try await attempt(address, since: failed) {
+                try await router.connect(to: address, for: .bytes).connection
+            }
             state.withLock { $0.streams[address] = made }
             closeIfDenied(made)
             return made

@@ -18,6 +18,8 @@ package enum PeerPath {
     package static let uploadLocks = "/weft/upload-locks"
     /// Whom the mesh denies.
     package static let denied = "/weft/denied"
+    /// GET: the node's own peer address. POST: a tunnel to the member at `weftRelayTarget`.
+    package static let relay = "/weft/relay"
     /// Of the distribution-spec.
     package static let registry = "/v2/"
 
@@ -35,6 +37,7 @@ extension HTTPRequest {
 extension HTTPField.Name {
     /// Bytes of a body that comes in pieces; content-length is the transport's.
     package static let weftSize = HTTPField.Name("weft-size") ?? .contentLength
+    package static let weftRelayTarget = HTTPField.Name("weft-relay-target") ?? .location
 }
 
 extension ServedResponse {

@@ -68,6 +68,7 @@ extension MeshBuild {
             guard isThin, mayProvide, !diffIDs.isEmpty else { return nil }
             // First, so that a broken image does not count as the fault of each node.
             _ = try await supply.layers(of: StageContent(root: .base(image)), report: report)
+            try await waitForWorker()
             return try await ask(nodes, question, diffIDs) {
                 try await RemoteWorker(build, at: $0.address).provide(image, report)
             }

@@ -32,7 +32,7 @@ extension BuildSession {
     /// project has such a program a dry run decides.
     func requireHosts(for reading: Reading, on backend: Backend) async throws {
         let hosts = backend.nodes.first.filter(\.takesWork).map(\.assumedPlatforms)
-        guard !hosts.isEmpty else { return }
+        guard !hosts.isEmpty, backend.nodes.workerWait == nil else { return }
         func lacksHost(_ platform: Platform) -> Bool { hosts.allSatisfy { $0.mode(for: platform) == nil } }
         let candidates = reading.images.enumerated().filter { number, request in
             lacksHost(request.target.platform) || reading.table.namesPlatforms(image: number)

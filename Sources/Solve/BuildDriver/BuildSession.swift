@@ -169,9 +169,10 @@ package struct BuildSession {
     ) throws -> Coordinator {
         var request = BuildRequest(
             targets: reading.images.map(\.target), mode: mode, tasksLimit: limit, keepsGoing: flags.keepGoing,
-            runsAhead: backend.nodes.hasOthers, durations: durations,
+            runsAhead: backend.nodes.expectsOthers, durations: durations,
             retries: mode.isPlan ? 0 : BuildRequest.retriesMax, repo: parts.repoName(opened.project),
             beganAt: Clock.milliseconds())
+        request.workerWait = backend.nodes.workerWait
         let clock = ContinuousClock()
         let start = clock.now
         var world = Coordinator.World(

@@ -4,6 +4,7 @@ import MeshAccess
 import NodeState
 import Reports
 import Settings
+import Solver
 
 extension NodeParts {
     /// Nil where the build has no mesh.
@@ -21,6 +22,26 @@ extension NodeParts {
 extension MeshBuild {
     private static let outageInterval = Duration.milliseconds(250)
 
+    private static let usualWorkerWait = Duration.seconds(300)
+
+    /// Nodes without slots are what stays of a mesh whose workers are scaled to zero.
+    var workerWait: WorkerWait? {
+        let limit = client.settings.workerWait ?? (nodes.hasNodeWithoutSlots ? Self.usualWorkerWait : .zero)
+        return limit > .zero ? WorkerWait(limit, text: TimeSpan(limit).description) : nil
+    }
+
+    /// For work outside of stages, which the coordinator does not wait for.
+    func waitForWorker() async throws {
+        guard let wait = workerWait else { return }
+        nodes.countWaiting(1)
+        defer { nodes.countWaiting(-1) }
+        let deadline = ContinuousClock.now + wait.limit
+        while case .noCapacity = nodes.outage {
+            guard .now < deadline else { throw UsageError(wait.timeout) }
+            try await Task.sleep(for: Self.outageInterval)
+        }
+    }
+
     /// `work.here`; with --require-mesh the client does not stand in for nodes.
     var workHere: ClientSettings.Work {
         parts.flags.requireMesh && client.settings.workHere == .auto ? .never : client.settings.workHere
@@ -37,6 +58,7 @@ extension MeshBuild {
     func checkOutage(isDryRun: Bool) throws {
         guard let outage = nodes.outage else { return }
         if let ban = localBuildBan, !isDryRun || parts.flags.requireMesh {
+            if case .noCapacity = outage, let workerWait { return warn(of: outage, workerWait.description) }
             let advice = parts.flags.requireMesh ? nil : parts.obstacle.map { "\n  to build here: \($0)" }
             throw UsageError("\(outage.summary), and \(ban)" + outage.details + (advice ?? ""))
         }
@@ -50,7 +72,8 @@ extension MeshBuild {
             let outage = nodes.outage
             defer { reported = outage?.summary }
             guard let outage, outage.summary != reported else { continue }
-            warn(of: outage, parts.obstacle == nil && workHere != .never ? "building locally" : "waiting for a node")
+            let waiting = workerWait?.description ?? "waiting for a node"
+            warn(of: outage, parts.obstacle == nil && workHere != .never ? "building locally" : waiting)
         }
     }
 

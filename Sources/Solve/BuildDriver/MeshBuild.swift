@@ -91,6 +91,7 @@ struct MeshBuild {
         let first = nodes.own ?? (work == .always ? here : standby)
         var all = Coordinator.Nodes([first] + arrivals, changes: nodes.changes) { try await Task.sleep(for: $0) }
         all.noteBacklog = nodes.reportDemand(of: name)
+        all.workerWait = workerWait
         return all
     }
 

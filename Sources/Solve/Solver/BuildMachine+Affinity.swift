@@ -1,4 +1,5 @@
 // What a stage needs of its host, and the error for a stage that no host can run (StapelMounts.md).
+import Reports
 import Scheduling
 import Stages
 
@@ -8,10 +9,24 @@ extension BuildMachine {
         work.requiredCapabilities.union(temporaries.pinnedNode(of: work, in: image) == Self.ownNode ? .client : [])
     }
 
-    /// Why the build cannot go on, after stages were ready and none ran for `waited` nanoseconds; nil to wait longer.
-    func placementFailure(after waited: Int64) -> String? {
-        guard waited > Self.versionWaitMax else { return nil }
-        let isOverdue = waited > Self.workWaitMax
+    /// Warns or fails, after stages were ready and none ran for `waited` nanoseconds.
+    mutating func checkPlacement(after waited: Int64) -> [Effect] {
+        let problem = waited > Self.versionWaitMax ? placementFailure(isOverdue: waited > Self.workWaitMax) : nil
+        guard let wait = request.workerWait else { return problem.map { fail($0) } ?? [] }
+        // Without any worker so far, the client has said that it waits, and no requirement of a stage is the cause.
+        let hadWorker = newestVersion > 0
+        if .nanoseconds(waited) > wait.limit, let cause = hadWorker ? problem : Self.noWorker {
+            return fail("\(wait.timeout): \(cause)")
+        }
+        guard hadWorker, let problem, idle?.isReported == false else { return [] }
+        idle?.isReported = true
+        return [.report(.warning("\(wait): \(problem)"))]
+    }
+
+    private static let noWorker = "no node accepts the build's stages: see `weft mesh status`"
+
+    /// Why the build cannot go on; nil to wait longer.
+    private func placementFailure(isOverdue: Bool) -> String? {
         if let waiting = scheduler.unsupportedStage(of: Self.build), case .run(let index) = vertices[waiting.stage] {
             let (stage, version) = (images[index.image].stages[index.number], waiting.version)
             if waiting.lacksPlatform {
@@ -29,7 +44,7 @@ extension BuildMachine {
                     + (needs.isEmpty ? "" : " and install \(needs.packages.joined(separator: " and ")) on this host")
             }
         }
-        return isOverdue ? "no node accepts the build's stages: see `weft mesh status`" : nil
+        return isOverdue ? Self.noWorker : nil
     }
 
     private func missingPackages(_ needs: Capabilities, for index: StageIndex) -> String {

@@ -134,12 +134,12 @@ extension BuildMachine {
         guard phase == .building, let progress = scheduler.progress(of: Self.build), progress.ready > 0,
             progress.assigned == 0
         else {
-            idleSince = nil
+            idle = nil
             return effects
         }
-        let since = idleSince ?? now
-        idleSince = since
-        return effects + (placementFailure(after: now.nanoseconds - since.nanoseconds).map { fail($0) } ?? [])
+        let since = idle?.since ?? now
+        if idle == nil { idle = (now, false) }
+        return effects + checkPlacement(after: now.nanoseconds - since.nanoseconds)
     }
 
     /// A layer that nobody gives although somebody should have it is lost after some tries, and made again.

@@ -71,7 +71,7 @@ package struct BuildMachine: Sendable {
     var platformFailure: String?
     var temporaries = TemporaryHosts()
     /// Since when stages are ready and no node takes them; nil while one does.
-    var idleSince: Scheduler.Moment?
+    var idle: (since: Scheduler.Moment, isReported: Bool)?
     var misses = LayerMisses()
     /// What is gone in a way that only a new plan can mend.
     var lostForGood = ""

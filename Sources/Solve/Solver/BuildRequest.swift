@@ -25,6 +25,7 @@ package struct BuildRequest: Sendable {
     /// Published stages run before those below them are in the repo. Only where nodes keep what they built: elsewhere a
     /// failure, which ends all publications, would cost the stages below it, too.
     package let runsAhead: Bool
+    package var workerWait: WorkerWait?
     /// How long stages took in earlier builds: an encoded `DurationBook`; empty when none is known.
     package let durations: [UInt8]
     /// How often the build starts over after it met a broken stage or lost layers (Publishing.md#broken-stages).

@@ -39,6 +39,8 @@ extension Coordinator {
         package let sleep: @Sendable (Duration) async throws -> Void
         /// Told several times a second how many ready stages have no node yet, and 0 at the end.
         package var noteBacklog: (@Sendable (Int) -> Void)?
+        /// How long stages wait for a node that an autoscaler has yet to start; nil where none is expected.
+        package var workerWait: WorkerWait?
 
         /// - Parameter changes: nil where no other node can come or go.
         package init(
@@ -52,5 +54,10 @@ extension Coordinator {
 
         /// Somebody else builds, too.
         package var hasOthers: Bool { first.contains { $0.id != BuildMachine.ownNode && $0.capacity.run > 0 } }
+
+        /// The same, or the build waits for a worker.
+        package var expectsOthers: Bool {
+            hasOthers || workerWait != nil && !first.contains(where: \.capacity.sharesWork)
+        }
     }
 }

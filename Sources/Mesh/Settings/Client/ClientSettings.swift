@@ -5,12 +5,13 @@ package struct ClientSettings: Equatable, Sendable {
     package enum Work: String, CaseIterable, Sendable { case auto, never, always }
 
     private static let slotRange = 1...4_096
+    package static let waitRange: ClosedRange<Duration> = .zero ... .seconds(86_400)
 
     package let certificate: String
     package let key: String
     package let authority: String
     /// At least one.
-    package let join: [Endpoint]
+    package var join: [Endpoint]
     package let buildClass: String
     package let workHere: Work
     /// Stages at once on this host.
@@ -28,6 +29,8 @@ package struct ClientSettings: Equatable, Sendable {
     package var records = true
     /// The certificate and key come from `Identity.variable`: nothing can be stored beside them.
     package var isFromEnvironment = false
+    /// For a worker to join; nil: as the mesh suggests.
+    package var workerWait: Duration?
 
     /// What stands in for the keys of the same names.
     package struct Identity: Sendable {
@@ -77,7 +80,8 @@ package struct ClientSettings: Equatable, Sendable {
             slots: try work.integer("slots", in: slotRange) ?? max(1, source.cores),
             verifies: try work.bool("verify") ?? false, emulates: try work.bool("emulate") ?? true,
             cachePaths: try cachePaths(work), tokenRegistries: try tokenRegistries(root),
-            locks: try locks(root), records: try root.bool("record") ?? true, isFromEnvironment: identity != nil)
+            locks: try locks(root), records: try root.bool("record") ?? true, isFromEnvironment: identity != nil,
+            workerWait: try work.span("wait", in: waitRange))
     }
 
     private static func cachePaths(_ work: SectionReader) throws(SettingsError) -> [String] {

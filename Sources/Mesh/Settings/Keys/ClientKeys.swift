@@ -6,12 +6,16 @@ extension KeyTable {
         DocumentedKey("key", "ci.key", "Its private key; mode 0600."),
         DocumentedKey("authority", "authority.pem", "CA certificate of the mesh."),
         DocumentedKey(
-            "join", "[10.0.0.1:5090, 10.0.0.2:5090]", "Nodes to connect to; the first that responds is used."),
+            "join", "[10.0.0.1:5090, 10.0.0.2:5090]",
+            "Nodes, or load balancers in front of them; one that responds is enough."),
         DocumentedKey("class", "default", "Build class; must be listed in the certificate."),
         DocumentedKey("record", "true", "Keep a record and the log of each build on two nodes."),
         DocumentedKey("work", "", "Whether this host builds stages itself."),
         DocumentedKey(
             "work.here", "auto", "auto: only for work that no node accepts; always: as an additional node; never."),
+        DocumentedKey(
+            "work.wait", "5m",
+            "How long stages wait for a worker to join. Default: 5m if a node has `slots: 0`, else 0s."),
         DocumentedKey("work.slots", "4", "Maximum concurrent stages on this host. Default: the number of cores."),
         DocumentedKey(
             "work.verify", "false", "Build each stage on two nodes and compare the files, like `--verify`."),

@@ -142,8 +142,10 @@ extension RecordSettings {
 }
 
 extension LogSettings {
+    package static let usual = LogSettings(level: .info, format: .text)
+
     init(_ section: SectionReader) throws(SettingsError) {
-        level = try section.word("level", Level.self) ?? .info
-        format = try section.word("format", Format.self) ?? .text
+        level = try section.word("level", Level.self) ?? Self.usual.level
+        format = try section.word("format", Format.self) ?? Self.usual.format
     }
 }

@@ -1,0 +1,106 @@
+// Chooses how a node is reached: directly, at an entry address such as a load balancer's, or through a relay.
+import NodeState
+import Synchronization
+import Tasks
+import Transport
+
+/// Each connection to an entry address may reach another node, so links are kept by the addresses that nodes advertise.
+final class PeerRouter: Sendable {
+    private enum Route: Equatable {
+        /// Final: a node that stops answering there is lost.
+        case direct
+        case entry(PeerAddress)
+        case relay
+    }
+
+    private struct State {
+        /// By entry address: that of the node which answered there last.
+        var aliases: [PeerAddress: PeerAddress] = [:]
+        var routes: [PeerAddress: Route] = [:]
+        /// Opened by `resolve`, for the next `connect`.
+        var spares: [PeerAddress: NodeConnection] = [:]
+    }
+
+    /// Of a direct TCP connection over the relay, since firewalls drop packets silently; less where it has lost before.
+    private static let headStart = Duration.milliseconds(100)
+    private static let shortHeadStart = Duration.milliseconds(10)
+    /// Of one that is in its TLS handshake.
+    private static let handshakeHeadStart = Duration.seconds(2)
+
+    private let connector: NodeConnector
+    private let entries: [PeerAddress]
+    private let relays: RelayPool
+    private let state = Mutex(State())
+
+    /// - Parameter entries: empty: every connection is direct.
+    init(_ connector: NodeConnector, entries: [PeerAddress]) {
+        (self.connector, self.entries, relays) = (connector, entries, RelayPool(connector, entries: entries))
+    }
+
+    /// Nil for an entry address that needs `resolve`.
+    func resolved(_ address: PeerAddress) -> PeerAddress? {
+        entries.contains(address) ? state.withLock { $0.aliases[address] } : address
+    }
+
+    func isIndirect(_ address: PeerAddress) -> Bool { state.withLock { $0.routes[address] ?? .direct } != .direct }
+
+    func resolve(_ entry: PeerAddress) async throws -> PeerAddress {
+        let node = try await race(to: entry, for: .bytes) { [connector] in
+            try await connector.enter(at: entry, connected: $0)
+        }
+        state.withLock { state in
+            (state.aliases[entry], state.aliases[node.address]) = (node.address, node.address)
+            state.spares[node.address] = node
+        }
+        return node.address
+    }
+
+    func connect(to address: PeerAddress, for kind: TrafficKind) async throws -> NodeConnection {
+        let (spare, route) = state.withLock { ($0.spares.removeValue(forKey: address), $0.routes[address]) }
+        if let spare, connector.isUsable(spare) { return spare }
+        if case .entry(let entry) = route, let node = try? await connector.enter(at: entry), node.address == address {
+            return node
+        }
+        do {
+            if entries.isEmpty || route == .direct { return try await connector.connect(to: address) }
+            return try await race(to: address, for: kind) { [connector] in
+                try await connector.connect(to: address, connected: $0)
+            }
+        } catch {
+            state.withLock { $0.aliases = $0.aliases.filter { $0.key == address || $0.value != address } }
+            throw error
+        }
+    }
+
+    private func race(
+        to address: PeerAddress, for kind: TrafficKind,
+        direct: @escaping @Sendable (_ connected: @Sendable () -> Void) async throws -> NodeConnection
+    ) async throws -> NodeConnection {
+        let (wasIndirect, start) = (isIndirect(address), ContinuousClock.now)
+        let isInHandshake = Mutex(false)
+        let routes: [Route] = entries == [address] ? [.direct] : [.direct, .relay]
+        let (first, failures) = try await firstAnswer(
+            of: routes, alone: wasIndirect ? Self.shortHeadStart : Self.headStart
+        ) { [relays] route -> (node: NodeConnection, route: Route) in
+            guard route == .relay else {
+                defer { isInHandshake.withLock { $0 = false } }
+                let node = try await direct { isInHandshake.withLock { $0 = true } }
+                return (node, node.address == address ? .direct : .entry(address))
+            }
+            while isInHandshake.withLock({ $0 }), start.duration(to: .now) < Self.handshakeHeadStart {
+                try await Task.sleep(for: Self.shortHeadStart)
+            }
+            let left = PeerPatience.connectTimeMax - start.duration(to: .now)
+            return try await Deadline.within(left, otherwise: TransportFailure.deadlineExceeded) {
+                (try await relays.connect(to: address, for: kind), route)
+            }
+        }
+        guard let first else {
+            // Where the direct route has never worked, its failure says nothing about the node.
+            let isRelayAtFault = (failures.last as? RelayRefusal)?.isAbsent == false
+            throw (wasIndirect || isRelayAtFault ? failures.last : failures.first) ?? CancellationError()
+        }
+        state.withLock { $0.routes[first.node.address] = first.route }
+        return first.node
+    }
+}
