@@ -251,8 +251,9 @@ let modules: [Target] = [
     module(
         "MeshSetup", in: .mesh,
         uses: [
-            "CommandSupport", "Enrollment", "LedgerRPC", "Ledgers", "Linux", "MeshAccess", "MeshAdmin", "MeshProtocol",
-            "NodeDaemon", "NodeState", "PKI", "PeerConnections", "Sandbox", "Settings", "TLS", "Transport",
+            "CommandSupport", "Enrollment", "Kubernetes", "LedgerRPC", "Ledgers", "Linux", "MeshAccess", "MeshAdmin",
+            "MeshProtocol", "NodeDaemon", "NodeState", "PKI", "PeerConnections", "Sandbox", "Settings", "TLS",
+            "Transport",
             "VoterSupervisor", .logging, .system,
         ]),
     module(
@@ -417,8 +418,8 @@ let modules: [Target] = [
     tests(
         of: "Enrollment",
         with: [
-            "CommandSupport", "HTTPMessages", "LedgerRPC", "MeshProtocol", "NodeState", "PKI", "Settings", "TLS",
-            "Transport", .httpTypes, .logging,
+            "CommandSupport", "HTTPMessages", "LedgerRPC", "MeshProtocol", "MeshSetup", "NodeState", "PKI", "Settings",
+            "TLS", "Transport", .httpTypes, .logging,
         ]),
     tests(of: "PKI", with: ["COpenSSL", "Digests", .system], inputs: true),
 

@@ -3,6 +3,7 @@ import ArgumentParser
 import BuildDriver
 import CommandSupport
 import Glibc
+import NodeDaemon
 import Sandbox
 import TLS
 
@@ -24,7 +25,9 @@ enum Main {
         let arguments = CommandLineReader.commandFirst(written)
         // Commands that run stages take a mount namespace of their own, so that no mount outlives them.
         // For a user other than root, `RootlessStart` does that once the flags are known.
-        if Self.isCommand(arguments, oneOf: geteuid() == 0 ? ["run", "node"] : ["node"]) {
+        if Self.isCommand(arguments, oneOf: ["node"]) {
+            NodeRequirements.enterMountNamespace()
+        } else if geteuid() == 0, Self.isCommand(arguments, oneOf: ["run"]) {
             do {
                 try HostMounts.enterOwn()
             } catch {

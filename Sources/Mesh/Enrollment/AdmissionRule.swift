@@ -14,6 +14,8 @@ struct AdmissionRule {
     let reserved: Set<String>
     /// Running nodes by the host of their peer address.
     let hosts: [String: String]
+    /// The name that the caller has proven to be its own.
+    var returning: String?
 
     /// - Parameter host: a node's address.
     func subject(
@@ -27,7 +29,8 @@ struct AdmissionRule {
         for address in subject.addresses {
             guard let other = hosts[address.description], other != name else { continue }
             throw JoinRejection(
-                .name, "the running node `\(other)` has the address \(address): pass another with --address")
+                .name, "the running node `\(other)` has the address \(address): pass another with --address",
+                isTransient: true)
         }
         return subject
     }
@@ -42,6 +45,7 @@ struct AdmissionRule {
             }
             return name
         }
+        if let returning, returning != own { return returning }
         if isFree(wanted) { return wanted }
         let stem = wanted.prefix(MeshName.bytesMax - "-\(Self.numbersMax)".count)
         guard !isFixed, let name = (2...Self.numbersMax).lazy.map({ "\(stem)-\($0)" }).first(where: isFree) else {

@@ -28,22 +28,49 @@ struct Enroller: Sendable {
             let record = try state.check(token, now: now)
             let grant = record.grant
             let (wanted, address) = try Self.parse(request, grant.role)
+            let previous = try self.previous(request, wanted, grant)
+            var rule = self.rule(for: grant)
+            rule.returning = previous?.name
             let subject = try rule.subject(
                 grant, name: wanted.subject.name, isFixed: request.isNameFixed, host: address)
+            let old = subject.name == previous?.name ? previous : nil
             let seconds = grant.certificateDays.map { Int64(Int16(clamping: $0)) * MeshAuthority.day }
             let issued = try authority.issue(
-                subject, to: wanted.publicKey, seconds: seconds ?? PeerRole.node.lifetime, now: now)
+                subject, to: wanted.publicKey, after: old, seconds: seconds ?? PeerRole.node.lifetime, now: now)
             if let reason = denied.current.isDenied(issued.peer) {
                 throw JoinRejection(.denied, "`\(subject.name)` is revoked: \(reason)")
             }
             let ledger = grant.role == .voter ? try ledgerFiles(subject, request, now) : nil
+            if let forgetAfter = grant.forgetAfter {
+                try state.addWorker(subject.name, forgetAfter: forgetAfter)
+            } else {
+                state.use(
+                    record, name: subject.name, address: address == nil ? nil : request.address, isRejoin: old != nil)
+            }
             try directory.record(issued)
-            state.use(record, name: subject.name, address: address == nil ? nil : request.address)
             let response = EnrollResponse(
                 certificate: issued.pem, ledger: ledger, nodes: nodes(but: subject.name),
-                config: grant.role == .client ? [:] : SharedConfig.values(of: settings))
+                config: grant.role == .client ? [:] : SharedConfig.values(of: settings), isPool: grant.isPool)
             return (response, issued.peer)
         }
+    }
+
+    /// Nil where the caller has no certificate, or its name has gone to another since.
+    private func previous(
+        _ request: EnrollRequest, _ wanted: CertificateRequest, _ grant: JoinGrant
+    ) throws -> CertifiedPeer? {
+        guard let previous = request.previous, grant.role != .client else { return nil }
+        guard let der = Hexadecimal.bytes(previous.certificate), let old = try? CertifiedPeer(der: der),
+            authority.certificate.hasSigned(der), old.role == .node,
+            wanted.isProven(by: Hexadecimal.bytes(previous.proof) ?? [], of: old)
+        else { throw JoinRejection(.body, "the previous certificate is not this node's") }
+        if let reason = denied.current.isDenied(old) {
+            throw JoinRejection(.denied, "`\(old.name)` is revoked: \(reason)")
+        }
+        let holder =
+            try PeerRole.allCases.compactMap { try directory.files.predecessor($0, old.name) }.first
+            ?? view.certificate(of: old.name).map { try CertifiedPeer(der: $0) }
+        return holder?.isOfLineage(old.serial) == false ? nil : old
     }
 
     private static func parse(_ request: EnrollRequest, _ role: JoinRole) throws -> (CertificateRequest, HostAddress?) {
@@ -69,9 +96,10 @@ struct Enroller: Sendable {
         } catch { throw JoinRejection(.body, "\(error)") }
     }
 
-    private var rule: AdmissionRule {
+    private func rule(for grant: JoinGrant) -> AdmissionRule {
         let rows = view.rows
-        let hosts = rows.filter(\.state.isPresent).compactMap { row in
+        // A worker must not stand in for a voter that is down.
+        let hosts = rows.filter { $0.state.isPresent || grant.isPool && $0.card.isVoter }.compactMap { row in
             Endpoint(row.card.peerAddress).map { ($0.host, row.name.text) }
         }
         let rights = (settings.registry.push + settings.registry.pull).flatMap(\.who)

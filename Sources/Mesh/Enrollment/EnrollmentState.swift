@@ -12,11 +12,21 @@ package struct JoinGrant: Codable, Hashable, Sendable {
     package let certificateDays: Int?
     /// Further classes of the identity that it replaces.
     package var otherClasses: [String]?
+    /// Set for a pool token, whose uses are not counted: seconds after which an absent worker is forgotten.
+    package private(set) var forgetAfter: Int64?
+
+    package var isPool: Bool { forgetAfter != nil }
 
     package var classes: [String] { [buildClass] + (otherClasses ?? []) }
 
     package init(role: JoinRole, buildClass: String, name: String? = nil, certificateDays: Int? = nil) {
         (self.role, self.buildClass, self.name, self.certificateDays) = (role, buildClass, name, certificateDays)
+    }
+
+    package static func pool(buildClass: String, forgetAfter: Duration? = nil) -> Self {
+        var grant = Self(role: .node, buildClass: buildClass)
+        grant.forgetAfter = forgetAfter?.components.seconds ?? 3_600
+        return grant
     }
 }
 
@@ -35,13 +45,18 @@ package struct TokenRecord: Codable, Hashable, Sendable {
 struct JoinRejection: Error, Equatable, CustomStringConvertible {
     let reason: Refusals.Reason
     let description: String
+    /// The same request may succeed soon.
+    let isTransient: Bool
 
-    init(_ reason: Refusals.Reason, _ description: String) { (self.reason, self.description) = (reason, description) }
+    init(_ reason: Refusals.Reason, _ description: String, isTransient: Bool = false) {
+        (self.reason, self.description, self.isTransient) = (reason, description, isTransient)
+    }
 }
 
 package struct EnrollmentState: Codable, Equatable, Sendable {
     static let currentVersion = 1
     package static let lifetimeMax = Duration.seconds(7 * 86_400)
+    package static let poolLifetimeMax = Duration.seconds(3_650 * 86_400)
     package static let usesMax = 1_000
     static let tokensMax = 1_000
     /// Seconds for which an expired token is kept, so that its holder is told that it has expired.
@@ -52,6 +67,7 @@ package struct EnrollmentState: Codable, Equatable, Sendable {
     var version = Self.currentVersion
     package private(set) var tokens: [TokenRecord] = []
     var growth = VoterGrowth()
+    var pool: WorkerPool?
     /// Peer addresses of nodes that joined, voters first: the first node has no others in its config.
     private(set) var seeds: [String] = []
 
@@ -93,12 +109,24 @@ package struct EnrollmentState: Codable, Equatable, Sendable {
         return record
     }
 
+    /// Nil unless the token is valid.
+    package func grant(of token: JoinToken, now: Int64) -> JoinGrant? { try? check(token, now: now).grant }
+
+    mutating func addWorker(_ name: String, forgetAfter: Int64) throws(JoinRejection) {
+        var workers = pool ?? WorkerPool()
+        try workers.add(name, forgetAfter: forgetAfter)
+        pool = workers
+    }
+
     /// - Parameter address: a node's peer address.
-    mutating func use(_ record: TokenRecord, name: String, address: String?) {
+    mutating func use(_ record: TokenRecord, name: String, address: String?, isRejoin: Bool = false) {
+        pool?.remove(name)
         for index in tokens.indices where tokens[index].hash == record.hash { tokens[index].usesLeft -= 1 }
         let isVoter = record.grant.role == .voter
-        growth.candidates.removeAll { $0 == name }
-        if isVoter { growth.candidates.append(name) }
+        if !isRejoin {
+            growth.candidates.removeAll { $0 == name }
+            if isVoter { growth.candidates.append(name) }
+        }
         guard let address else { return }
         seeds.removeAll { $0 == address }
         seeds = Array((isVoter ? [address] + seeds : seeds + [address]).prefix(Self.seedsMax))

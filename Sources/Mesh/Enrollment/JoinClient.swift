@@ -12,6 +12,13 @@ package import Settings
 import TLS
 import Transport
 
+/// A step of a node's setup that may succeed when it is retried.
+package struct TransientError: Error, CustomStringConvertible {
+    package let description: String
+
+    package init(_ description: String) { self.description = description }
+}
+
 package struct JoinClient {
     /// The keys were made in this process, and have not left it.
     package struct Enrolled {
@@ -57,14 +64,24 @@ package struct JoinClient {
         }.closed
     }
 
-    /// - Parameter address: a node's peer address.
-    package func enroll(name: String, isNameFixed: Bool, address: String?) async throws -> Enrolled {
+    /// - Parameters:
+    ///   - address: a node's peer address.
+    ///   - previous: of a node that joins again and keeps its name.
+    package func enroll(name: String, isNameFixed: Bool, address: String?, previous: PeerPair? = nil) async throws
+        -> Enrolled
+    {
         let key = NodeKey()
         let subject = try CertificateSubject(name: name, role: token.role.certified)
         let ledger = token.role == .voter ? try LedgerKeyRequest(subject) : nil
-        let request = EnrollRequest(
-            token: token.text, request: Hexadecimal.text(try CertificateRequest(subject, key: key).der),
+        let signed = try CertificateRequest(subject, key: key)
+        var request = EnrollRequest(
+            token: token.text, request: Hexadecimal.text(signed.der),
             isNameFixed: isNameFixed, address: address, ledgerRequest: ledger.map { Hexadecimal.text($0.der) })
+        request.previous = try previous.map {
+            .init(
+                certificate: Hexadecimal.text($0.certificate.leafDER),
+                proof: Hexadecimal.text(try signed.proof(by: $0.key)))
+        }
         let response: EnrollResponse = try await Self.post(request, to: node, JoinPath.enroll, trusting: authority)
         let granted = try CertificateFile(pem: response.certificate, what: "the new certificate").leaf.subject
         guard granted.role == subject.role, (ledger == nil) == (response.ledger == nil), !response.nodes.isEmpty,
@@ -94,6 +111,7 @@ package struct JoinClient {
             let bytes = try await body.bytes(atMost: JoinPath.responseBytesMax)
             guard head.status == .ok else {
                 let text = String(decoding: bytes.filter { (0x20...0x7E).contains($0) }.prefix(shownMax), as: UTF8.self)
+                if head.status != .forbidden { throw TransientError("cannot join \(node): \(text)") }
                 throw UsageError("cannot join \(node): \(text)")
             }
             guard let value = try? JSONDecoder().decode(Value.self, from: Data(bytes)) else {
@@ -101,7 +119,7 @@ package struct JoinClient {
             }
             return value
         } catch let failure as TransportFailure {
-            throw UsageError("cannot join \(node): \(explanation(failure))")
+            throw TransientError("cannot join \(node): \(explanation(failure))")
         }
     }
 

@@ -48,6 +48,14 @@ struct EnrollRequest: Codable {
     let address: String?
     /// A voter's request for its certificate of the ledger.
     let ledgerRequest: String?
+    /// Of a node that joins again and keeps its name.
+    var previous: Previous?
+
+    /// In hexadecimal: its certificate, which may have expired, and the signature of `request` with that key.
+    struct Previous: Codable {
+        let certificate: String
+        let proof: String
+    }
 }
 
 package struct EnrollResponse: Codable, Sendable {
@@ -64,6 +72,8 @@ package struct EnrollResponse: Codable, Sendable {
     package let nodes: [String]
     /// Only for a node: `SharedConfig` of the first node.
     package let config: [String: String]
+    /// The token is a pool token; nil from older nodes.
+    package var isPool: Bool?
 }
 
 extension TLSSettings {

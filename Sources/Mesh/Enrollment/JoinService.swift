@@ -41,7 +41,7 @@ package struct JoinService: HTTPService {
             }
         } catch let rejection as JoinRejection {
             refusals.note(rejection.reason, of: request.caller.address, rejection.description)
-            return .text(.forbidden, rejection.description)
+            return .text(rejection.isTransient ? .conflict : .forbidden, rejection.description)
         } catch {
             logger.error("cannot process a join request", metadata: ["reason": "\(error)"])
             return .text(.internalServerError, "the node can't issue certificates: see its log")

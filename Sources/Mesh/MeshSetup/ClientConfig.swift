@@ -23,11 +23,20 @@ struct ClientConfig {
     }
 
     func write(to directory: FilePath, join: [String]) throws {
-        let name = issued.peer.name
-        try PeerFiles(folder: directory, name: name).write(issued, key: key, replaces: true)
+        try writeCertificates(to: directory)
+        try Self.writeText(of: issued.peer.subject, to: directory, join: join)
+    }
+
+    func writeCertificates(to directory: FilePath) throws {
         try CertificateFiles.write(
             authority.pem, to: directory.appending(AuthorityCertificate.fileName), isSecret: false, replaces: true)
-        let text = MeshPlan.clientConfig(of: issued.peer.subject, join: join, heading: MeshPlan.clientHeading)
-        try CertificateFiles.write(text, to: directory.appending(Self.fileName), isSecret: false, replaces: true)
+        let files = PeerFiles(folder: directory, name: issued.peer.name)
+        if CertificateFiles.exists(files.key) { return try files.renew(issued, key: key) }
+        try files.write(issued, key: key, replaces: true)
+    }
+
+    static func writeText(of subject: CertificateSubject, to directory: FilePath, join: [String]) throws {
+        let text = MeshPlan.clientConfig(of: subject, join: join, heading: MeshPlan.clientHeading)
+        try CertificateFiles.write(text, to: directory.appending(fileName), isSecret: false, replaces: true)
     }
 }

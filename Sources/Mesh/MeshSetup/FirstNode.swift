@@ -21,7 +21,8 @@ package struct FirstNode {
 
     /// - Parameter directory: that of `weft mesh init`; nil: the default.
     package init(directory: String?) throws {
-        let config = (directory.map { FilePath($0) } ?? NodeInstallation.usualDirectory)
+        let config =
+            ((directory ?? SettingsFile.nodeDirectory()).map { FilePath($0) } ?? NodeInstallation.usualDirectory)
             .appending(NodeInstallation.configName)
         let advice = "run this as root on the host where `weft mesh init` ran, with the same --dir"
         guard CertificateFiles.exists(config) else { throw UsageError("cannot read \(config): \(advice)") }
@@ -70,13 +71,7 @@ package struct FirstNode {
         let name = options.name ?? HostNetwork.hostName
         let node = try NodeInstallation(
             options, host: options.address.map(HostAddress.init) ?? HostNetwork.defaultAddress())
-        let own = NodeInstallation.authorityName
-        let text = try node.configText(
-            name: name, isVoter: true,
-            [
-                "tls.authorityKey": "\(own)/\(MeshAuthority.keyFileName)", "tls.enrollment": own,
-                "tls.denied": "\(own)/\(DenyList.fileName)", "administrators": "['node:\(name)', 'client:admin']",
-            ])
+        let text = try node.configText(name: name, isVoter: true, configValues(administrators: [name]))
         let settings = try await node.check(text)
         try require(buildClass, in: settings)
         guard settings.administrators.contains(.node(name)) else {
@@ -91,11 +86,8 @@ package struct FirstNode {
             if case .voters(_, let voter?) = settings.ledger { try voter.beginLedger() }
             try await service.start()
             let epoch = EpochKey.draw()
-            try await NodeStartup(service, node).wait(for: "the ledger") { client in
-                let voters = LedgerVoters(client.links, join: client.join)
-                _ = try await voters.find()
-                _ = try await voters.initialise(epoch)
-                _ = try await voters.repos()
+            try await NodeStartup(service, node).wait(for: "the ledger") {
+                try await initialiseLedger($0, epoch: epoch)
             }
         } catch {
             await service.abort()
@@ -103,6 +95,23 @@ package struct FirstNode {
             throw error
         }
         return (try FirstNode(directory: node.directory.string), service)
+    }
+
+    /// YAML by key path.
+    static func configValues(administrators nodes: [String]) -> [String: String] {
+        let own = NodeInstallation.authorityName
+        return [
+            "tls.authorityKey": "\(own)/\(MeshAuthority.keyFileName)", "tls.enrollment": own,
+            "tls.denied": "\(own)/\(DenyList.fileName)",
+            "administrators": SharedConfig.list(nodes.map { "node:" + $0 } + ["client:admin"]),
+        ]
+    }
+
+    static func initialiseLedger(_ client: MeshClient, epoch: String) async throws {
+        let voters = LedgerVoters(client.links, join: client.join)
+        _ = try await voters.find()
+        _ = try await voters.initialise(epoch)
+        _ = try await voters.repos()
     }
 
     private static func write(

@@ -18,13 +18,17 @@ package struct MeshJoin {
 
     /// - Parameter address: `HOST` or `HOST:PORT` of the first node.
     package init(address: String, token: String) throws {
+        node = try Self.firstNode(address)
+        self.token = try JoinToken(token)
+    }
+
+    static func firstNode(_ address: String, from origin: String = "the first argument") throws -> PeerAddress {
         let bare = (try? HostAddress(address))?.endpoint(port: MeshPorts.peers)
         guard let endpoint = Endpoint(bare ?? address), !address.hasPrefix("weft-") || (try? JoinToken(address)) == nil
         else {
-            throw UsageError("the first argument must be the first node's address, as in 10.0.0.1:\(MeshPorts.peers)")
+            throw UsageError("\(origin) must be the first node's address, as in 10.0.0.1:\(MeshPorts.peers)")
         }
-        node = PeerAddress(host: endpoint.host, port: endpoint.port)
-        self.token = try JoinToken(token)
+        return PeerAddress(host: endpoint.host, port: endpoint.port)
     }
 
     // MARK: Clients
@@ -119,28 +123,32 @@ package struct MeshJoin {
     }
 
     /// The text is from a connection that was not verified: it only chooses among this host's own addresses.
-    private static func ownAddress(seenAs text: String) throws -> HostAddress {
+    static func ownAddress(seenAs text: String, option: String = "--address") throws -> HostAddress {
         guard let address = try? HostAddress(String(text.trimmingPrefix("::ffff:"))), HostNetwork.isOwn(address) else {
-            throw UsageError("this host is behind NAT: pass the address at which other nodes reach it with --address")
+            throw UsageError("this host is behind NAT: pass the address at which other nodes reach it with \(option)")
         }
         return address
+    }
+
+    static func writeLedgerFiles(_ enrolled: JoinClient.Enrolled, to directory: FilePath) throws {
+        guard let ledger = enrolled.response.ledger, let key = enrolled.ledgerKeyPEM else { return }
+        let files = [
+            (LedgerFile.keyName, key), (LedgerFile.name, ledger.certificate),
+            (LedgerAuthority.certificateFileName, ledger.authority),
+        ]
+        for (name, text) in files {
+            try CertificateFiles.write(
+                text, to: directory.appending(name), isSecret: name == LedgerFile.keyName, replaces: true)
+        }
     }
 
     private func write(_ enrolled: JoinClient.Enrolled, _ authority: AuthorityCertificate, to host: NodeInstallation)
         throws
     {
         let response = enrolled.response
-        var files = [(DenyList.fileName, DenyList.heading)]
-        if let ledger = response.ledger, let key = enrolled.ledgerKeyPEM {
-            files += [
-                (LedgerFile.keyName, key), (LedgerFile.name, ledger.certificate),
-                (LedgerAuthority.certificateFileName, ledger.authority),
-            ]
-        }
-        for (name, text) in files {
-            try CertificateFiles.write(
-                text, to: host.directory.appending(name), isSecret: name == LedgerFile.keyName, replaces: true)
-        }
+        try CertificateFiles.write(
+            DenyList.heading, to: host.directory.appending(DenyList.fileName), isSecret: false, replaces: true)
+        try Self.writeLedgerFiles(enrolled, to: host.directory)
         var values = response.config.filter { SharedConfig.keys.contains($0.key) }
         values["peers.join"] = SharedConfig.list(response.nodes)
         try host.write(

@@ -86,15 +86,24 @@ struct NodeInstallation {
                 "\(path) already exists: this host belongs to a mesh. Nothing was changed. To start over, stop its "
                     + "node and delete \(directory) and the store's `ledger` directory")
         }
-        let settings: NodeSettings
-        do { settings = try SettingsFile.node(planned: text, at: config.string) } catch let error as SettingsError {
-            throw extra?.locate(error, in: text) ?? error
-        }
+        let settings = try parse(text)
         let ledger = FilePath(settings.store).appending("ledger")
         guard !CertificateFiles.exists(ledger) else {
             throw UsageError("\(ledger) holds the ledger of an earlier mesh: delete it, or pass another --store")
         }
         try await service.requireStopped()
+        try checkHost(settings)
+        return settings
+    }
+
+    func parse(_ text: String) throws -> NodeSettings {
+        do { return try SettingsFile.node(planned: text, at: config.string) } catch let error as SettingsError {
+            throw extra?.locate(error, in: text) ?? error
+        }
+    }
+
+    func checkHost(_ settings: NodeSettings) throws {
+        try NodeRequirements.checkPrivileges(settings)
         for probe in ListenProbe.all(of: settings) {
             let place = "cannot listen on \(probe.endpoint) (`\(probe.key)`)"
             switch probe.outcome {
@@ -105,7 +114,20 @@ struct NodeInstallation {
         }
         try NodeRequirements.check(settings)
         _ = try NodeUsers.areOwn(settings, tryingIn: HostProbes.nearestExisting(settings.store)) { _ in }
-        return settings
+    }
+
+    /// Replaces both configs of a node that has its certificate.
+    func regenerate(name: String, isVoter: Bool, _ values: [String: String], nodes: [String]) throws {
+        let text =
+            "# Generated at each start of `weft node --from-env`: edit $WEFT_NODE_EXTRA_CONFIG instead.\n"
+            + (try configText(
+                name: name, isVoter: isVoter, values.merging(["peers.join": SharedConfig.list(nodes)]) { $1 }))
+        if let denied = try parse(text).tls?.denied.map({ FilePath($0) }), !CertificateFiles.exists(denied) {
+            try CertificateFiles.write(DenyList.heading, to: denied, isSecret: false, replaces: false)
+        }
+        let subject = try PeerFiles(folder: directory, name: name).read().subject
+        try ClientConfig.writeText(of: subject, to: directory, join: [address] + nodes)
+        try CertificateFiles.write(text, to: config, isSecret: false, replaces: true)
     }
 
     /// The node's config, and the client config for builds on its host, which ask their own node first.

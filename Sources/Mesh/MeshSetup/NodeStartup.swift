@@ -14,6 +14,12 @@ struct NodeStartup: Sendable {
     private static let timeout = Duration.seconds(60)
     private static let interval = Duration.milliseconds(100)
 
+    static var quiet: Logger {
+        var logger = Logger(label: "mesh")
+        logger.logLevel = .error
+        return logger
+    }
+
     let service: NodeService
     let directory: FilePath
     /// Where the node is reached; it is in the node's certificate.
@@ -27,9 +33,7 @@ struct NodeStartup: Sendable {
 
     /// Repeats `attempt`, as the client of the node's host, until it does not throw.
     func wait(for what: String, _ attempt: @escaping @Sendable (MeshClient) async throws -> Void) async throws {
-        var quiet = Logger(label: "mesh")
-        quiet.logLevel = .error
-        let logger = quiet
+        let logger = Self.quiet
         guard
             let client = try MeshClient.open(directory.appending(ClientConfig.fileName).string, logger, warn: { _ in })
         else { return }

@@ -2,6 +2,7 @@
 import BlobExchange
 import HTTPMessages
 import HTTPTypes
+import PeerConnections
 import RegistryServer
 import Transport
 
@@ -33,6 +34,12 @@ extension MetricsPage {
                 "weft_refused_total", "Clients, requests and connections that were rejected or aborted.",
                 Double(count), ["listener": name, "reason": reason.rawValue])
         }
+    }
+
+    mutating func add(_ relay: RelayService) {
+        gauge(
+            "weft_relay_connections", "Open connections that this node relays for clients.", Double(relay.tunnelCount))
+        counter("weft_relay_bytes_total", "Bytes relayed, in both directions.", Double(relay.byteCount))
     }
 
     /// Whom this node asks last, and why.

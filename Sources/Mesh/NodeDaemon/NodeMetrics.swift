@@ -9,6 +9,7 @@ import HTTPMessages
 import HTTPTypes
 import MeshProtocol
 import NodeState
+import PeerConnections
 import RPC
 import RegistryServer
 import RemoteExecution
@@ -29,6 +30,7 @@ struct NodeMetrics: HTTPService {
         let verdicts: StepVerdicts
         let layers: PeerLayers
         let uploads: UploadService
+        let relay: RelayService
         let registry: RegistryService
         let listeners: [(name: String, listener: Listener)]
         let distrust: Distrust
@@ -47,6 +49,11 @@ struct NodeMetrics: HTTPService {
             if !card.fault.isEmpty { return MetricsPage.answer(.serviceUnavailable, "unhealthy: \(card.fault)\n") }
             return card.isFull
                 ? MetricsPage.answer(.serviceUnavailable, "the disk is full\n") : MetricsPage.answer(.ok, "ok\n")
+        case "/health/ledger":
+            if sources.host.card().isDraining { return MetricsPage.answer(.serviceUnavailable, "draining\n") }
+            let word = sources.ledger.word
+            return MetricsPage.answer(
+                sources.ledger.health.isWell ? .ok : .serviceUnavailable, (word.isEmpty ? "not a voter" : word) + "\n")
         case "/metrics": return MetricsPage.answer(.ok, await page())
         default: return MetricsPage.answer(.notFound, "there are /metrics and /health\n")
         }
@@ -68,6 +75,7 @@ struct NodeMetrics: HTTPService {
         page.add(sources.registry.counters)
         for (name, listener) in sources.listeners { page.add(listener, named: name) }
         page.add(sources.distrust)
+        page.add(sources.relay)
         page.add(sources.ledger)
         return page.text
     }

@@ -1,4 +1,4 @@
-// What the node with `tls.enrollment` does beyond the others: it accepts join tokens, and adds voters to the ledger.
+// What the node with `tls.enrollment` does beyond the others: it accepts join tokens, adds voters and forgets workers.
 import Enrollment
 import Gossip
 import HTTPMessages
@@ -20,7 +20,7 @@ extension NodeProcess {
     }
 
     /// The changes are an administrator's: `administrators` has to list this node, here and on the other voters.
-    func growLedger() async {
+    func runEnrollment() async {
         guard let enrollment else { return }
         let own = PeerIdentity(name: settings.name, role: .node, classes: [])
         let grower = VoterGrower(enrollment, view, logger) { [host, links, view] name, query in
@@ -29,6 +29,7 @@ extension NodeProcess {
             return try await links.node(at: address).desk.ledger(query)
         }
         gossip.member.tell(.join(grower.seeds))
+        async let _: Void = WorkerExpiry.run(enrollment, view, logger)
         await grower.run()
     }
 }

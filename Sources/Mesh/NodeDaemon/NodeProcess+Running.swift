@@ -28,7 +28,7 @@ extension NodeProcess {
     /// Runs until a signal asks for the end, and until what runs then has ended or its time is over.
     package func run() async throws {
         let watchdog = StepWatchdog(stateRoot: RuntimeState.root(of: store.work.path))
-        try watchdog.start()
+        if settings.runsSteps { try watchdog.start() }
         defer { watchdog.stop() }
         let listeners = try await listen()
         // Before it is said to be up: who reads that may send a signal at once.
@@ -67,7 +67,7 @@ extension NodeProcess {
             group.addTask { await DenialNews(trust.denied, links) { [view] in view.nearest.map(\.address) }.run() }
             group.addTask { await dropIdleUploads() }
             group.addTask { await keepCertificate() }
-            group.addTask { await growLedger() }
+            group.addTask { await runEnrollment() }
             for await _ in stopped {}
             await end(listeners)
             group.cancelAll()
@@ -124,8 +124,9 @@ extension NodeProcess {
     }
 
     private func listen() async throws -> Listeners {
+        let relay = RelayService(own: PeerAddress(host: peers.advertise.host, port: peers.advertise.port), view, links)
         let service = PeerService(
-            system: links.system, blobs: blobs, uploads: uploads,
+            system: links.system, blobs: blobs, uploads: uploads, relay: relay,
             registry: ownRegistry.forPeers, denied: trust.denied, refusals: refusals, logger: logger)
         let peerListener = try await Listener.bind(
             address: peers.listen.host, port: peers.listen.port, tls: trust.server,
@@ -146,7 +147,7 @@ extension NodeProcess {
             host: host, given: blobs.given, store: store,
             rows: { [view] in view.rows }, member: gossip.member,
             availability: gossip.availability, calls: links.system.counts, claims: claims, verdicts: trust.verdicts,
-            layers: layers, uploads: uploads,
+            layers: layers, uploads: uploads, relay: relay,
             registry: ownRegistry.service,
             listeners: [("peers", peerListener), ("registry", registryListener)]
                 + (lockListener.map { [("locks", $0)] } ?? [])

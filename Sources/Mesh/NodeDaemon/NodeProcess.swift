@@ -65,13 +65,14 @@ package struct NodeProcess {
         }
         (self.settings, self.peers, self.logger) = (settings, peers, logger)
         if settings.runsSteps { try HostProbes.requireForSteps(store: settings.store) }
-        let facts = try Self.facts(settings, peers)
+        var facts = try Self.facts(settings, peers)
+        facts.unpacksLayers = HostMounts.hasOwnNamespace
         try FileManager.default.createDirectory(atPath: settings.store, withIntermediateDirectories: true)
         let trust = try NodeTrust(settings, tls, logger)
         self.trust = trust
         store = try Store(root: FilePath(settings.store)) { logger.info("\($0)") }
         threads = BlockingThreads(count: NodeParts.blockingThreads)
-        try RuntimeState.makeDirectory()
+        if settings.runsSteps { try RuntimeState.makeDirectory() }
         try RuntimeState.reapDead(of: store) { event in
             if case .warning(let text) = event { logger.warning("\(text)") }
         }

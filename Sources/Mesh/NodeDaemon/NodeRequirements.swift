@@ -5,8 +5,24 @@ import Images
 import Sandbox
 package import Settings
 import Stages
+import Synchronization
 
 package enum NodeRequirements {
+    private static let namespaceFailure = Mutex<(any Error)?>(nil)
+
+    /// While the process has one thread, and so before the config says whether the node needs one.
+    package static func enterMountNamespace() {
+        do { try HostMounts.enterOwn() } catch { namespaceFailure.withLock { $0 = error } }
+    }
+
+    /// A mesh node without slots needs none.
+    package static func checkPrivileges(_ settings: NodeSettings) throws {
+        guard settings.runsSteps || settings.peers == nil, let failure = namespaceFailure.withLock({ $0 }) else {
+            return
+        }
+        throw failure
+    }
+
     /// Throws the first thing that the host lacks, with the cure. A standalone registry runs no steps.
     package static func check(_ settings: NodeSettings) throws {
         guard settings.peers != nil else { return }

@@ -36,8 +36,8 @@ struct StepBounds {
             try settings.runsSteps && settings.classes.contains { $0.network == .nat }
             ? NetworkPool(ready, warn: { logger.warning("\($0)") }) : nil
         do {
-            memory = try StepsGroup(
-                stateRoot: RuntimeState.root(of: store.work.path), memory: Int64(settings.capacity.memory))
+            let (root, bytes) = (RuntimeState.root(of: store.work.path), Int64(settings.capacity.memory))
+            memory = settings.runsSteps ? try StepsGroup(stateRoot: root, memory: bytes) : nil
         } catch {
             logger.warning("cannot enforce `capacity.memory` across stages", metadata: ["reason": "\(error)"])
             memory = nil

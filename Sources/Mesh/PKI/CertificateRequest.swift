@@ -29,7 +29,7 @@ package struct CertificateRequest: Sendable {
     package func proof(by old: NodeKey) throws(AuthorityError) -> [UInt8] { try old.sign(signed) }
 
     /// Whether `proof` was made with the key of that certificate.
-    func isProven(by proof: [UInt8], of peer: CertifiedPeer) -> Bool {
+    package func isProven(by proof: [UInt8], of peer: CertifiedPeer) -> Bool {
         NodeKey.verify(proof, of: signed, by: peer.publicKey)
     }
 

@@ -89,6 +89,7 @@ extension NodeHost {
     @concurrent package func takeOver(_ request: HandoverRequest, from peer: PeerIdentity) async throws -> Lacking {
         guard !isDraining.withLock({ $0 }) else { throw CallError.refused(peer: facts.name, reason: "it is draining") }
         guard !store.isFull else { throw CallError.refused(peer: facts.name, reason: "its disk is full") }
+        guard facts.unpacksLayers else { throw CallError.refused(peer: facts.name, reason: "it is unprivileged") }
         // The request does not say whose results these are.
         let calls = clients.calls
         let owner = LeaseOwner(id: "handover \(ContinuousClock.now)") { calls.contains { $0.disconnectedFor == nil } }

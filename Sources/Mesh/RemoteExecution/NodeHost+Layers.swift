@@ -81,6 +81,7 @@ extension NodeHost {
 
     /// A layer that is named with a blob counts only when that blob is known to hold it.
     func bring(_ layer: ShippedLayer) async -> Bool {
+        guard facts.unpacksLayers else { return false }
         if let blob = layer.blob {
             if store.layers.contains(layer.diffID, as: blob) { return true }
             guard let size = store.blobs.size(blob) else { return false }

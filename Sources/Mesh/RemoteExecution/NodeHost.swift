@@ -34,6 +34,8 @@ package final class NodeHost: NodeServices {
         package let locksAddress: String
         package let platforms: PlatformSupport
         package let dashboardURL: String
+        /// False for an unprivileged node: it cannot give files their owners, and so must hold no layer.
+        package var unpacksLayers = true
 
         package init(
             name: String, version: String, zone: String, peerAddress: String, registryAddress: String, slots: Int,

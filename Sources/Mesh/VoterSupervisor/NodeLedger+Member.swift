@@ -21,7 +21,7 @@ package struct VoterHealth: Hashable, Sendable {
     /// For people, and for voters that would be next.
     static let roomWord = "makes room"
 
-    var isWell: Bool { isOpen && agrees }
+    package var isWell: Bool { isOpen && agrees }
 
     /// A proposal would be recorded now. etcd takes no writes under any alarm.
     package var acceptsPublications: Bool { isWell && alarms.isEmpty && !makesRoom }

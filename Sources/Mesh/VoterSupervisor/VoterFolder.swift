@@ -88,6 +88,8 @@ struct VoterFolder: Sendable {
 }
 
 extension VoterSettings {
+    package var hasData: Bool { VoterFolder(self).hasData }
+
     /// Has the node start a new etcd cluster of one member at its next start, and at no later one.
     package func beginLedger() throws {
         try VoterFolder(self).join(VoterOrder(members: [], files: nil, token: "weft-ledger-" + EpochKey.draw()))

@@ -89,10 +89,7 @@ extension KubernetesConfigs {
         }
         var target = ScanTarget(
             context: Self.podContext, origin: "the pod's service account", cluster: cluster, user: user)
-        if options.scanContextNamespaceOnly {
-            let bytes = try read(KubernetesAccess.serviceAccount + "namespace")
-            target.namespace = String(decoding: bytes, as: UTF8.self).filter { !$0.isWhitespace }
-        }
+        if options.scanContextNamespaceOnly { target.namespace = try podNamespace() }
         return target
     }
 }

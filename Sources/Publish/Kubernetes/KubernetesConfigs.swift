@@ -86,6 +86,12 @@ package struct KubernetesConfigs: Sendable {
         return (.init(server: server, authority: .file(folder + "ca.crt")), .init(tokenFile: folder + "token"))
     }
 
+    func podNamespace() throws -> String {
+        String(decoding: try read(KubernetesAccess.serviceAccount + "namespace"), as: UTF8.self).filter {
+            !$0.isWhitespace
+        }
+    }
+
     func host() -> KubernetesAccess.Host { .init(environment: environment, read: read) }
 
     private func split(_ list: String) -> [String] {

@@ -17,6 +17,7 @@ struct MeshTokenCommand: AsyncParsableCommand {
             EXAMPLES
               weft mesh token create voter --uses 2     two more permanent hosts
               weft mesh token create node --uses 20     laptops and spot hosts
+              weft mesh token create node --pool        for a launch template
               weft mesh token create client --name ci --class ci --days 90
               weft mesh token list
               weft mesh token revoke 3f1c09a2b7d4
@@ -25,7 +26,8 @@ struct MeshTokenCommand: AsyncParsableCommand {
 
     struct Flags: ParsableArguments {
         @Option(
-            name: .customLong("dir"), help: "The first node's directory. (default: /etc/weft)", completion: .directory)
+            name: .customLong("dir"), help: "The first node's directory. (default: $WEFT_NODE_DIR, else /etc/weft)",
+            completion: .directory)
         var directory: String?
 
         @Flag(help: "Print JSON.")
@@ -39,12 +41,15 @@ struct MeshTokenCommand: AsyncParsableCommand {
         let name: String?
         let usesLeft: Int
         let expires: String
+        /// Its uses are not counted.
+        let pool: Bool
         /// Only when it is created.
         var token: String?
         var address: String?
 
         init(_ record: TokenRecord) {
             (id, role, name) = (record.id, record.grant.role.rawValue, record.grant.name)
+            pool = record.grant.isPool
             (`class`, usesLeft, expires) = (record.grant.buildClass, record.usesLeft, Clock.text(record.expires))
         }
     }
@@ -68,8 +73,15 @@ struct MeshTokenCommand: AsyncParsableCommand {
         @Option(help: "How many hosts may join with it.")
         var uses = 1
 
-        @Option(help: ArgumentHelp("How long the token is valid, at most 7d.", valueName: "duration"))
-        var ttl = Self.usualLifetime.description
+        @Option(help: ArgumentHelp("How long the token is valid, at most 7d. (default: 1h)", valueName: "duration"))
+        var ttl: String?
+
+        @Flag(help: "For nodes that come and go: unlimited uses, and a --ttl of up to 3650d, by default 365d.")
+        var pool = false
+
+        @Option(
+            help: ArgumentHelp("With --pool: when an absent node is forgotten. (default: 1h)", valueName: "duration"))
+        var forgetAfter: String?
 
         @Option(help: "Lifetime of a client's certificate in days. (default: 30)")
         var days: Int?
@@ -81,26 +93,38 @@ struct MeshTokenCommand: AsyncParsableCommand {
                 throw ValidationError("--uses=\(uses): must be 1 to \(EnrollmentState.usesMax).")
             }
             guard name == nil || uses == 1 else { throw ValidationError("A token with --name is for one use.") }
+            guard !pool || role == .node && name == nil && uses == 1 else {
+                throw ValidationError("--pool is only for node tokens, without --name and --uses.")
+            }
+            guard pool || forgetAfter == nil else { throw ValidationError("--forget-after is only for --pool.") }
             guard days == nil || role == .client else { throw ValidationError("--days is only for client tokens.") }
             if let days, !(1...LifetimeFlags.daysMax).contains(days) {
                 throw ValidationError("--days=\(days): must be 1 to \(LifetimeFlags.daysMax).")
             }
         }
 
-        func run() async throws {
-            guard let lifetime = TimeSpan(ttl)?.duration, (.seconds(1)...EnrollmentState.lifetimeMax).contains(lifetime)
-            else {
-                throw ValidationError(
-                    "--ttl=\(ttl): must be 1s to \(TimeSpan(EnrollmentState.lifetimeMax)), as in 30m.")
+        private func duration(_ flag: String, _ text: String) throws -> Duration {
+            let limit = pool ? EnrollmentState.poolLifetimeMax : EnrollmentState.lifetimeMax
+            guard let duration = TimeSpan(text)?.duration, (.seconds(1)...limit).contains(duration) else {
+                throw ValidationError("\(flag)=\(text): must be 1s to \(TimeSpan(limit)), as in 30m.")
             }
+            return duration
+        }
+
+        func run() async throws {
+            let lifetime = try duration("--ttl", ttl ?? (pool ? "365d" : Self.usualLifetime.description))
+            let absence = try forgetAfter.map { try duration("--forget-after", $0) }
             let first = try FirstNode(directory: flags.directory)
-            let grant = try first.grant(role, buildClass: buildClass, name: name, days: days)
-            let (token, record) = try first.createToken(grant, uses: uses, lifetime: lifetime)
+            var grant = try first.grant(role, buildClass: buildClass, name: name, days: days)
+            if pool { grant = .pool(buildClass: grant.buildClass, forgetAfter: absence) }
+            let (token, record) = try first.createToken(
+                grant, uses: pool ? EnrollmentState.usesMax : uses, lifetime: lifetime)
             var row = Row(record)
             (row.token, row.address) = (token.text, first.address)
             guard !flags.json else { return Output.line(try JSONText.of(row)) }
+            let hosts = pool ? "any number of hosts" : uses == 1 ? "one host" : "\(uses) hosts"
             Failure.note(
-                "Token \(row.id) is valid for \(uses == 1 ? "one host" : "\(uses) hosts") until \(row.expires), "
+                "Token \(row.id) is valid for \(hosts) until \(row.expires), "
                     + "and gives the class \(grant.classes.joined(separator: ", ")).")
             Output.line("weft mesh join \(first.address) \(token.text)")
         }
@@ -115,7 +139,9 @@ struct MeshTokenCommand: AsyncParsableCommand {
             let tokens = try FirstNode(directory: flags.directory).enrollment.read().tokens
             let rows = tokens.filter { $0.usesLeft > 0 && $0.expires >= Clock.seconds }.map(Row.init)
             guard !flags.json else { return Output.line(try JSONText.of(rows)) }
-            let table = rows.map { [$0.id, $0.role, $0.class, $0.name ?? "-", "\($0.usesLeft)", $0.expires] }
+            let table = rows.map {
+                [$0.id, $0.role, $0.class, $0.name ?? "-", $0.pool ? "unlimited" : "\($0.usesLeft)", $0.expires]
+            }
             let heads = ["ID", "ROLE", "CLASS", "NAME", "USES LEFT", "EXPIRES"]
             Output.line(TextTable.lines([heads] + table).joined(separator: "\n"))
         }

@@ -23,10 +23,14 @@ struct NodeCommand: AsyncParsableCommand {
                                         create certificates and node configs
               weft node --config a.yaml
               weft node --config a.yaml --check   validate the config on this host
+              WEFT_NODE_JOIN=10.0.0.1:5090 WEFT_NODE_TOKEN=weft-node-… weft node --from-env
             """)
 
     @Option(help: ArgumentHelp("Node config file.", valueName: "file"), completion: .file())
-    var config: String
+    var config: String?
+
+    @Flag(help: "In place of --config: set the node up from the variables WEFT_NODE_*, joining its mesh if needed.")
+    var fromEnv = false
 
     @Flag(help: "Validate the config and the certificates, run a trial step, then exit.")
     var check = false
@@ -34,8 +38,25 @@ struct NodeCommand: AsyncParsableCommand {
     @Flag(help: "End the steps that a killed node left running, then exit. A running node is not affected.")
     var reap = false
 
+    func validate() throws {
+        guard fromEnv || config != nil else {
+            throw ValidationError("Missing expected argument '--config <file>', or --from-env.")
+        }
+        guard !fromEnv || config == nil && !check && !reap else {
+            throw ValidationError("--from-env can't be used with --config, --check or --reap.")
+        }
+    }
+
     func run() async throws {
+        if let config { return try await run(config, nil) }
+        let logger = Logger(label: "weft") { NodeLog(label: $0, .usual) }
+        let node = try await EnvironmentNode(ProcessInfo.processInfo.environment, logger)
+        try await run(node.config, node)
+    }
+
+    private func run(_ config: String, _ managed: EnvironmentNode?) async throws {
         let settings = try SettingsFile.node(config)
+        try NodeRequirements.checkPrivileges(settings)
         let log = settings.log
         let logger = Logger(label: "weft") { NodeLog(label: $0, log) }
         if reap { return try NodeReaping.run(settings, logger) }
@@ -65,6 +86,7 @@ struct NodeCommand: AsyncParsableCommand {
             guard !moved.preventsStart else { throw moved }
             logger.error("\(moved)")
         }
+        async let _: Void? = managed?.run(logger)
         try await NodeMain.run(settings, logger)
     }
 }

@@ -1,0 +1,82 @@
+// Sets up a node with a join token: at its first start, and again when its certificate no longer fits.
+import CommandSupport
+import Enrollment
+import Logging
+import NodeState
+import PKI
+import SystemPackage
+
+struct JoiningNode {
+    let variables: NodeVariables
+    let first: PeerAddress
+    let logger: Logger
+
+    func prepare(_ known: SetupState.Membership?) async throws {
+        let membership = try await renew(known)
+        let node = try variables.installation(at: HostAddress(membership.host))
+        let seed = first.description
+        let nodes = [seed] + membership.nodes.filter { $0 != seed }
+        let values = membership.config.merging(variables.ledgerValues(isVoter: membership.isVoter)) { $1 }
+        try node.regenerate(name: membership.name, isVoter: membership.isVoter, values, nodes: nodes)
+    }
+
+    private func renew(_ known: SetupState.Membership?) async throws -> SetupState.Membership {
+        guard let known else { return try await enroll(nil, nil) }
+        let pair = try PeerFiles(folder: variables.directory, name: known.name).readPair()
+        if let reason = try staleness(known, pair.certificate.leaf) {
+            do { return try await enroll(known, pair) } catch let error as UsageError {
+                throw UsageError("\(known.name) has to join again, as \(reason): \(error)")
+            }
+        }
+        guard known.isPool else { return known }
+        // It may have been forgotten, and its name given to another.
+        do { return try await enroll(known, pair) } catch {
+            logger.warning("starting with the stored certificate", metadata: ["reason": "\(error)"])
+            return known
+        }
+    }
+
+    /// Nil while the certificate fits.
+    private func staleness(_ known: SetupState.Membership, _ certificate: CertifiedPeer) throws -> String? {
+        let host = try HostAddress(known.host)
+        guard try variables.address().map({ $0 == host }) ?? HostNetwork.isOwn(host),
+            certificate.subject.addresses.contains(host)
+        else { return "its address is no longer \(host)" }
+        return certificate.validity(at: Clock.seconds) == .expired ? "its certificate has expired" : nil
+    }
+
+    private func enroll(_ known: SetupState.Membership?, _ pair: PeerPair?) async throws -> SetupState.Membership {
+        let token = try JoinToken(variables.token())
+        try check(token, known)
+        let given = try variables.address()
+        let client = try await JoinClient(first, token)
+        let node = try variables.installation(
+            at: given ?? MeshJoin.ownAddress(seenAs: client.ownAddress, option: "$WEFT_NODE_ADDRESS"))
+        let isVoter = token.role == .voter
+        try node.checkHost(node.parse(node.configText(name: variables.name, isVoter: isVoter, [:])))
+        let enrolled = try await client.enroll(
+            name: variables.name, isNameFixed: false, address: node.address, previous: pair)
+        let (name, response) = (enrolled.issued.peer.name, enrolled.response)
+        try MeshJoin.writeLedgerFiles(enrolled, to: node.directory)
+        try ClientConfig(issued: enrolled.issued, key: enrolled.key, authority: client.authority)
+            .writeCertificates(to: node.directory)
+        let membership = SetupState.Membership(
+            name: name, host: node.host.description, isVoter: isVoter, isPool: response.isPool == true,
+            nodes: response.nodes, config: response.config.filter { SharedConfig.keys.contains($0.key) })
+        try SetupState(membership).write(to: node.directory)
+        logger.notice("joined the mesh as \(name)", metadata: ["address": "\(node.address)"])
+        return membership
+    }
+
+    private func check(_ token: JoinToken, _ known: SetupState.Membership?) throws {
+        let role: JoinRole = known?.isVoter ?? (token.role == .voter) ? .voter : .node
+        guard token.role == role else {
+            throw UsageError(
+                "the token is a \(token.role.rawValue)'s: create one with `weft mesh token create \(role.rawValue)`")
+        }
+        let path = variables.directory.appending(AuthorityCertificate.fileName)
+        guard CertificateFiles.exists(path), try AuthorityCertificate(file: path).fingerprint != token.fingerprint
+        else { return }
+        throw UsageError("\(variables.directory) belongs to another mesh than the token: delete it to change the mesh")
+    }
+}
