@@ -20,8 +20,15 @@ def long(test):
     return test
 
 
+def very_long(test):
+    """Runs with `--long`, and is in no share: CI has no time for it."""
+    test.is_in_shares = False
+    return long(test)
+
+
 def host_network(test):
-    """Starts in the host's network, to reach its package sources. It calls `leave_host_network` before it starts a daemon."""
+    """Starts in the host's network, to reach its package sources. It calls `leave_host_network` before it starts a daemon,
+    except a loopback registry for a build that needs those sources."""
     test.has_host_network = True
     return test
 
@@ -42,8 +49,9 @@ def discover():
 
 
 def long_share(tests, seed):
-    """Titles of the long tests that a run with this seed takes. Any LONG_SHARES consecutive seeds cover all."""
-    return [title for title, test in tests.items() if tier_of(test) == 'long'][seed % LONG_SHARES::LONG_SHARES]
+    """Titles of the long tests that a run with this seed takes. Any LONG_SHARES consecutive seeds cover all but `very_long`."""
+    titles = [title for title, test in tests.items() if tier_of(test) == 'long' and getattr(test, 'is_in_shares', True)]
+    return titles[seed % LONG_SHARES::LONG_SHARES]
 
 
 def named(tests, name):
