@@ -37,6 +37,10 @@ class RunningRelease(Release):
     def apply(self):
         self.helm('upgrade', CHART, '--install', '--create-namespace', values=self.values)
 
+    def uninstall(self):
+        self.helm('uninstall')
+        eventually(lambda: set(self.all('pods')) == {'job'}, "the release's pods are gone")
+
     def pods(self, component):
         return self.all(f'pods?labelSelector=app.kubernetes.io/component={component}')
 
@@ -168,8 +172,7 @@ def shrink_and_grow_the_voters(release, job):
 
 def reinstall(release, job):
     """All voters get new IP addresses at once."""
-    release.helm('uninstall')
-    eventually(lambda: set(release.all('pods')) == {'job'}, "the release's pods are gone")
+    release.uninstall()
     release.apply()
     release.settle()
     job.confine()
@@ -237,3 +240,5 @@ def test_builds_survive_scaling_upgrades_and_a_lost_volume(world):
         assert release.lasting_state() == state, change.__name__
         assert_no_secret_is_logged(release)
     restore_after_losing_all_volumes(release, job)
+    # Workers that are killed would leave the empty cgroups of their steps.
+    release.uninstall()
