@@ -57,6 +57,9 @@ def check_addresses(release):
 def check_rights(release):
     pods = templates(release)
     assert pods['weft-worker-default']['spec']['automountServiceAccountToken'] is False
+    assert variables(pods['weft-worker-default'])['WEFT_NODE_INHERIT'] == 'false'
+    for pod in pods.values():
+        assert 'administrators:\n- client:admin\n- node:weft-voter-0\n' in pod['metadata']['annotations']['weft/config']
 
     def may(verb, resource, name, namespace):
         return release.cluster.call('POST', '/apis/authorization.k8s.io/v1/subjectaccessreviews', {'spec': {
@@ -189,7 +192,7 @@ def test_bad_values_are_refused(world):
             (f'{scaled},monitoring.prometheusURL=http://localhost:1,workers.autoscaling.minReplicas=11', 'exceeds maxReplicas')):
         run = helm(world, 'template', 'weft', CHART, f'--set=image={IMAGE}', f'--set={setting}')
         assert run.code == 1 and says in run.errors, f'{setting}: {run}'
-    for name in ('1st', 'a.b', 'a' * 41):
+    for name in ('1st', 'a.b', 'a' * 36):
         run = helm(world, 'template', name, CHART, f'--set=image={IMAGE}')
         assert run.code == 1 and "the release's name" in run.errors, f'{name}: {run}'
 

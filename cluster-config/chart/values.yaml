@@ -6,7 +6,8 @@ imagePullSecrets: []
 # Part of the voters' addresses.
 clusterDomain: cluster.local
 
-# Top-level keys of every node's node.yaml, such as `classes` or `log`. The voters are added to a list of `administrators`.
+# Top-level keys of every node's node.yaml, such as `classes` or `log`.
+# The voters are added to `administrators`, whose default is ['client:admin'].
 config: {}
 # The class in the nodes' own certificates.
 nodeClass: default

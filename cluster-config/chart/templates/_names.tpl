@@ -1,7 +1,7 @@
-{{/* The name of the clients' Service, and the prefix of all other names. The limit leaves room for the suffixes of pods. */}}
+{{/* The name of the clients' Service, and the prefix of all other names. The limit leaves room for the suffixes of pools. */}}
 {{- define "weft.name" -}}
-{{- if not (regexMatch "^[a-z][a-z0-9-]{0,39}$" .Release.Name) -}}
-{{- fail "the release's name must begin with a letter, and have at most 40 letters, digits and hyphens" -}}
+{{- if not (regexMatch "^[a-z][a-z0-9-]{0,34}$" .Release.Name) -}}
+{{- fail "the release's name must begin with a letter, and have at most 35 letters, digits and hyphens" -}}
 {{- end -}}
 {{- .Release.Name -}}
 {{- end }}

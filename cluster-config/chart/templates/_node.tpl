@@ -11,13 +11,10 @@
 {{- $_ := set $config "capacity" (set $capacity "slots" (int $group.slots)) -}}
 {{- $_ = set $config "metrics" (dict "listen" "0.0.0.0:5070") -}}
 {{- $_ = set $config "drainTimeout" (printf "%ds" (int $group.drainSeconds)) -}}
-{{- if hasKey $config "administrators" -}}
-  {{- /* All possible voters: a new one adds itself before the old ones restart with a new list. */ -}}
-  {{- range until 7 -}}
-    {{- $voter := printf "node:%s-voter-%d" $root.Release.Name . -}}
-    {{- $_ = set $config "administrators" (append $config.administrators $voter | uniq) -}}
-  {{- end -}}
-{{- end -}}
+{{- $administrators := dig "administrators" (list "client:admin") $config -}}
+{{- /* All possible voters: a new one adds itself before the old ones restart with a new list. */ -}}
+{{- range until 7 }}{{ $administrators = append $administrators (printf "node:%s-voter-%d" $root.Release.Name .) }}{{ end -}}
+{{- $_ = set $config "administrators" (uniq $administrators) -}}
 {{- toYaml $config -}}
 {{- end }}
 

@@ -53,6 +53,8 @@ spec:
             - {name: WEFT_NODE_ADDRESS, valueFrom: {fieldRef: {fieldPath: status.podIP}}}
             - {name: WEFT_NODE_JOIN, value: {{ printf "%s:5090" (include "weft.voters" $ | splitList "," | first) | quote }}}
             - {name: WEFT_NODE_TOKEN_FILE, value: /etc/weft-token/token}
+            # In an upgrade a worker may join a voter that still has the old config.
+            - {name: WEFT_NODE_INHERIT, value: 'false'}
           volumeMounts:
             {{- include "weft.volumeMounts" $node | nindent 12 }}
             - {name: token, mountPath: /etc/weft-token, readOnly: true}
