@@ -99,6 +99,7 @@ def test_a_node_is_cut_off(world):
     mesh.wait_for_members({name: 'alive' for name in 'abc'}, seconds=40)
 
 
+@long
 def test_a_node_that_nobody_hears(world):
     mesh, ours, run = disturbed(world, lambda mesh: mesh['b'].mute())
     mesh['b'].unmute()
@@ -241,6 +242,7 @@ def test_interrupted(world):
     mesh.build(waits(world, 3, 0, name='next'))
 
 
+@long
 def test_the_client_is_killed(world):
     """It could be started again: nodes can't tell that from a link that broke."""
     mesh, ours, run = stopped(world, signal.SIGKILL)

@@ -248,6 +248,7 @@ def test_a_record_whose_manifest_the_registry_does_not_take(world):
     assert not refused.endswith(tag) and refused.rpartition('/')[2] + '-rejected' in registry.tags('shop'), registry.tags('shop')
 
 
+@long
 def test_a_slow_registry(world):
     """It takes so long to make a tag that another build takes the publication for cut short, and makes the same tag."""
     mesh = with_ledger(world)

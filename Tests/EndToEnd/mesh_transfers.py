@@ -103,6 +103,7 @@ def test_a_node_is_cut_off_while_it_sends(world):
     broken(world, lambda node: node.cut())
 
 
+@long
 def test_a_node_is_killed_while_it_takes(world):
     mesh = Mesh(world, 'ab')
     # One file for each image: a node that has all that the steps need would rightly get them all.

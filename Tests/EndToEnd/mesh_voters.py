@@ -297,6 +297,7 @@ def filled_up(world, names):
     assert 'ledger.quota' not in mesh.weft('mesh', 'status').all
 
 
+@long
 def test_locks_of_a_ledger_that_stays_full_are_not_waited_for_longer(world):
     """Its quota is lowered to what it holds, none of which is history. It is still read."""
     mesh = with_quota(world, 'a', 4 * QUOTA_MIB, locks={'listen': '0.0.0.0:55581'})
@@ -316,6 +317,7 @@ def test_locks_of_a_ledger_that_stays_full_are_not_waited_for_longer(world):
     assert not registry.stages('shop'), registry.stages('shop')
 
 
+@long
 def test_a_full_ledger_makes_room(world):
     filled_up(world, 'a')
 
