@@ -70,7 +70,7 @@ def test_a_build_uses_all_nodes_publishes_and_survives_its_relay(world):
     assert built_by(direct) and numbers(mesh, 'b')['weft_relay_bytes_total'] - before < 100_000, direct
     for target in (registry.host, f'{mesh["c"].address}:5095', '127.0.0.1:5080'):
         answer = mesh.curl('-d', '', '-H', f'weft-relay-target: {target}', mesh.url('b', '/weft/relay'))
-        assert answer == (410, 'no running member has that address\n'), target
+        assert answer == (404, 'no running member has that address\n'), target
 
 
 @long

@@ -38,7 +38,7 @@ import Transport
         let outside = await #expect(throws: RelayRefusal.self) {
             try await connector.connect(to: relay.address, through: relay)
         }
-        #expect(outside?.isAbsent == true)
+        #expect(outside?.status == .notFound)
 
         let tunnel = try await connector.connect(to: target.address, through: relay)
         let (_, body) = try await tunnel.connection.exchange(.peer(.get, PeerPath.blob(blob.digest)))
@@ -48,7 +48,7 @@ import Transport
         let second = await #expect(throws: RelayRefusal.self) {
             try await connector.connect(to: target.address, through: relay)
         }
-        #expect(second?.isAbsent == false && second?.description.contains("limit") == true)
+        #expect(second?.status == .tooManyRequests)
         relay.connection.close()
         _ = await tunnel.connection.ended()
         #expect(!tunnel.connection.isUsable)

@@ -15,6 +15,13 @@ struct NodeConnection: Sendable {
     let address: PeerAddress
     /// Known only of a connection to an entry address.
     var canRelay = false
+
+    func isCertified(for address: PeerAddress) -> Bool {
+        guard let peer = try? CertifiedPeer(der: connection.certificate ?? []),
+            let host = try? HostAddress(address.host.lowercased())
+        else { return false }
+        return peer.subject.addresses.contains(host)
+    }
 }
 
 struct NodeConnector: Sendable {
@@ -30,19 +37,15 @@ struct NodeConnector: Sendable {
     /// Any node may answer at an address of a client's config. The result has the address that the node advertises.
     func enter(at entry: PeerAddress, connected: () -> Void = {}) async throws -> NodeConnection {
         let found = try identify(await open(entry, expecting: .unnamed, connected), at: entry)
-        let certified = try CertifiedPeer(der: found.connection.certificate ?? []).subject.addresses
-        func isCertified(_ address: PeerAddress) -> Bool {
-            (try? HostAddress(address.host.lowercased())).map(certified.contains) ?? false
-        }
         let (head, body) = try await found.connection.exchange(
             .peer(.get, PeerPath.relay), deadline: PeerPatience.connectTimeMax)
         let text = await PeerLinks.text(of: body, head)
         try Task.checkCancellation()
-        if head.status == .ok, let own = PeerAddress(text), isCertified(own) {
+        if head.status == .ok, let own = PeerAddress(text), found.isCertified(for: own) {
             return NodeConnection(connection: found.connection, peer: found.peer, address: own, canRelay: true)
         }
         if head.status == .forbidden { throw NodeTrouble("\(entry) refused: \(text)", rejection: text) }
-        guard isCertified(entry) else {
+        guard found.isCertified(for: entry) else {
             let advice = head.status == .notFound ? "; upgrade \(found.peer.name) to reach it at this address" : ""
             throw NodeTrouble("no connection to \(entry): \(TLSFailure.wrongName)\(advice)")
         }
@@ -60,7 +63,7 @@ struct NodeConnector: Sendable {
             guard head.status != .ok else { return body }
             throw RelayRefusal(
                 description: "\(relay.peer.name) cannot relay: \(await PeerLinks.text(of: body, head))",
-                isAbsent: head.status == .gone)
+                status: head.status)
         }
         return try identify(connection, at: address)
     }
@@ -97,7 +100,11 @@ struct NodeConnector: Sendable {
 
 struct RelayRefusal: Error, CustomStringConvertible {
     let description: String
-    let isAbsent: Bool
+    let status: HTTPResponse.Status
+
+    var isAbsent: Bool { status == .gone }
+    /// The relay has the target as a running member.
+    var isOfMember: Bool { status != .gone && status != .notFound }
 }
 
 extension NodeTrouble {

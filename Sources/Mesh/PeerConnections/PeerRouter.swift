@@ -9,6 +9,8 @@ final class PeerRouter: Sendable {
     private enum Route: Equatable {
         /// Final: a node that stops answering there is lost.
         case direct
+        /// An entry address that is in the node's certificate: a refusal there means that the node is gone.
+        case secondAddress(PeerAddress)
         case entry(PeerAddress)
         case relay
     }
@@ -42,7 +44,12 @@ final class PeerRouter: Sendable {
         entries.contains(address) ? state.withLock { $0.aliases[address] } : address
     }
 
-    func isIndirect(_ address: PeerAddress) -> Bool { state.withLock { $0.routes[address] ?? .direct } != .direct }
+    func isIndirect(_ address: PeerAddress) -> Bool {
+        switch state.withLock({ $0.routes[address] }) {
+        case .entry, .relay: true
+        case .direct, .secondAddress, nil: false
+        }
+    }
 
     func resolve(_ entry: PeerAddress) async throws -> PeerAddress {
         let node = try await race(to: entry, for: .bytes) { [connector] in
@@ -58,8 +65,14 @@ final class PeerRouter: Sendable {
     func connect(to address: PeerAddress, for kind: TrafficKind) async throws -> NodeConnection {
         let (spare, route) = state.withLock { ($0.spares.removeValue(forKey: address), $0.routes[address]) }
         if let spare, connector.isUsable(spare) { return spare }
-        if case .entry(let entry) = route, let node = try? await connector.enter(at: entry), node.address == address {
-            return node
+        var entryFailure: (any Error)?
+        switch route {
+        case .entry(let entry), .secondAddress(let entry):
+            do {
+                let node = try await connector.enter(at: entry)
+                if node.address == address { return node }
+            } catch { if route == .secondAddress(entry) { entryFailure = error } }
+        case .direct, .relay, nil: break
         }
         do {
             if entries.isEmpty || route == .direct { return try await connector.connect(to: address) }
@@ -68,7 +81,7 @@ final class PeerRouter: Sendable {
             }
         } catch {
             state.withLock { $0.aliases = $0.aliases.filter { $0.key == address || $0.value != address } }
-            throw error
+            throw entryFailure ?? error
         }
     }
 
@@ -85,7 +98,8 @@ final class PeerRouter: Sendable {
             guard route == .relay else {
                 defer { isInHandshake.withLock { $0 = false } }
                 let node = try await direct { isInHandshake.withLock { $0 = true } }
-                return (node, node.address == address ? .direct : .entry(address))
+                guard node.address != address else { return (node, .direct) }
+                return (node, node.isCertified(for: address) ? .secondAddress(address) : .entry(address))
             }
             while isInHandshake.withLock({ $0 }), start.duration(to: .now) < Self.handshakeHeadStart {
                 try await Task.sleep(for: Self.shortHeadStart)
@@ -97,7 +111,7 @@ final class PeerRouter: Sendable {
         }
         guard let first else {
             // Where the direct route has never worked, its failure says nothing about the node.
-            let isRelayAtFault = (failures.last as? RelayRefusal)?.isAbsent == false
+            let isRelayAtFault = (failures.last as? RelayRefusal)?.isOfMember == true
             throw (wasIndirect || isRelayAtFault ? failures.last : failures.first) ?? CancellationError()
         }
         state.withLock { $0.routes[first.node.address] = first.route }

@@ -1,4 +1,5 @@
 // A node as a relay: it forwards a client's TLS connection to the peer port of a member (OneAddress.md).
+import Gossip
 package import HTTPMessages
 import HTTPTypes
 package import NodeState
@@ -7,7 +8,7 @@ import Synchronization
 import Transport
 
 package final class RelayService: Sendable {
-    /// Gives whether a running member answers at the address; throws where one should, and does not.
+    /// Gives whether a running member answers at the address; throws where one should or once did, and does not.
     package typealias MemberCheck = @Sendable (PeerAddress) async throws -> Bool
 
     /// Counts a tunnel, and closes it, also when its response is never started.
@@ -39,7 +40,9 @@ package final class RelayService: Sendable {
         self.init(own: own) { target in
             guard target != own else { return true }
             let names = view.nearest.filter { $0.address == target }.map(\.name)
-            return names.isEmpty ? false : names.contains(try await links.node(at: target).name)
+            guard names.isEmpty else { return names.contains(try await links.node(at: target).name) }
+            guard view.rows.contains(where: { PeerAddress($0.card.peerAddress) == target }) else { return false }
+            throw NodeTrouble("the node there is dead or has left", isAbsent: true)
         }
     }
 
@@ -47,7 +50,7 @@ package final class RelayService: Sendable {
     /// In both directions.
     package var byteCount: Int { bytes.load(ordering: .relaxed) }
 
-    /// Status 410 tells the client that retrying is of no use.
+    /// Status 410 tells the client that retrying is of no use. 404 does not: a relay that has just started knows no member.
     package func answer(_ request: ServedRequest, from peer: PeerIdentity) async -> ServedResponse {
         guard request.head.method == .post else { return .text(.ok, own.description) }
         guard let target = request.head.headerFields[.weftRelayTarget].flatMap({ PeerAddress($0) }) else {
@@ -57,7 +60,7 @@ package final class RelayService: Sendable {
             return .text(.tooManyRequests, "the limit is \(tunnelsMax) tunnels, and half of that for one identity")
         }
         do {
-            guard try await isMember(target) else { return .text(.gone, "no running member has that address") }
+            guard try await isMember(target) else { return .text(.notFound, "no running member has that address") }
             let socket = try await TunnelSocket.connect(
                 to: target.host, port: target.port, deadline: PeerPatience.connectTimeMax)
             slot.socket.withLock { $0 = socket }
