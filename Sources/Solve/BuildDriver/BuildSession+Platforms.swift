@@ -4,6 +4,7 @@ import DockerfileFrontend
 import Images
 import Linux
 import Projects
+import Reports
 import Sandbox
 import Scheduling
 import Solver
@@ -32,7 +33,7 @@ extension BuildSession {
     /// project has such a program a dry run decides.
     func requireHosts(for reading: Reading, on backend: Backend) async throws {
         let hosts = backend.nodes.first.filter(\.takesWork).map(\.assumedPlatforms)
-        guard !hosts.isEmpty, backend.nodes.workerWait == nil else { return }
+        guard !hosts.isEmpty else { return }
         func lacksHost(_ platform: Platform) -> Bool { hosts.allSatisfy { $0.mode(for: platform) == nil } }
         let candidates = reading.images.enumerated().filter { number, request in
             lacksHost(request.target.platform) || reading.table.namesPlatforms(image: number)
@@ -57,9 +58,11 @@ extension BuildSession {
             // An image without stages waits for one that is built first.
             guard let program = solved.stages.isEmpty ? suspect : built.first(where: { lacksHost($0.platform) })
             else { continue }
-            throw UsageError(
+            let problem =
                 "\(program.place): image \(reading.images[number].target.displayName) runs a program for "
-                    + "\(program.platform), but \(Self.advice(for: program.platform, backend))")
+                + "\(program.platform), but \(Self.advice(for: program.platform, backend))"
+            guard let wait = backend.nodes.workerWait else { throw UsageError(problem) }
+            return parts.report(.warning("\(wait): \(problem)"))
         }
     }
 

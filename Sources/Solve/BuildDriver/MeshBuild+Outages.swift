@@ -32,7 +32,8 @@ extension MeshBuild {
 
     /// For work outside of stages, which the coordinator does not wait for.
     func waitForWorker() async throws {
-        guard let wait = workerWait else { return }
+        guard let wait = workerWait, case .noCapacity = nodes.outage else { return }
+        parts.report(.warning("an image's files must be read on a node: \(wait)"))
         nodes.countWaiting(1)
         defer { nodes.countWaiting(-1) }
         let deadline = ContinuousClock.now + wait.limit
