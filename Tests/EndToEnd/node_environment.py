@@ -125,6 +125,12 @@ def test_a_gone_worker_is_forgotten_and_cannot_take_its_name_back(world):
     hosts.up('b', **pool)
     hosts.wait_alive('b-2', 'b')
 
+    hosts.up('kept', **pool)
+    hosts.move('kept', 97)
+    hosts.up('kept', INHERIT='false', **pool)
+    hosts.wait_alive('kept-2', 'kept')
+    assert 'administrators' not in (hosts.directory('kept') / 'node.yaml').read_text()
+
     hosts.ok('a', 'ca', 'deny', 'b-2', '--dir', hosts.directory('a') / 'ca')
     hosts.move('b', 98)
     hosts.refuses('b', '`b-2` is revoked', **pool)

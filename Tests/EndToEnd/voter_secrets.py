@@ -9,8 +9,9 @@ from mesh_join import NOBODY, as_nobody, shop
 from mesh_world import built_by, ip, within
 from node_environment import SECONDS_MAX, Containers
 from services import wait_until
-from tiers import long
 
+# More memory than the voters have.
+CLASSES = "classes: [{name: default, publish: ['**'], memory: 512MiB}]\n"
 NAMES = ['v-0', 'v-1', 'v-2']
 # Arguments: the hosts file, the service account's directory, and the command.
 POD = '''mount --bind "$0" /etc/hosts; mount -t tmpfs none /run; mkdir -p /run/secrets/kubernetes.io
@@ -40,7 +41,7 @@ class Voters(Containers):
         (account / 'hosts').write_text(''.join(f'{self.addresses[name]} {name}.weft.test\n' for name in NAMES))
         (account / 'token').write_text('admin')
         (account / 'namespace').write_text('default')
-        (account / 'voter.yaml').write_text('capacity: {slots: 0, reserve: 1MiB}\n')
+        (account / 'voter.yaml').write_text('capacity: {slots: 0, reserve: 1MiB, memory: 64MiB}\n' + CLASSES)
         shutil.copy(f'{self.cluster.folder}/own.pem', account / 'ca.crt')
         self.account, self.nobody = account, as_nobody(world)[0]
         self.pod = ['unshare', '-m', 'sh', '-ec', POD, account / 'hosts', account]
@@ -79,7 +80,6 @@ class Voters(Containers):
         self.wait_alive('w', 'w')
 
 
-@long
 def test_no_loss_makes_a_second_ca_or_ledger(world):
     voters = Voters(world)
     secret, registry, ours = voters.release.secret, voters.network.registry(), shop(world)
@@ -99,11 +99,14 @@ def test_no_loss_makes_a_second_ca_or_ledger(world):
     authority, token = secret('ca'), secret('worker')
     world.variables |= {'WEFT_MESH_IDENTITY': secret('ci')['identity'], 'WEFT_MESH': ''}
     voters.start_worker()
+    assert 'memory: 512MiB' in (voters.directory('w') / 'node.yaml').read_text()
     [mark] = publish('first')
     logs = ''.join(map(voters.log, NAMES))
     assert 'PRIVATE KEY' not in logs and token['token'][-32:] not in logs and 'weft-identity' not in logs
-    assert voters.ask('token', 'revoke', token['id']).code == 0
-    wait_until(lambda: secret('worker')['token'] != token['token'], 'a new token', SECONDS_MAX, 0.5)
+    voters.empty('worker')
+    wait_until(lambda: secret('worker'), 'a new token', SECONDS_MAX, 0.5)
+    [valid] = json.loads(voters.ask('token', 'list', '--json').output)
+    assert valid['id'] == secret('worker')['id'] != token['id']
 
     # The first voter's volume and the Secret are lost while the others are down.
     voters.kill('v-1', 'v-2')

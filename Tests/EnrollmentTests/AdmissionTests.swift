@@ -33,6 +33,13 @@ import Testing
         #expect(try admit(.client, "admin", isFixed: false).name == "admin-2")
     }
 
+    @Test(arguments: [("b", "b"), ("admin", "w-3"), ("a", "w-3")])
+    func `with a pool token gets no name that has rights or is revoked`(proven: String, given: String) throws {
+        var rule = rule
+        (rule.returning, rule.revoked) = (proven, ["w", "w-2"])
+        #expect(try rule.subject(.pool(buildClass: "ci"), name: "w", isFixed: false, host: nil).name == given)
+    }
+
     @Test func `takes over the name that its token is for`() throws {
         #expect(try admit(.client, "host", isFixed: false, bound: "admin").name == "admin")
         #expect(try admit(.voter, "b", bound: "b", at: "10.0.0.2").name == "b")

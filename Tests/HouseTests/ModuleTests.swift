@@ -38,6 +38,7 @@ import Testing
         "Kubernetes/Credentials/ClusterCredentials.swift": "Date",
         "Kubernetes/Credentials/CredentialCommand.swift": "JSONDecoder, JSONEncoder, base64, Date",
         "Kubernetes/Credentials/OIDCProvider.swift": "JSONDecoder, base64, Date, writing a file",
+        "Kubernetes/PodSecrets.swift": "JSONDecoder, JSONEncoder, base64",
         "Kubernetes/WorkloadList.swift": "JSONDecoder",
         "Registry/HostConfig/AuthConfig.swift": "base64",
         "Registry/Refusal.swift": "JSONDecoder",

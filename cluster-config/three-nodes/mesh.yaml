@@ -9,7 +9,7 @@ key: tls/clients/me/me.key
 # CA certificate of the mesh.
 authority: tls/authority.pem
 
-# Nodes to connect to; the first that responds is used.
+# Nodes, or load balancers in front of them; one that responds is enough.
 join: [127.0.0.1:5090, 127.0.0.2:5090, 127.0.0.3:5090]
 
 # Build class; must be listed in the certificate.

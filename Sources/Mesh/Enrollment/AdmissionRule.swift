@@ -14,6 +14,8 @@ struct AdmissionRule {
     let reserved: Set<String>
     /// Running nodes by the host of their peer address.
     let hosts: [String: String]
+    /// Not given out again: their certificates would be refused.
+    var revoked: Set<String> = []
     /// The name that the caller has proven to be its own.
     var returning: String?
 
@@ -45,10 +47,11 @@ struct AdmissionRule {
             }
             return name
         }
-        if let returning, returning != own { return returning }
-        if isFree(wanted) { return wanted }
+        if let returning, returning != own, !grant.isPool || !reserved.contains(returning) { return returning }
+        if isFree(wanted), isFixed || !revoked.contains(wanted) { return wanted }
         let stem = wanted.prefix(MeshName.bytesMax - "-\(Self.numbersMax)".count)
-        guard !isFixed, let name = (2...Self.numbersMax).lazy.map({ "\(stem)-\($0)" }).first(where: isFree) else {
+        let numbered = (2...Self.numbersMax).lazy.map { "\(stem)-\($0)" }
+        guard !isFixed, let name = numbered.first(where: { isFree($0) && !revoked.contains($0) }) else {
             throw JoinRejection(
                 .name,
                 "the name `\(wanted)` is in use: pass another with --name, or take it over with a token from "

@@ -28,8 +28,9 @@ struct Enroller: Sendable {
             let record = try state.check(token, now: now)
             let grant = record.grant
             let (wanted, address) = try Self.parse(request, grant.role)
-            let previous = try self.previous(request, wanted, grant)
+            let previous = try self.previous(request, wanted, grant, state.pool)
             var rule = self.rule(for: grant)
+            if grant.isPool { rule.revoked = Set(denied.current.deniedNames) }
             rule.returning = previous?.name
             let subject = try rule.subject(
                 grant, name: wanted.subject.name, isFixed: request.isNameFixed, host: address)
@@ -57,7 +58,7 @@ struct Enroller: Sendable {
 
     /// Nil where the caller has no certificate, or its name has gone to another since.
     private func previous(
-        _ request: EnrollRequest, _ wanted: CertificateRequest, _ grant: JoinGrant
+        _ request: EnrollRequest, _ wanted: CertificateRequest, _ grant: JoinGrant, _ pool: WorkerPool?
     ) throws -> CertifiedPeer? {
         guard let previous = request.previous, grant.role != .client else { return nil }
         guard let der = Hexadecimal.bytes(previous.certificate), let old = try? CertifiedPeer(der: der),
@@ -67,9 +68,11 @@ struct Enroller: Sendable {
         if let reason = denied.current.isDenied(old) {
             throw JoinRejection(.denied, "`\(old.name)` is revoked: \(reason)")
         }
-        let holder =
-            try PeerRole.allCases.compactMap { try directory.files.predecessor($0, old.name) }.first
-            ?? view.certificate(of: old.name).map { try CertifiedPeer(der: $0) }
+        let recorded = try PeerRole.allCases.compactMap { try directory.files.predecessor($0, old.name) }.first
+        // With a pool token, an old key does not bring back the identity of a permanent node.
+        let isVoter = view.rows.contains { $0.name.text == old.name && $0.card.isVoter }
+        if grant.isPool, isVoter || recorded != nil && pool?.contains(old.name) != true { return nil }
+        let holder = try recorded ?? view.certificate(of: old.name).map { try CertifiedPeer(der: $0) }
         return holder?.isOfLineage(old.serial) == false ? nil : old
     }
 

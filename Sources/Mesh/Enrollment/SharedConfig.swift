@@ -35,7 +35,7 @@ package enum SharedConfig {
             "reuse: \(list(item.reuse))",
         ]
         // Without a limit of its own, a class has the memory of each host.
-        if item.memory < capacity.memory { lines.append("memory: \(ByteSize(bytes: item.memory))") }
+        if item.memory != capacity.memory { lines.append("memory: \(ByteSize(bytes: item.memory))") }
         return "- " + lines.joined(separator: "\n  ") + "\n"
     }
 }

@@ -21,6 +21,8 @@ struct WorkerPool: Codable, Equatable, Sendable {
         workers[name] = Worker(forgetAfter: forgetAfter)
     }
 
+    func contains(_ name: String) -> Bool { workers[name] != nil }
+
     mutating func remove(_ name: String) { workers[name] = nil }
 
     /// Gives those that it has dropped.

@@ -72,6 +72,11 @@ struct VoterFolder: Sendable {
         try replace(by: .joining(VoterCircle(token: order.token, members: order.members)))
     }
 
+    func cancelNewCluster() throws {
+        guard !hasData, case .joining(let circle) = try note(), !circle.token.isEmpty else { return }
+        CertificateFiles.remove(notePath)
+    }
+
     private func replace(by note: VoterNote) throws {
         try CertificateFiles.makeFolder(path)
         try CertificateFiles.write(note.text, to: notePath, isSecret: false, replaces: true)
@@ -89,6 +94,8 @@ struct VoterFolder: Sendable {
 
 extension VoterSettings {
     package var hasData: Bool { VoterFolder(self).hasData }
+
+    package func cancelNewLedger() throws { try VoterFolder(self).cancelNewCluster() }
 
     /// Has the node start a new etcd cluster of one member at its next start, and at no later one.
     package func beginLedger() throws {

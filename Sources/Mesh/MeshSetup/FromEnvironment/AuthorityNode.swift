@@ -79,6 +79,8 @@ struct AuthorityNode: Sendable {
     }
 
     func adopt(_ files: Files) throws {
+        // A `createMesh` that was interrupted has left the order to begin a ledger.
+        if case .voters(_, let voter?) = settings.ledger { try voter.cancelNewLedger() }
         try install { draft in
             for (name, text) in files {
                 try CertificateFiles.write(text, to: draft.appending(name), isSecret: true, replaces: false)

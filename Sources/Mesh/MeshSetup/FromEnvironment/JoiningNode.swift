@@ -12,11 +12,14 @@ struct JoiningNode {
     let logger: Logger
 
     func prepare(_ known: SetupState.Membership?) async throws {
+        let inherits = try variables.flag("INHERIT") ?? true
         let membership = try await renew(known)
         let node = try variables.installation(at: HostAddress(membership.host))
         let seed = first.description
         let nodes = [seed] + membership.nodes.filter { $0 != seed }
-        let values = membership.config.merging(variables.ledgerValues(isVoter: membership.isVoter)) { $1 }
+        let values = membership.config.filter { inherits || $0.key == "ledger.voters" }.merging(
+            variables.ledgerValues(isVoter: membership.isVoter)
+        ) { $1 }
         try node.regenerate(name: membership.name, isVoter: membership.isVoter, values, nodes: nodes)
     }
 

@@ -38,7 +38,8 @@ struct LedgerStartup: Sendable {
             }
             guard roll.rows.contains(where: { $0.status?.agrees == true }) else {
                 throw TransientError(
-                    "the other voters have no quorum; if most lost their data, run `weft mesh ledger restore`")
+                    "no voter with quorum is reachable; only if most voters lost their data, run `weft mesh ledger restore`"
+                )
             }
             if roll[name]?.member?.isStarted == true {
                 try await changes.replace(name, by: name, node.enrollment.files)

@@ -72,16 +72,15 @@ struct MeshSecrets: Sendable {
         guard try old.flatMap({ try node.enrollment.read().grant(of: $0, now: Clock.seconds) }) != wanted else {
             return
         }
+        // Also when the Secret was deleted, or its update failed.
+        let idFile = node.enrollment.files.path.appending("worker-token-id")
+        if let id = try CertificateFiles.readIfPresent(idFile) { _ = try node.enrollment.update { $0.revoke(id) } }
         let (token, record) = try node.enrollment.createToken(
             wanted, uses: EnrollmentState.usesMax, lifetime: EnrollmentState.poolLifetimeMax)
         secret["token"] = token.text
-        let replaced = secret["id"]
         secret["id"] = record.id
-        do { try await update(secret) } catch {
-            _ = try node.enrollment.update { $0.revoke(record.id) }
-            throw error
-        }
-        if let replaced { _ = try node.enrollment.update { $0.revoke(replaced) } }
+        try CertificateFiles.write(record.id, to: idFile, isSecret: false, replaces: true)
+        try await update(secret)
     }
 
     func keepClientIdentity() async throws {
@@ -98,7 +97,8 @@ struct MeshSecrets: Sendable {
         }
         let key = NodeKey()
         let issued = try authority.issue(
-            client, to: key.publicKey, after: old, seconds: Self.clientLifetime, now: Clock.seconds)
+            client, to: key.publicKey, after: old?.subject == client ? old : nil, seconds: Self.clientLifetime,
+            now: Clock.seconds)
         secret["identity"] = try MeshIdentity(certificate: issued.pem, key: key.pem(), join: [clientAddress]).text()
         try await update(secret)
         try node.enrollment.record(issued)

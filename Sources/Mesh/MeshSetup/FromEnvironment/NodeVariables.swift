@@ -26,12 +26,16 @@ struct NodeVariables: Sendable {
         do { return try self[name].map(parse) } catch { throw UsageError("$\(Self.prefix)\(name): \(error)") }
     }
 
-    func role() throws -> Role {
-        let isFirst = try value("INIT") { text in
+    func flag(_ name: String) throws -> Bool? {
+        try value(name) { text in
             let words = ["1": true, "true": true, "yes": true, "0": false, "false": false, "no": false]
             guard let flag = words[text.lowercased()] else { throw UsageError("write true or false") }
             return flag
         }
+    }
+
+    func role() throws -> Role {
+        let isFirst = try flag("INIT")
         let voters = try value("VOTERS") { try VoterSet($0, own: name) }
         let first = try self["JOIN"].map { try MeshJoin.firstNode($0, from: "$WEFT_NODE_JOIN") }
         let roles = [first.map(Role.joining), isFirst == true ? .first : nil, voters.map(Role.voter)].compactMap(\.self)

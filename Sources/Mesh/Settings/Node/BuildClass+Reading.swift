@@ -47,7 +47,7 @@ extension BuildClass {
         time = try section.span("time", in: Self.timeRange) ?? .seconds(3_600)
         reuse = try section.names("reuse") ?? []
         shellTime = try section.span("shellTime", in: .zero ... .seconds(12 * 3_600)) ?? shellTime
-        guard memory <= capacity.memory || section.value("memory") == nil else {
+        guard memory <= capacity.memory || capacity.slots == 0 || section.value("memory") == nil else {
             throw section.refuse(
                 "memory", section.value("memory") ?? section.node,
                 "exceeds the total of \(ByteSize(bytes: capacity.memory)) for all stages.",
