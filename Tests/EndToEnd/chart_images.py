@@ -1,11 +1,11 @@
-"""Builds the images of cluster-config/images with the weft under test (Chart.md#images)."""
+"""Builds the images of cluster-config/container-images with the weft under test (Chart.md#images)."""
 import shutil
 from pathlib import Path
 
 from images import HandMade
 from packaging import COMMAND_SECONDS_MAX, REPOSITORY, bootstrap, package
 
-IMAGES = 'cluster-config/images'
+IMAGES = 'cluster-config/container-images'
 
 
 def build_images(world, registry):

@@ -1,4 +1,4 @@
-# The node image of cluster-config/images, with its tag or digest. Required.
+# The node image of cluster-config/container-images, with its tag or digest. Required.
 image: ''
 imagePullPolicy: IfNotPresent
 # Such as [{name: registry}].
