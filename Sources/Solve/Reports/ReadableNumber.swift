@@ -1,4 +1,5 @@
 // Sizes, times and dates as werf prints them (Output.md#console).
+import GoCompat
 
 package enum ReadableNumber {
     private static let units = ["KiB", "MiB", "GiB", "TiB", "PiB", "EiB"]
@@ -40,12 +41,12 @@ package enum ReadableNumber {
 
     /// `2026-01-02 03:04:05.25 +0000 UTC` of unix nanoseconds, as Go prints a time: no fraction when it is zero.
     package static func date(unixNanoseconds: Int64) -> String {
-        let (second, nanosecond) = floored(unixNanoseconds, 1_000_000_000)
-        let (day, secondOfDay) = floored(second, 86_400)
-        let date = civilDate(unixDay: day)
+        let (second, nanosecond) = CivilDate.divided(Int(unixNanoseconds), by: 1_000_000_000)
+        let (day, secondOfDay) = CivilDate.divided(second, by: 86_400)
+        let date = CivilDate(daysSince1970: day)
         var text: [UInt8] = []
         text.reserveCapacity(40)
-        func add(_ value: Int64, digits: Int, then separator: Unicode.Scalar) {
+        func add(_ value: Int, digits: Int, then separator: Unicode.Scalar) {
             let start = text.count
             text += repeatElement(0, count: digits)
             var rest = value
@@ -69,24 +70,5 @@ package enum ReadableNumber {
         }
         text += "+0000 UTC".utf8
         return String(decoding: text, as: UTF8.self)
-    }
-
-    /// The Gregorian date of a day counted from 1970-01-01. Years begin in March here, so that a leap day is a
-    /// year's last day; 400 such years have 146,097 days.
-    private static func civilDate(unixDay: Int64) -> (year: Int64, month: Int64, day: Int64) {
-        let daysFromMarchOfYear0: Int64 = 719_468
-        let (era, dayOfEra) = floored(unixDay + daysFromMarchOfYear0, 146_097)
-        let leapDaysBefore = dayOfEra / 1_460 - dayOfEra / 36_524 + dayOfEra / 146_096
-        let yearOfEra = (dayOfEra - leapDaysBefore) / 365
-        let dayOfYear = dayOfEra - (365 * yearOfEra + yearOfEra / 4 - yearOfEra / 100)
-        let monthFromMarch = (5 * dayOfYear + 2) / 153
-        let day = dayOfYear - (153 * monthFromMarch + 2) / 5 + 1
-        let month = monthFromMarch < 10 ? monthFromMarch + 3 : monthFromMarch - 9
-        return (era * 400 + yearOfEra + (month <= 2 ? 1 : 0), month, day)
-    }
-
-    private static func floored(_ value: Int64, _ divisor: Int64) -> (quotient: Int64, remainder: Int64) {
-        let (quotient, remainder) = value.quotientAndRemainder(dividingBy: divisor)
-        return remainder < 0 ? (quotient - 1, remainder + divisor) : (quotient, remainder)
     }
 }

@@ -1,4 +1,5 @@
 // The members of a time that templates may name: those of Go's time.Time whose values are of the types here.
+import GoCompat
 
 extension TemplateTime: TemplateObject {
     // No Month and Weekday: in Go they print as names and count as numbers. `.Format` gives either.

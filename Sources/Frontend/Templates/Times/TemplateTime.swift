@@ -1,4 +1,5 @@
 // A moment and the zone that it is told in, as Go's time.Time: what `toDate` gives and `date` takes.
+import GoCompat
 
 package struct TemplateTime: Sendable {
     struct Zone: Equatable {

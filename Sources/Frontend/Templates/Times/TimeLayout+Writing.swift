@@ -1,4 +1,5 @@
 // A time → text, as a layout says.
+import GoCompat
 
 extension TimeLayout {
     func write(_ time: TemplateTime) -> String {

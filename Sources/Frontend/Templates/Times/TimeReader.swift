@@ -1,4 +1,5 @@
 // Text → a time, as a layout says. What the layout does not name is the beginning of the year 0, in UTC.
+import GoCompat
 
 struct TimeReader {
     private struct Mismatch: Error {}

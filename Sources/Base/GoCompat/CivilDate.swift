@@ -1,18 +1,18 @@
-// Days since 1970 ↔ year, month and day of the Gregorian calendar, which is taken to have always been in use.
+// Days since 1970 ↔ year, month and day of the proleptic Gregorian calendar, as in Go's `time`.
 
-struct CivilDate {
-    let year: Int
-    let month: Int
-    let day: Int
+package struct CivilDate {
+    package let year: Int
+    package let month: Int
+    package let day: Int
 
-    init(year: Int, month: Int, day: Int) {
+    package init(year: Int, month: Int, day: Int) {
         self.year = year
         self.month = month
         self.day = day
     }
 
-    /// Years are counted from March here, so that the day that only some years have is their last.
-    init(daysSince1970 days: Int) {
+    /// Years are counted from March here, so that a leap day is the last of its year. An era is 400 years.
+    package init(daysSince1970 days: Int) {
         let (era, dayOfEra) = Self.divided(days + 719_468, by: 146_097)
         let yearOfEra = (dayOfEra - dayOfEra / 1460 + dayOfEra / 36_524 - dayOfEra / 146_096) / 365
         let dayOfYear = dayOfEra - (365 * yearOfEra + yearOfEra / 4 - yearOfEra / 100)
@@ -22,30 +22,31 @@ struct CivilDate {
         year = yearOfEra + era * 400 + (month <= 2 ? 1 : 0)
     }
 
-    var daysSince1970: Int {
+    /// A day past the end of its month counts on into the next.
+    package var daysSince1970: Int {
         let (era, yearOfEra) = Self.divided(month <= 2 ? year - 1 : year, by: 400)
         let dayOfYear = (153 * (month > 2 ? month - 3 : month + 9) + 2) / 5 + day - 1
         return era * 146_097 + yearOfEra * 365 + yearOfEra / 4 - yearOfEra / 100 + dayOfYear - 719_468
     }
 
     /// From 1.
-    var dayOfYear: Int {
+    package var dayOfYear: Int {
         daysSince1970 - CivilDate(year: year, month: 1, day: 1).daysSince1970 + 1
     }
 
     /// From 0, which is Sunday.
-    var weekday: Int {
+    package var weekday: Int {
         Self.divided(daysSince1970 + 4, by: 7).remainder
     }
 
     /// Whether the calendar has it.
-    var exists: Bool {
+    package var exists: Bool {
         let other = CivilDate(daysSince1970: daysSince1970)
         return (other.year, other.month, other.day) == (year, month, day)
     }
 
-    /// The remainder is never negative.
-    static func divided(_ value: Int, by divisor: Int) -> (quotient: Int, remainder: Int) {
+    /// Floor division: the remainder is never negative.
+    package static func divided(_ value: Int, by divisor: Int) -> (quotient: Int, remainder: Int) {
         let (quotient, remainder) = value.quotientAndRemainder(dividingBy: divisor)
         return remainder < 0 ? (quotient - 1, remainder + divisor) : (quotient, remainder)
     }
