@@ -173,13 +173,3 @@ import Testing
         }
     }
 }
-
-@Suite struct `Base64 text` {
-    // RFC 4648 §10.
-    @Test(arguments: [
-        ("", ""), ("f", "Zg=="), ("fo", "Zm8="), ("foo", "Zm9v"), ("foob", "Zm9vYg=="), ("fooba", "Zm9vYmE="),
-        ("foobar", "Zm9vYmFy"),
-    ]) func `is the standard's`(_ text: String, _ encoded: String) {
-        #expect(Sandbox.Base64.text(Array(text.utf8)) == encoded)
-    }
-}

@@ -1,5 +1,6 @@
 // Go's directory hash (golang.org/x/mod/sumdb/dirhash): `h1:` of names and SHA-256 of their contents.
 import Digests
+import GoCompat
 
 /// SHA-256 over lines of hex digest, two blanks, name; in base64.
 struct DirectoryHash: ~Copyable {
@@ -26,21 +27,6 @@ struct DirectoryHash: ~Copyable {
 
     consuming func finish() -> String {
         flush()
-        return "h1:" + Self.base64(hasher.finish())
-    }
-
-    private static func base64(_ bytes: [UInt8]) -> String {
-        let letters = Array("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/".utf8)
-        var text: [UInt8] = []
-        text.reserveCapacity((bytes.count + 2) / 3 * 4)
-        for start in stride(from: 0, to: bytes.count, by: 3) {
-            let group = bytes[start..<min(start + 3, bytes.count)]
-            let bits = group.reduce(0) { $0 << 8 | Int($1) } << (8 * (3 - group.count))
-            for position in 0..<4 {
-                let isFilled = position <= group.count
-                text.append(isFilled ? letters[bits >> (18 - 6 * position) & 63] : UInt8(ascii: "="))
-            }
-        }
-        return String(decoding: text, as: UTF8.self)
+        return "h1:" + Base64.encode(hasher.finish())
     }
 }

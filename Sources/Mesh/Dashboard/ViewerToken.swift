@@ -1,6 +1,6 @@
 // A bearer token that lets its holder see what one client may see. Every node can verify it without asking another.
 import BuildRecords
-import FoundationEssentials
+import GoCompat
 package import PKI
 package import RPC
 
@@ -10,8 +10,8 @@ package enum ViewerToken {
     private static let prefix = "weft-view1"
 
     package static func sign(_ certificate: [UInt8], with key: NodeKey, until expiry: Int64) throws -> String {
-        let claim = "\(prefix).\(expiry).\(Data(certificate).base64EncodedString())"
-        return claim + "." + Data(try key.sign(Array(claim.utf8))).base64EncodedString()
+        let claim = "\(prefix).\(expiry).\(Base64.encode(certificate))"
+        return claim + "." + Base64.encode(try key.sign(Array(claim.utf8)))
     }
 
     /// Throws `RecordDenial`.
@@ -22,10 +22,11 @@ package enum ViewerToken {
     ) async throws -> PeerIdentity {
         let parts = token.split(separator: ".", maxSplits: 4, omittingEmptySubsequences: false).map(String.init)
         guard parts.count == 4, parts[0] == prefix, let expiry = Int64(parts[1]),
-            let certificate = Data(base64Encoded: parts[2]).map({ [UInt8]($0) }),
-            let signature = Data(base64Encoded: parts[3]), let peer = try? CertifiedPeer(der: certificate),
+            let certificate = Base64.decode(parts[2].utf8, padding: .atLeast),
+            let signature = Base64.decode(parts[3].utf8, padding: .atLeast),
+            let peer = try? CertifiedPeer(der: certificate),
             NodeKey.verify(
-                Array(signature), of: Array(parts.dropLast().joined(separator: ".").utf8), by: peer.publicKey)
+                signature, of: Array(parts.dropLast().joined(separator: ".").utf8), by: peer.publicKey)
         else { throw RecordDenial(description: "the token is incomplete, or is not a dashboard token") }
         guard now <= expiry else { throw RecordDenial(description: "the token has expired") }
         if let problem = try await authority.problem(certificate, now: now) ?? revocation(certificate) {

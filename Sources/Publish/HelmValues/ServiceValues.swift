@@ -1,7 +1,7 @@
 // The values that werf gives a Helm chart, as YAML (Helm.md#the-values).
 package import CommandSupport
 import Digests
-import FoundationEssentials
+import GoCompat
 import Images
 package import Projects
 import Templates
@@ -53,7 +53,7 @@ package struct ServiceValues: Sendable {
             }
         }
         let env: TemplateValue? = environment.isEmpty ? nil : .string(environment)
-        let config = dockerConfig.map { TemplateValue.string(Data($0).base64EncodedString()) }
+        let config = dockerConfig.map { TemplateValue.string(Base64.encode($0)) }
         werf["env"] = env
         var shared = werf
         (shared["images"], shared["dockerconfigjson"]) = (.map(of: named.mapValues { .map(of: $0) }), config)

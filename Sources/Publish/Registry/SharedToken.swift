@@ -1,5 +1,6 @@
 // Decides whether a registry's token may be given to another host (Security.md#registry-tokens).
 import FoundationEssentials
+import GoCompat
 
 package enum SharedToken: Equatable, Sendable {
     /// Always a `registryToken`.
@@ -53,24 +54,16 @@ package enum SharedToken: Equatable, Sendable {
         if secrets.contains(where: { bytes.firstRange(of: $0) != nil }) { return true }
         guard encodings > 0 else { return false }
         // A prefix may shift the groups of four digits.
-        return bytes.split(whereSeparator: { !isBase64($0) }).contains { run in
+        return bytes.split(whereSeparator: { !Base64.isDigit($0, of: .standardOrURL) }).contains { run in
             run.count > shortest
                 && (0..<4).contains { contains(secrets, in: decoded(run.dropFirst($0)), encodings: encodings - 1) }
         }
     }
 
-    private static func isBase64(_ byte: UInt8) -> Bool {
-        (UInt8(ascii: "a")...UInt8(ascii: "z")).contains(byte | 0x20)
-            || (UInt8(ascii: "0")...UInt8(ascii: "9")).contains(byte) || "+/-_".utf8.contains(byte)
-    }
-
-    /// Either alphabet of RFC 4648, without padding.
+    /// Empty when it is not base64. A last digit that completes no byte is dropped.
     private static func decoded(_ digits: ArraySlice<UInt8>) -> [UInt8] {
-        var standard = digits.dropLast(digits.count % 4 == 1 ? 1 : 0).map {
-            $0 == UInt8(ascii: "-") ? UInt8(ascii: "+") : $0 == UInt8(ascii: "_") ? UInt8(ascii: "/") : $0
-        }
-        while standard.count % 4 != 0 { standard.append(UInt8(ascii: "=")) }
-        return Data(base64Encoded: Data(standard)).map { Array($0) } ?? []
+        let whole = digits.dropLast(digits.count % 4 == 1 ? 1 : 0)
+        return Base64.decode(whole, padding: .optional, alphabet: .standardOrURL) ?? []
     }
 }
 

@@ -2,7 +2,7 @@
 import ArgumentParser
 import Digests
 import FileTrees
-import FoundationEssentials
+import GoCompat
 import SystemPackage
 
 struct DigestReport {
@@ -28,7 +28,7 @@ struct DigestReport {
 
         init(_ path: PathBytes, _ digest: String, byteCount: Int) {
             self.path = String(decoding: path, as: UTF8.self)
-            pathBytes = Array(self.path.utf8) == path ? nil : Data(path).base64EncodedString()
+            pathBytes = Array(self.path.utf8) == path ? nil : Base64.encode(path)
             self.digest = digest
             self.byteCount = byteCount
         }

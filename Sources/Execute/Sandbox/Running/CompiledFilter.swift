@@ -2,6 +2,7 @@
 // takes longer than all the rest of a start.
 import Digests
 import Glibc
+import GoCompat
 import Linux
 import Synchronization
 import SystemPackage
@@ -13,7 +14,7 @@ final class CompiledFilters: Sendable {
     /// The filter in base64, if it was made.
     func text(devices: Bool) -> String? { texts.withLock { $0[devices] } }
 
-    func keep(_ filter: [UInt8], devices: Bool) { texts.withLock { $0[devices] = Base64.text(filter) } }
+    func keep(_ filter: [UInt8], devices: Bool) { texts.withLock { $0[devices] = Base64.encode(filter) } }
 }
 
 extension Runtime {
@@ -100,25 +101,5 @@ extension Runtime {
         let filter = try Kernel.readAll(file, limit: Self.filterBytesMax)
         guard Self.isFilter(filter) else { throw SandboxError.runtime("crun produced no seccomp filter") }
         return filter
-    }
-}
-
-/// RFC 4648 §4.
-enum Base64 {
-    private static let digits = Array("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/".utf8)
-
-    static func text(_ bytes: [UInt8]) -> String {
-        var text: [UInt8] = []
-        text.reserveCapacity((bytes.count + 2) / 3 * 4)
-        for start in stride(from: 0, to: bytes.count, by: 3) {
-            let group = bytes[start..<min(start + 3, bytes.count)]
-            var value: UInt32 = 0
-            for index in 0..<3 { value = value << 8 | (index < group.count ? UInt32(group[start + index]) : 0) }
-            for index in 0..<4 {
-                let digit = digits[Int(value >> UInt32(18 - 6 * index) & 63)]
-                text.append(index <= group.count ? digit : UInt8(ascii: "="))
-            }
-        }
-        return String(decoding: text, as: UTF8.self)
     }
 }

@@ -1,4 +1,5 @@
 // sprig's private keys and certificates. A certificate is a map with the keys `Cert` and `Key`.
+import GoCompat
 
 extension BuiltinFunctions {
     /// What a search for primes costs, and what a signature: a loop of them must reach the step limit soon.
@@ -80,7 +81,7 @@ extension BuiltinFunctions {
     }
 
     private static func decoded(_ call: TemplateCall, _ index: Int) throws(FunctionFailure) -> String {
-        guard let bytes = Base64.decode(try call.string(index)) else {
+        guard let bytes = Base64.decode(lines: try call.string(index)) else {
             throw FunctionFailure("argument \(index + 1) is not valid base64. Pass the PEM text through `b64enc`.")
         }
         return String(decoding: bytes, as: UTF8.self)

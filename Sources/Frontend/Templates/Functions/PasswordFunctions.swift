@@ -1,4 +1,5 @@
 // sprig's password hashes, derived passwords and AES. Where sprig returns a message instead of failing, so do these.
+import GoCompat
 
 extension BuiltinFunctions {
     /// What bcrypt or scrypt costs: a loop of them must reach the step limit soon.
@@ -45,7 +46,7 @@ extension BuiltinFunctions {
     private static func decrypted(_ call: TemplateCall) throws(FunctionFailure) -> String {
         let (key, text) = (try aesKey(call), try call.string(1))
         guard !text.isEmpty else { return "" }
-        guard let bytes = Base64.decode(text), bytes.count > blockBytes, bytes.count % blockBytes == 0 else {
+        guard let bytes = Base64.decode(lines: text), bytes.count > blockBytes, bytes.count % blockBytes == 0 else {
             throw FunctionFailure("the input is not what `encryptAES` returns: base64 of an IV and of whole blocks.")
         }
         let plain = try call.crypto().aes(

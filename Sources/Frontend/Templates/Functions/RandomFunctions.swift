@@ -1,4 +1,5 @@
 // sprig's random strings, numbers and UUIDs, and its choice of a host's address.
+import GoCompat
 
 extension BuiltinFunctions {
     /// What a DNS query costs: a loop of them must reach the step limit soon.

@@ -1,5 +1,5 @@
 // The header `Authorization` (RFC 7617, RFC 6750).
-import FoundationEssentials
+import GoCompat
 
 enum Credentials: Hashable, Sendable {
     case none
@@ -29,7 +29,8 @@ enum Credentials: Hashable, Sendable {
     }
 
     private static func basic(_ text: Substring) -> Credentials {
-        guard let data = Data(base64Encoded: String(text)), let colon = data.firstIndex(of: UInt8(ascii: ":")),
+        guard let data = Base64.decode(text.utf8, padding: .atLeast),
+            let colon = data.firstIndex(of: UInt8(ascii: ":")),
             let user = String(validating: data[..<colon], as: UTF8.self)
         else { return .unreadable }
         let password = Array(data[data.index(after: colon)...])

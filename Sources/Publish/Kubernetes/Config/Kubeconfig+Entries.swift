@@ -1,5 +1,5 @@
 // The keys of a kubeconfig's cluster and user, after client-go's clientcmd/api/v1.
-import FoundationEssentials
+import GoCompat
 import HTTPTypes
 import Registry
 
@@ -13,11 +13,19 @@ extension Kubeconfig {
             switch self {
             case .file(let path): return try read(path)
             case .base64(let text):
-                guard
-                    let data = Data(base64Encoded: text.filter { !$0.isWhitespace }, options: .ignoreUnknownCharacters)
-                else { throw KubernetesError("\(subject) is not valid base64") }
-                return Array(data)
+                guard let bytes = Self.decoded(text) else { throw KubernetesError("\(subject) is not valid base64") }
+                return bytes
             }
+        }
+
+        /// Skips characters outside the alphabet, and all that follows a padded group. Junk alone is refused.
+        private static func decoded(_ text: String) -> [UInt8]? {
+            let pad = UInt8(ascii: "=")
+            let known = text.utf8.filter { $0 == pad || Base64.isDigit($0, of: .standard) }
+            guard !known.isEmpty || text.allSatisfy(\.isWhitespace) else { return nil }
+            let rest = known.drop { $0 != pad }
+            let end = rest.startIndex % 4 == 0 ? known.endIndex : rest.drop { $0 == pad }.startIndex
+            return Base64.decode(known[..<end], padding: .atLeast)
         }
     }
 

@@ -1,5 +1,6 @@
 // The `oidc` auth-provider of a kubeconfig: its ID token, and the refresh of an expired one.
 import FoundationEssentials
+import GoCompat
 import HTTPTypes
 import Registry
 
@@ -74,9 +75,8 @@ struct OIDCProvider: Hashable, Sendable {
     private static func credential(_ idToken: String, _ refreshToken: String?) -> ClusterCredential {
         struct Claims: Decodable { let exp: Double }
         let payload = String(idToken.split(separator: ".").dropFirst().first ?? "")
-        let padding = String(repeating: "=", count: (4 - payload.count % 4) % 4)
-        let data = Data(base64Encoded: payload.replacing("-", with: "+").replacing("_", with: "/") + padding)
-        let claims = data.flatMap { try? JSONDecoder().decode(Claims.self, from: $0) }
+        let bytes = Base64.decode(payload.utf8, padding: .optional, alphabet: .standardOrURL)
+        let claims = bytes.flatMap { try? JSONDecoder().decode(Claims.self, from: Data($0)) }
         return ClusterCredential(
             authorization: "Bearer " + idToken, expiry: claims.map { Date(timeIntervalSince1970: $0.exp) },
             refreshToken: refreshToken)

@@ -1,5 +1,5 @@
 // The content of Docker's config.json, podman's auth.json or DOCKER_AUTH_CONFIG, and which entry a repository gets.
-import FoundationEssentials
+import GoCompat
 import Images
 
 package struct AuthConfig {
@@ -78,12 +78,12 @@ package struct AuthConfig {
 
     /// The value of `auth`.
     static func encoded(user: String, password: String) -> String {
-        Data("\(user):\(password)".utf8).base64EncodedString()
+        Base64.encode(Array("\(user):\(password)".utf8))
     }
 
     /// Go skips line breaks in base64, and Docker drops NUL bytes around the password.
     private static func decoded(_ auth: String) -> Credential? {
-        guard let data = Data(base64Encoded: Data(auth.utf8.filter { !"\r\n".utf8.contains($0) })),
+        guard let data = Base64.decode(lines: auth, padding: .atLeast),
             let colon = data.firstIndex(of: UInt8(ascii: ":")),
             let user = String(validating: data[..<colon], as: UTF8.self),
             let password = String(validating: data[(colon + 1)...], as: UTF8.self)
