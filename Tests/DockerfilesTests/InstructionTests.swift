@@ -152,22 +152,3 @@ import Testing
         #expect(error?.location.description == "D:2:9")
     }
 }
-
-@Suite struct `Go durations` {
-    @Test(arguments: [
-        ("0", 0), ("+0", 0), ("5s", 5_000_000_000), ("-1.5h", -5_400_000_000_000), ("1h15m30.918s", 4_530_918_000_000),
-        (".5s", 500_000_000), ("1.s", 1_000_000_000), ("1us", 1_000), ("1\u{B5}s", 1_000), ("1\u{3BC}s", 1_000),
-        ("39h9m14.425s", 140_954_425_000_000), ("0.3333333333333333333h", 1_200_000_000_000),
-        ("9223372036854775807ns", Int64.max),
-    ])
-    func `are nanoseconds`(text: String, nanoseconds: Int64) {
-        #expect(GoDuration.nanoseconds(text) == nanoseconds)
-    }
-
-    @Test(arguments: [
-        "", "3", "-", "s", ".", "-.", ".s", "+.s", "1d", "1 s", "3000000h", "9223372036854775808ns", "1e3s",
-    ])
-    func `are refused`(text: String) {
-        #expect(GoDuration.nanoseconds(text) == nil)
-    }
-}

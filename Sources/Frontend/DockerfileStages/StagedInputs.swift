@@ -1,5 +1,6 @@
 // What werf hashes of each instruction of a staged image (Digests.md#staged-images).
 import Dockerfiles
+import GoCompat
 import Images
 import Projects
 import Stages
@@ -50,16 +51,16 @@ struct StagedInputs {
 
     private func healthcheck(_ check: Dockerfiles.Healthcheck) -> [NameInput] {
         [
-            .labelled("Test", check.test), .labelled("Interval", GoDurationText.text(check.interval)),
-            .labelled("Timeout", GoDurationText.text(check.timeout)),
-            .labelled("StartPeriod", GoDurationText.text(check.startPeriod)),
+            .labelled("Test", check.test), .labelled("Interval", GoDuration.text(Int(check.interval))),
+            .labelled("Timeout", GoDuration.text(Int(check.timeout))),
+            .labelled("StartPeriod", GoDuration.text(Int(check.startPeriod))),
             .labelled("Retries", String(check.retries)),
         ] + startInterval(check)
     }
 
     /// werf leaves it out; two configurations must not share a name, so it is added where it is used.
     private func startInterval(_ check: Dockerfiles.Healthcheck) -> [NameInput] {
-        check.startInterval == 0 ? [] : [.labelled("StartInterval", GoDurationText.text(check.startInterval))]
+        check.startInterval == 0 ? [] : [.labelled("StartInterval", GoDuration.text(Int(check.startInterval)))]
     }
 
     private func run(_ run: RunInstruction) throws -> [NameInput] {

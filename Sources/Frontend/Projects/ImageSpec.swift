@@ -1,5 +1,5 @@
 // Changes to an image's config, as `imageSpec` of werf.yaml asks for them (WerfYaml.md#imagespec).
-import Templates
+import GoCompat
 
 /// Values are as written: werf hashes them before anything is expanded. An empty text changes nothing.
 package struct ImageSpec: Sendable, Equatable {

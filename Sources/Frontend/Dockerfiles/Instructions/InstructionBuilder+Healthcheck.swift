@@ -1,4 +1,5 @@
 // HEALTHCHECK NONE, and HEALTHCHECK CMD with its times.
+import GoCompat
 
 extension InstructionBuilder {
     /// Shorter non-zero times are refused, as by Docker's API.
@@ -38,7 +39,7 @@ extension InstructionBuilder {
 
     private func duration(_ word: Word?, _ name: String) throws(Fault) -> Int64 {
         guard let word, !word.text.isEmpty else { return 0 }
-        guard let nanoseconds = GoDuration.nanoseconds(word.text) else {
+        guard let nanoseconds = GoDuration.read(word.text).map({ Int64($0) }) else {
             throw Fault(
                 "invalid duration \(quoted(word.text)) for --\(name)", at: word.offset,
                 hint: "write a number with a unit, such as 30s or 1m30s")

@@ -1,5 +1,5 @@
 // `allowEnvVariables`: names, and regular expressions between slashes.
-import Templates
+import GoCompat
 
 struct NameRules: Sendable {
     private enum Rule: Sendable {

@@ -1,4 +1,5 @@
 // sprig's functions with regular expressions.
+import GoCompat
 
 extension BuiltinFunctions {
     /// Instructions times scalars that count as one step.
@@ -111,7 +112,7 @@ extension BuiltinFunctions {
                 continue
             }
             let inner = next == "{" ? rest.dropFirst() : rest
-            let name = inner.prefix(while: ScalarClass.word.contains)
+            let name = inner.prefix(while: RegularExpression.isWord)
             let after = inner[name.endIndex...]
             guard !name.isEmpty, next != "{" || after.first == "}" else {
                 result += "$"

@@ -1,4 +1,5 @@
 // sprig's functions on times and durations.
+import GoCompat
 
 extension BuiltinFunctions {
     static func addTimes(_ table: inout [String: TemplateFunction]) {

@@ -1,6 +1,6 @@
 // One entry of `cleanup.keepPolicies`, compiled, and the references that a list of them selects.
+import GoCompat
 package import Projects
-import Templates
 
 package struct KeepRule: Sendable {
     struct Limit: Sendable {

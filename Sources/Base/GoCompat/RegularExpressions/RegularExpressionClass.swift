@@ -1,7 +1,7 @@
 // Sets of characters for regular expressions: RE2's, which count ASCII only.
 
 /// A set of scalars.
-struct ScalarClass: Sendable {
+struct RegularExpressionClass: Sendable {
     var ranges: [ClosedRange<UInt32>]
     var negated = false
     var foldsCase = false
@@ -35,9 +35,9 @@ struct ScalarClass: Sendable {
         return result
     }
 
-    static let digit = ScalarClass(ranges: [0x30...0x39])
-    static let word = ScalarClass(ranges: [0x30...0x39, 0x41...0x5A, 0x5F...0x5F, 0x61...0x7A])
-    static let space = ScalarClass(ranges: [0x09...0x0A, 0x0C...0x0D, 0x20...0x20])
+    static let digit = RegularExpressionClass(ranges: [0x30...0x39])
+    static let word = RegularExpressionClass(ranges: [0x30...0x39, 0x41...0x5A, 0x5F...0x5F, 0x61...0x7A])
+    static let space = RegularExpressionClass(ranges: [0x09...0x0A, 0x0C...0x0D, 0x20...0x20])
 
     static let named: [String: [ClosedRange<UInt32>]] = [
         "alnum": [0x30...0x39, 0x41...0x5A, 0x61...0x7A], "alpha": [0x41...0x5A, 0x61...0x7A], "ascii": [0...0x7F],

@@ -2,7 +2,7 @@
 
 indirect enum RegularExpressionNode {
     case empty
-    case scalar(ScalarClass)
+    case scalar(RegularExpressionClass)
     case assertion(RegularExpression.Assertion)
     case sequence([RegularExpressionNode])
     case alternatives([RegularExpressionNode])

@@ -32,7 +32,7 @@ package enum GoDuration {
             fraction = takeDigits(&rest)
         }
         guard !whole.isEmpty || !fraction.isEmpty else { return nil }
-        let name = rest.prefix { $0 != UInt8(ascii: ".") && !TimeLayout.isDigit($0) }
+        let name = rest.prefix { $0 != UInt8(ascii: ".") && !isDigit($0) }
         rest.removeFirst(name.count)
         guard let unit = units[String(decoding: name, as: UTF8.self)], let count = whole.isEmpty ? 0 : Int(whole) else {
             return nil
@@ -52,13 +52,16 @@ package enum GoDuration {
         return Int(Double(value) * (Double(unit) / scale))
     }
 
+    private static func isDigit(_ byte: UInt8) -> Bool { (UInt8(ascii: "0")...UInt8(ascii: "9")).contains(byte) }
+
     private static func takeDigits(_ rest: inout ArraySlice<UInt8>) -> String {
-        let digits = rest.prefix(while: TimeLayout.isDigit)
+        let digits = rest.prefix(while: isDigit)
         rest.removeFirst(digits.count)
         return String(decoding: digits, as: UTF8.self)
     }
 
-    static func text(_ nanoseconds: Int) -> String {
+    /// Go's `time.Duration.String`. werf hashes this text, so it is part of stage digests.
+    package static func text(_ nanoseconds: Int) -> String {
         let size = Int128(nanoseconds.magnitude)
         let sign = nanoseconds < 0 ? "-" : ""
         if size == 0 { return "0s" }

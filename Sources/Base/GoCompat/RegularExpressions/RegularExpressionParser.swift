@@ -58,7 +58,8 @@ struct RegularExpressionParser {
         switch scalar {
         case "(": return try parseGroup()
         case "[": return .scalar(try parseClass())
-        case ".": return .scalar(ScalarClass(ranges: flags.dotMatchesNewline ? [] : [0x0A...0x0A], negated: true))
+        case ".":
+            return .scalar(RegularExpressionClass(ranges: flags.dotMatchesNewline ? [] : [0x0A...0x0A], negated: true))
         case "^": return .assertion(flags.multiline ? .lineStart : .textStart)
         case "$": return .assertion(flags.multiline ? .lineEnd : .textEnd)
         case "*", "+", "?": throw error("nothing to repeat before `\(scalar)`.")
@@ -68,7 +69,7 @@ struct RegularExpressionParser {
     }
 
     func literal(_ scalar: Unicode.Scalar) -> RegularExpressionNode {
-        .scalar(ScalarClass(ranges: [scalar.value...scalar.value], foldsCase: flags.foldsCase))
+        .scalar(RegularExpressionClass(ranges: [scalar.value...scalar.value], foldsCase: flags.foldsCase))
     }
 
     // MARK: Repetition
@@ -163,7 +164,7 @@ struct RegularExpressionParser {
     private mutating func parseGroupName() throws(RegularExpressionError) -> Int {
         if rest.first == "P" { rest.removeFirst() }
         guard rest.popFirst() == "<" else { throw error("a malformed group name.") }
-        let name = rest.prefix(while: ScalarClass.word.contains)
+        let name = rest.prefix(while: RegularExpressionClass.word.contains)
         rest = rest[name.endIndex...]
         groups += 1
         guard !name.isEmpty, rest.popFirst() == ">", groupNames.updateValue(groups, forKey: String(name)) == nil else {

@@ -6,7 +6,7 @@ package struct RegularExpressionError: Error, Sendable, CustomStringConvertible 
 
 package struct RegularExpression: Sendable {
     enum Instruction: Sendable {
-        case scalar(ScalarClass)
+        case scalar(RegularExpressionClass)
         /// The first way is preferred.
         case split(Int, Int)
         case jump(Int)
@@ -27,14 +27,14 @@ package struct RegularExpression: Sendable {
     let program: [Instruction]
     /// Two positions for each group, the whole match first.
     let slots: Int
-    let groupNames: [String: Int]
+    package let groupNames: [String: Int]
     /// Every way through the program begins with `^`: matches begin where the text does.
     private let isAnchored: Bool
     /// Every match begins with a scalar of one of these; nil when a match may be empty.
     private let firstScalars: FirstScalars?
 
     /// What one scalar of a text may cost: each instruction looks at it, and may copy the positions of all groups.
-    var workPerScalar: Int { program.count * (1 + slots / 16) }
+    package var workPerScalar: Int { program.count * (1 + slots / 16) }
 
     package init(_ pattern: String) throws(RegularExpressionError) {
         var compiler = RegularExpressionCompiler()
@@ -64,8 +64,8 @@ package struct RegularExpression: Sendable {
         return true
     }
 
-    private static func firstScalars(_ program: [Instruction]) -> [ScalarClass]? {
-        var classes: [ScalarClass] = []
+    private static func firstScalars(_ program: [Instruction]) -> [RegularExpressionClass]? {
+        var classes: [RegularExpressionClass] = []
         var pending = [0]
         var seen: Set<Int> = []
         while let index = pending.popLast() {
@@ -81,12 +81,15 @@ package struct RegularExpression: Sendable {
         return classes
     }
 
+    /// Whether `\w` matches it; group names consist of these.
+    package static func isWord(_ scalar: Unicode.Scalar) -> Bool { RegularExpressionClass.word.contains(scalar) }
+
     /// Anywhere in the text.
     package func hasMatch(in text: String) -> Bool {
         firstMatch(in: Array(text.unicodeScalars), from: 0) != nil
     }
 
-    func firstMatch(in text: [Unicode.Scalar], from start: Int) -> [Int?]? {
+    package func firstMatch(in text: [Unicode.Scalar], from start: Int) -> [Int?]? {
         search(in: text, from: start).match
     }
 
@@ -130,11 +133,11 @@ package struct RegularExpression: Sendable {
     }
 
     private struct FirstScalars: Sendable {
-        private let classes: [ScalarClass]
+        private let classes: [RegularExpressionClass]
         /// A bit for each ASCII character that may be among them: most of a text is skipped by this alone.
         private var ascii: UInt128 = 0
 
-        init(_ classes: [ScalarClass]) {
+        init(_ classes: [RegularExpressionClass]) {
             self.classes = classes
             for set in classes {
                 if set.foldsCase || set.negated { ascii = .max }
@@ -199,7 +202,7 @@ package struct RegularExpression: Sendable {
     private func holds(_ assertion: Assertion, at position: Int, in text: [Unicode.Scalar]) -> Bool {
         let before = position > 0 ? text[position - 1] : nil
         let after = position < text.count ? text[position] : nil
-        func isWord(_ scalar: Unicode.Scalar?) -> Bool { scalar.map(ScalarClass.word.contains) ?? false }
+        func isWord(_ scalar: Unicode.Scalar?) -> Bool { scalar.map(RegularExpressionClass.word.contains) ?? false }
         return switch assertion {
         case .textStart: before == nil
         case .textEnd: after == nil
@@ -214,9 +217,9 @@ package struct RegularExpression: Sendable {
 extension RegularExpression {
     /// All matches that don't overlap, at most `limit`; an empty match right after another is left out, as in Go.
     /// Each search is linear, all of them together need not be: `charge` is told the scalars of each and may stop it.
-    func matches(
-        in text: [Unicode.Scalar], limit: Int = .max, charge: (Int) throws(FunctionFailure) -> Void
-    ) throws(FunctionFailure) -> [[Int?]] {
+    package func matches<Failure>(
+        in text: [Unicode.Scalar], limit: Int = .max, charge: (Int) throws(Failure) -> Void
+    ) throws(Failure) -> [[Int?]] {
         var found: [[Int?]] = []
         var position = 0
         var lastEnd = -1

@@ -24,14 +24,14 @@ extension RegularExpressionParser {
         }
     }
 
-    private static func knownClass(_ scalar: Unicode.Scalar) -> ScalarClass? {
+    private static func knownClass(_ scalar: Unicode.Scalar) -> RegularExpressionClass? {
         switch scalar {
         case "d": .digit
-        case "D": ScalarClass(ranges: ScalarClass.digit.ranges, negated: true)
+        case "D": RegularExpressionClass(ranges: RegularExpressionClass.digit.ranges, negated: true)
         case "w": .word
-        case "W": ScalarClass(ranges: ScalarClass.word.ranges, negated: true)
+        case "W": RegularExpressionClass(ranges: RegularExpressionClass.word.ranges, negated: true)
         case "s": .space
-        case "S": ScalarClass(ranges: ScalarClass.space.ranges, negated: true)
+        case "S": RegularExpressionClass(ranges: RegularExpressionClass.space.ranges, negated: true)
         default: nil
         }
     }
@@ -55,15 +55,15 @@ extension RegularExpressionParser {
             else { throw error("a malformed escape `\\x`.") }
             return scalar
         default:
-            guard scalar.isASCII, !ScalarClass.word.contains(scalar) else {
+            guard scalar.isASCII, !RegularExpressionClass.word.contains(scalar) else {
                 throw error("the escape `\\\(scalar)` is not supported.")
             }
             return scalar
         }
     }
 
-    mutating func parseClass() throws(RegularExpressionError) -> ScalarClass {
-        var result = ScalarClass(ranges: [], foldsCase: flags.foldsCase)
+    mutating func parseClass() throws(RegularExpressionError) -> RegularExpressionClass {
+        var result = RegularExpressionClass(ranges: [], foldsCase: flags.foldsCase)
         if rest.first == "^" {
             rest.removeFirst()
             result.negated = true
@@ -104,11 +104,12 @@ extension RegularExpressionParser {
         rest.removeFirst()
         let negated = rest.first == "^"
         if negated { rest.removeFirst() }
-        let name = rest.prefix(while: ScalarClass.word.contains)
+        let name = rest.prefix(while: RegularExpressionClass.word.contains)
         rest = rest[name.endIndex...]
-        guard let ranges = ScalarClass.named[String(name)], rest.popFirst() == ":", rest.popFirst() == "]" else {
+        guard let ranges = RegularExpressionClass.named[String(name)], rest.popFirst() == ":", rest.popFirst() == "]"
+        else {
             throw error("an unknown class name.")
         }
-        return ScalarClass(ranges: ranges, negated: negated).positiveRanges
+        return RegularExpressionClass(ranges: ranges, negated: negated).positiveRanges
     }
 }
