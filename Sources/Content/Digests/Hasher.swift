@@ -20,6 +20,14 @@ package enum HashAlgorithm: Sendable {
         }
     }
 
+    /// The HMAC (RFC 2104) of `message` with this hash.
+    package func hmac(_ message: [UInt8], key: [UInt8]) -> [UInt8] {
+        var mac = [UInt8](repeating: 0, count: byteCount)
+        let isDone = unsafe HMAC(fetched.pointer, key, Int32(key.count), message, message.count, &mac, nil) != nil
+        precondition(isDone, "libcrypto refused to compute an HMAC")
+        return mac
+    }
+
     fileprivate var fetched: FetchedAlgorithm {
         switch self {
         case .md5: FetchedAlgorithm.md5

@@ -1,5 +1,6 @@
 // The cryptography of templates, by libcrypto.
 import COpenSSL
+import Digests
 import PKI
 import Templates
 
@@ -40,14 +41,7 @@ struct SystemCrypto: TemplateCrypto {
         }
     }
 
-    func hmacSHA256(_ message: [UInt8], key: [UInt8]) throws(FunctionFailure) -> [UInt8] {
-        try explained {
-            var mac = [UInt8](repeating: 0, count: Int(SHA256_DIGEST_LENGTH))
-            _ = try unsafe LibCrypto.require(
-                HMAC(EVP_sha256(), key, Int32(key.count), message, message.count, &mac, nil))
-            return mac
-        }
-    }
+    func hmacSHA256(_ message: [UInt8], key: [UInt8]) -> [UInt8] { HashAlgorithm.sha256.hmac(message, key: key) }
 
     func newKey(_ kind: TemplateKeyKind) throws(FunctionFailure) -> String {
         try explained {

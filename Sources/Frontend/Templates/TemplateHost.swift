@@ -15,7 +15,7 @@ package protocol TemplateCrypto: Sendable {
     func bcrypt(_ password: [UInt8], cost: Int, salt: [UInt8]) throws(FunctionFailure) -> String
     /// 64 bytes.
     func scrypt(_ password: [UInt8], salt: [UInt8], n: Int, r: Int, p: Int) throws(FunctionFailure) -> [UInt8]
-    func hmacSHA256(_ message: [UInt8], key: [UInt8]) throws(FunctionFailure) -> [UInt8]
+    func hmacSHA256(_ message: [UInt8], key: [UInt8]) -> [UInt8]
     /// In PEM, like all keys and certificates here.
     func newKey(_ kind: TemplateKeyKind) throws(FunctionFailure) -> String
     /// Throws unless both parts can be parsed.

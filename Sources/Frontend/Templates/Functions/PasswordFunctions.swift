@@ -102,7 +102,7 @@ extension BuiltinFunctions {
         try call.budget.spend(steps: passwordHashSteps)
         let crypto = try call.crypto()
         let key = try crypto.scrypt(password, salt: scoped(user), n: 32_768, r: 8, p: 2)
-        let seed = try crypto.hmacSHA256(scoped(site) + bigEndian(counter), key: key)
+        let seed = crypto.hmacSHA256(scoped(site) + bigEndian(counter), key: key)
         let characters = zip(patterns[Int(seed[0]) % patterns.count], seed.dropFirst()).map { symbol, byte in
             let alphabet = passwordAlphabet(symbol)
             return alphabet[Int(byte) % alphabet.count]

@@ -39,20 +39,14 @@ struct AWSSigner {
             "AWS4-HMAC-SHA256", String(time), scope.joined(separator: "/"),
             BlobDigest(of: Array(request.joined(separator: "\n").utf8)).hex,
         ]
-        let signature = (scope + [text.joined(separator: "\n")]).reduce(
-            Array("AWS4\(credentials.secret)".utf8), Self.hmac)
+        let secret = Array("AWS4\(credentials.secret)".utf8)
+        let signature = (scope + [text.joined(separator: "\n")]).reduce(secret) { key, part in
+            HashAlgorithm.sha256.hmac(Array(part.utf8), key: key)
+        }
         headers["authorization"] =
             "\(text[0]) Credential=\(credentials.keyID)/\(text[2]), SignedHeaders=\(names), "
             + "Signature=\(Hexadecimal.text(signature))"
         return HTTPFields(
             headers.compactMap { name, value in HTTPField.Name(name).map { HTTPField(name: $0, value: value) } })
-    }
-
-    /// RFC 2104 with SHA-256, whose blocks have 64 bytes.
-    private static func hmac(key: [UInt8], _ message: String) -> [UInt8] {
-        let short = key.count > 64 ? BlobDigest(of: key).rawBytes : key
-        let block = short + [UInt8](repeating: 0, count: 64 - short.count)
-        let inner = BlobDigest(of: block.map { $0 ^ 0x36 } + Array(message.utf8)).rawBytes
-        return BlobDigest(of: block.map { $0 ^ 0x5C } + inner).rawBytes
     }
 }
