@@ -94,4 +94,64 @@ import Testing
         }
         #expect(try await flights.run(1) { 3 } == 3)
     }
+
+    private struct Failure: Error {}
+
+    @Test(arguments: [1, nil] as [Int?])
+    func `gives its value to those who share, and its turn to the others`(value: Int?) async throws {
+        let flights = KeyedFlights<Int>()
+        let begun = Signal()
+        async let first = flights.share(1) { () -> Int? in
+            begun.fire()
+            try await waitUntil("three wait") { flights.waiterCount(1) == 3 }
+            return value
+        }
+        await begun.wait()
+        async let second = flights.share(1) { () -> Int? in 2 }
+        async let own = flights.run(1) { () -> Int? in 3 }
+        async let third = flights.share(1) { () -> Int? in 4 }
+        let results = try await [first, second, own, third]
+        #expect(results == [value, value, 3, value])
+        #expect(try await flights.share(1) { 5 } == 5)
+    }
+
+    @Test func `gives its error to those who share`() async {
+        let flights = KeyedFlights<Int>()
+        let tally = Tally()
+        await withTaskGroup(of: Void.self) { group in
+            for _ in 0..<3 {
+                group.addTask {
+                    await #expect(throws: Failure.self) {
+                        try await flights.share(1) { () -> Void in
+                            tally.begin()
+                            try await waitUntil("two wait") { flights.waiterCount(1) == 2 }
+                            throw Failure()
+                        }
+                    }
+                }
+            }
+        }
+        #expect(tally.all == 1)
+    }
+
+    @Test func `passes to the next who shares when its caller is cancelled`() async throws {
+        let flights = KeyedFlights<Int>()
+        let (begun, never) = (Signal(), Signal())
+        let first = Task {
+            try await flights.share(1) { () -> Int in
+                begun.fire()
+                await never.wait()
+                throw Failure()
+            }
+        }
+        await begun.wait()
+        async let second = flights.share(1) { 2 }
+        try await waitUntil("one waits") { flights.waiterCount(1) == 1 }
+        async let third = flights.share(1) { 3 }
+        try await waitUntil("two wait") { flights.waiterCount(1) == 2 }
+        first.cancel()
+        let results = try await [second, third]
+        #expect(results == [2, 2])
+        await #expect(throws: Failure.self) { try await first.value }
+    }
 }

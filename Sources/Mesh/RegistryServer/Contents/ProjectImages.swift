@@ -4,6 +4,7 @@ import Digests
 import Images
 import Layers
 import SystemPackage
+import Tasks
 
 /// A local image names its layers by their tars, and has them as directories. What is served is a manifest made of it
 /// once, with the compressed form of each layer; it is kept, so that one tag always has one digest.
@@ -12,7 +13,7 @@ struct ProjectImages: Sendable {
     let files: RegistryFiles
     /// Threads that compress one layer.
     let cores: Int
-    private let flights = SharedAnswers<BlobDigest, BlobDigest?>()
+    private let flights = KeyedFlights<BlobDigest>()
 
     /// A stage's tag with this end says that the stage is not to be used.
     private static let rejectedSuffix = "-rejected"
@@ -59,7 +60,7 @@ struct ProjectImages: Sendable {
         guard let line = String(decoding: text, as: UTF8.self).split(separator: "\n").first,
             line.hasPrefix("manifest "), let local = BlobDigest(hex: line.dropFirst(9))
         else { return nil }
-        guard let served = try await flights.run(local, { try packed(local, of: repo) }) else { return nil }
+        guard let served = try await flights.share(local, { try packed(local, of: repo) }) else { return nil }
         return try StoredManifest(store.blobs.read(served, atMost: Manifest.bytesMax), contentType: nil)
     }
 
@@ -125,7 +126,7 @@ struct ProjectImages: Sendable {
 
     /// Makes a packed layer that was cleaned away once more: its digest, or nil when that can't be.
     func packAgain(_ diffID: BlobDigest) async throws -> BlobDigest? {
-        try await flights.run(diffID) {
+        try await flights.share(diffID) {
             do {
                 return try store.layers.compressed(diffID, cores: cores) { try Task.checkCancellation() }.digest
             } catch StoreError.absentLayer, StoreError.notReproducible { return nil }

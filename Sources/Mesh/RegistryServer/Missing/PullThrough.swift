@@ -3,6 +3,7 @@ import BlobStore
 import Digests
 import HTTPMessages
 import Images
+import Tasks
 
 struct PullThrough: Sendable {
     let contents: any RegistryContents
@@ -10,7 +11,7 @@ struct PullThrough: Sendable {
     let missing: (any MissingContents)?
     let counters: CounterBook
     let flights = FlightTable()
-    private let manifests = SharedAnswers<Question, StoredAnswer?>()
+    private let manifests = KeyedFlights<Question>()
 
     private struct Question: Hashable {
         let repo: RepoName
@@ -35,7 +36,7 @@ struct PullThrough: Sendable {
         guard let missing else {
             return try await remembered(reference, of: repo).map { StoredAnswer(manifest: $0, isStale: true) }
         }
-        return try await manifests.run(Question(repo: repo, reference: reference)) {
+        return try await manifests.share(Question(repo: repo, reference: reference)) {
             try await ask(missing, reference, of: repo)
         }
     }
