@@ -87,7 +87,6 @@ package struct ClaimTable: Sendable {
 
     /// Stages that are claimed or waited for.
     package var claimCount: Int { entries.count }
-    package var holderCount: Int { entries.values.reduce(0) { $0 + $1.holders.count } }
     package var waiterCount: Int { entries.values.reduce(0) { $0 + $1.waiters.count } }
 
     package func holders(of key: ClaimKey) -> [Claimant] { entries[key]?.holders.map(\.claimant) ?? [] }

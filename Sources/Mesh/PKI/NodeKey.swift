@@ -2,7 +2,6 @@
 package import SystemPackage
 
 package struct NodeKey: Sendable {
-    package static let publicKeyBytes = 32
     package static let signatureBytes = 64
 
     let certificateKey: Key

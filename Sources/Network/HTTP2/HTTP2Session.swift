@@ -151,7 +151,6 @@ import CNghttp2
     package var isOver: Bool {
         unsafe nghttp2_session_want_read(session) == 0 && nghttp2_session_want_write(session) == 0
     }
-    package var wantsToWrite: Bool { unsafe nghttp2_session_want_write(session) != 0 }
     /// A client may begin a stream.
     package var canRequest: Bool { unsafe nghttp2_session_check_request_allowed(session) != 0 }
     package var streamCount: Int { streams.count }

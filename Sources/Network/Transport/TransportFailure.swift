@@ -1,4 +1,4 @@
-// Why an exchange with a peer failed, and whether it is safe to try again.
+// Why an exchange with a peer failed.
 package import HTTP2
 package import TLS
 
@@ -20,14 +20,6 @@ package enum TransportFailure: Error, Hashable, Sendable, CustomStringConvertibl
     case cancelled
     /// The exchange asked for what a link doesn't do.
     case misuse(String)
-
-    /// The peer has certainly not begun with it.
-    package var isSafeToRetry: Bool {
-        switch self {
-        case .unreachable, .absent, .tls, .refused: true
-        case .reset, .lost, .deadlineExceeded, .slow, .cancelled, .misuse: false
-        }
-    }
 
     package var description: String {
         switch self {

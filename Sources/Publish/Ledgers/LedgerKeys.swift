@@ -23,8 +23,6 @@ struct LedgerKeys: Sendable {
     let prefix: String
     let repo: RepoID
 
-    static let defaultPrefix = "weft/"
-
     static func epoch(_ prefix: String) -> [UInt8] { Array("\(prefix)epoch".utf8) }
 
     static func epochKeys(_ prefix: String) -> [UInt8] { Array("\(prefix)keys".utf8) }

@@ -9,6 +9,4 @@ package struct Healthcheck: Sendable, Equatable {
     package internal(set) var startPeriod: Int64 = 0
     package internal(set) var startInterval: Int64 = 0
     package internal(set) var retries = 0
-
-    package var isDisabled: Bool { test == ["NONE"] }
 }

@@ -56,12 +56,10 @@ package struct Packet: Sendable {
     /// Items of news in a packet.
     package static let newsMax = 4096
 
+    /// Kinds up to 31 are reserved for membership; greater ones belong to other machines.
     enum Kind: UInt8 {
         case ping = 1, ack, request, nack, gossip, hashes, rows
     }
-
-    /// Kinds of packets up to this one are of membership; greater ones belong to other machines.
-    package static let kindMax: UInt8 = 31
 
     enum Tag {
         static let sequence: UInt8 = 1
