@@ -1,6 +1,7 @@
 // The build arguments that take effect without an ARG in a stage (Dockerfiles.md#built-in-arguments).
 import Dockerfiles
 import Projects
+package import Stages
 
 package struct BuiltInArguments: Sendable {
     /// The host name of RUN; nil for the default.

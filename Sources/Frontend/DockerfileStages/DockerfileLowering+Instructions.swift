@@ -1,6 +1,6 @@
 // What each instruction comes to: its work, its changes, its line in the history.
-package import Dockerfiles
-package import Images
+import Dockerfiles
+import Images
 import Projects
 import Stages
 
@@ -41,7 +41,15 @@ extension DockerfileLowering {
         case .expose(let ports):
             // A file may name the same ones again and again.
             var exposed: Set<String> = []
-            for port in ports { exposed.formUnion(try PortText.ports(port, place: located.location.description)) }
+            for port in ports {
+                guard let named = PortText.ports(port) else {
+                    throw StagingError(
+                        place: located.location.description,
+                        reason: "invalid port \"\(port)\" in EXPOSE: write NUMBER or FIRST-LAST, from 0 to "
+                            + "\(PortText.portMax), with /tcp, /udp or /sctp")
+                }
+                exposed.formUnion(named)
+            }
             return Made(changes: [.expose(exposed.sorted())], history: "EXPOSE \(ports.joined(separator: " "))")
         case .volume(let volumes):
             guard !volumes.contains("") else {
@@ -81,16 +89,5 @@ extension DockerfileLowering {
         let user = Revision.withExplicitGroup(walk.scope.config.user)
         return Made(
             work: .makeDirectory(path: directory, owner: user), changes: changes, history: "WORKDIR \(written)")
-    }
-}
-
-extension Images.Healthcheck {
-    package init(_ check: Dockerfiles.Healthcheck) {
-        self.init(test: check.test)
-        interval = check.interval
-        timeout = check.timeout
-        startPeriod = check.startPeriod
-        startInterval = check.startInterval
-        retries = Int64(check.retries)
     }
 }

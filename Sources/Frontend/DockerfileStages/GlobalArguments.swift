@@ -2,7 +2,7 @@
 import Dockerfiles
 import Images
 import Projects
-import Stages
+package import Stages
 
 package struct GlobalArguments: Sendable {
     /// Platform arguments included.

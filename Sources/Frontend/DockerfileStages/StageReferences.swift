@@ -2,6 +2,7 @@
 package import Dockerfiles
 import Images
 import Projects
+package import Stages
 
 /// What a name in a Dockerfile refers to.
 package enum StageReference: Hashable, Sendable {

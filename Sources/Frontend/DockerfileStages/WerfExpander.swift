@@ -1,5 +1,6 @@
 // Expands the words of an unstaged image's digest as werf does (Digests.md#unstaged-images).
 import Dockerfiles
+import Stages
 
 /// werf reads words with the default escape token, whatever the file says. Where that fails, werf has no digest to
 /// agree with, and the file's own token counts.

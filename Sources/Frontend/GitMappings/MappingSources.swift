@@ -1,5 +1,4 @@
 // The git mappings of one build, on the project's repository and on remote ones.
-import DockerfileStages
 import Fetching
 package import FileTrees
 package import Git

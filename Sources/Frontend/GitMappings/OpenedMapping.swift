@@ -1,6 +1,5 @@
 // One git mapping at the commit that is built: its archive and its patches, as paths in the image.
 import Digests
-import DockerfileStages
 import Fetching
 import FileTrees
 import Git

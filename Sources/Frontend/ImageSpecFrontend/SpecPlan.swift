@@ -1,7 +1,7 @@
 // The `imageSpec` of one image, checked and with its placeholders replaced: all that is known without the image's config.
-import DockerfileStages
 import Dockerfiles
 import GoCompat
+import Images
 import Projects
 import Stages
 
@@ -59,7 +59,7 @@ struct SpecPlan: Sendable {
     private static func ports(_ values: [ImageSpec.Value]) throws(ConfigError) -> [String] {
         var ports: Set<String> = []
         for value in values where !value.text.isEmpty {
-            guard let named = try? PortText.ports(value.text, place: "") else {
+            guard let named = PortText.ports(value.text) else {
                 throw value.location.error(
                     "`\(value.text)` in `expose` is not a port.",
                     hint: PortText.hint)

@@ -1,6 +1,5 @@
 // The work of a Stapel stage that was a cache miss.
 import Digests
-import DockerfileStages
 import GoCompat
 import Images
 import Projects

@@ -1,6 +1,5 @@
 // One request for the next stage of a Stapel image: gathers what the stage's digest is made of.
 import Digests
-import DockerfileStages
 import Images
 import Projects
 import Reports

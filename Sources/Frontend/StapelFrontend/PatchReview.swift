@@ -1,6 +1,5 @@
 // Decides whether the chosen stages of an image can take a patch (StapelGit.md#when-a-patch-is-not-enough).
 import Digests
-import DockerfileStages
 import GoCompat
 import Images
 import Projects

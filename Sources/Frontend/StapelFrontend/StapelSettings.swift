@@ -1,6 +1,5 @@
 // What the Stapel frontend is told of the build, and what it asks the world for.
 package import Digests
-package import DockerfileStages
 package import FileTrees
 package import Images
 package import Projects

@@ -1,6 +1,5 @@
 // Gives the solver the stages of Stapel images, one at a time: each digest depends on the stage that was chosen below.
 import Digests
-import DockerfileStages
 import Images
 package import Projects
 import Reports

@@ -1,5 +1,4 @@
 // Turns the `docker` section into changes of an image's config (Stapel.md#the-docker-section).
-import DockerfileStages
 import Dockerfiles
 import GoCompat
 package import Images
@@ -36,7 +35,7 @@ extension DockerDirectives {
     private func ports() throws(ConfigError) -> [String] {
         var ports: Set<String> = []
         for word in expose.flatMap({ $0.split(whereSeparator: \.isWhitespace) }) {
-            guard let named = try? PortText.ports(String(word), place: "") else {
+            guard let named = PortText.ports(String(word)) else {
                 throw location.error("`\(word)` in `EXPOSE` is not a port.", hint: PortText.hint)
             }
             ports.formUnion(named)

@@ -1,6 +1,5 @@
 // What a dependency gives to a build argument or a variable (WerfYaml.md#dependencies).
 import Digests
-package import Projects
 package import Reports
 
 extension Dependency.ImportType {

@@ -14,7 +14,7 @@ package struct StagingError: Error, Sendable, CustomStringConvertible {
 }
 
 /// Gives what goes wrong in `body` its place in the Dockerfile or in werf.yaml, unless it has one.
-func placed<Value>(_ place: String, _ body: () throws -> Value) throws -> Value {
+package func placed<Value>(_ place: String, _ body: () throws -> Value) throws -> Value {
     do {
         return try body()
     } catch  where !(error is StagingError || error is CancellationError) {

@@ -5,20 +5,15 @@ package enum PortText {
     package static let hint = "Write NUMBER or FIRST-LAST, from 0 to \(portMax), optionally with /tcp, /udp or /sctp."
     private static let kinds = ["tcp", "udp", "sctp"]
 
-    /// `NUMBER/PROTOCOL` for each port that `text` names; tcp unless said otherwise.
+    /// `NUMBER/PROTOCOL` for each port that `text` names; tcp unless said otherwise. Nil for an invalid word.
     ///
     /// `[IP:][HOST:]CONTAINER` is what -p takes: like BuildKit, EXPOSE checks the host's ports and keeps the container's.
-    package static func ports(_ text: String, place: String) throws(StagingError) -> Set<String> {
+    package static func ports(_ text: String) -> Set<String>? {
         let parts = text.split(separator: ":", omittingEmptySubsequences: false)
         let container = (parts.last ?? "").split(separator: "/", maxSplits: 1, omittingEmptySubsequences: false)
         let kind = container.count == 2 && !container[1].isEmpty ? container[1].lowercased() : "tcp"
         guard kinds.contains(kind), let ports = range(container.first ?? ""), isHost(parts.dropLast(), ports.count)
-        else {
-            throw StagingError(
-                place: place,
-                reason: "invalid port \"\(text)\" in EXPOSE: write NUMBER or FIRST-LAST, from 0 to \(portMax), with "
-                    + "/tcp, /udp or /sctp")
-        }
+        else { return nil }
         return Set(ports.map { "\($0)/\(kind)" })
     }
 
