@@ -1,4 +1,5 @@
 // Detecting a registry's vendor, the address that its credentials go to, and AWS signatures; no request is sent.
+import HTTPClient
 import HTTPTypes
 import Images
 import Registry

@@ -1,5 +1,6 @@
 // Who gets which credentials, and when: against servers that lie.
 import Digests
+import HTTPClient
 import Images
 import Synchronization
 import TestSupport

@@ -1,5 +1,6 @@
 // Which of the places for credentials wins, and what happens when one is broken or out of date.
 import Foundation
+import HTTPClient
 import Images
 import Linux
 import Synchronization

@@ -1,6 +1,7 @@
 // Files for a Dockerfile's ADD: bytes, name, date, bounds.
 import Digests
 import Foundation
+import HTTPClient
 import SystemPackage
 import TestSupport
 import Testing

@@ -1,6 +1,7 @@
 // Everything the client does, against the registry that Debian ships.
 import Digests
 import Foundation
+import HTTPClient
 import Images
 import Linux
 import SystemPackage

@@ -1,5 +1,6 @@
 // Waiting and repeating, without waiting.
 import Digests
+import HTTPClient
 import HTTPTypes
 import Images
 import TestSupport

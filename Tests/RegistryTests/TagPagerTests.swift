@@ -1,4 +1,5 @@
 // Listings from registries with every mix of pagination faults are whole, or fail.
+import HTTPClient
 import Images
 import TestSupport
 import Testing

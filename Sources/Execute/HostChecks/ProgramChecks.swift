@@ -5,7 +5,6 @@ import FoundationEssentials
 import Git
 import HTTPClient
 import Linux
-import Registry
 import SystemPackage
 
 enum ProgramChecks {

@@ -1,7 +1,7 @@
 // Lists the workloads of one cluster for the images that they use (Cleanup.md#images-in-use).
+package import HTTPClient
 import HTTPTypes
 package import Images
-package import Registry
 
 package struct ClusterScan: Sendable {
     package struct Use: Hashable, Sendable {
@@ -36,11 +36,10 @@ package struct ClusterScan: Sendable {
     }
 
     /// Throws unless every list was read to its end.
-    /// - Parameter configuration: gives the clock and the limits of retries.
-    package func uses(retrying configuration: RegistryConfiguration) async throws -> [Use] {
-        var retries = configuration
-        retries.bounds.attemptsMax = 3
-        retries.bounds.retryWaitMax = min(retries.bounds.retryWaitMax, Self.retryWaitMax)
+    package func uses(retrying policy: RetryPolicy) async throws -> [Use] {
+        var retries = policy
+        retries.attemptsMax = 3
+        retries.waitMax = min(retries.waitMax, Self.retryWaitMax)
         var uses: [Use] = []
         for namespace in namespaces.isEmpty ? [nil] : namespaces.map(Optional.some) {
             for kind in WorkloadKind.all {
@@ -58,7 +57,7 @@ package struct ClusterScan: Sendable {
         return uses
     }
 
-    private func list(_ kind: WorkloadKind, in namespace: String?, _ retries: RegistryConfiguration) async throws
+    private func list(_ kind: WorkloadKind, in namespace: String?, _ retries: RetryPolicy) async throws
         -> [Use]
     {
         var apis = kind.apis[...]

@@ -1,6 +1,6 @@
 // Where a cluster's API is and how to log in to it, with the files of its kubeconfig entries read.
+import HTTPClient
 import HTTPTypes
-import Registry
 import TLS
 
 package struct KubernetesAccess: Sendable {

@@ -1,6 +1,6 @@
 // Authenticated requests to one cluster's API.
+package import HTTPClient
 package import HTTPTypes
-package import Registry
 import Synchronization
 
 package final class KubernetesClient: Sendable {

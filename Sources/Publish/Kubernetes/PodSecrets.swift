@@ -1,7 +1,7 @@
 // Reads and updates existing Secrets in a pod's own namespace, with its service account.
 import FoundationEssentials
+import HTTPClient
 import HTTPTypes
-import Registry
 
 package struct PodSecrets: Sendable {
     package struct Secret: Sendable {

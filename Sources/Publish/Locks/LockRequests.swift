@@ -1,5 +1,5 @@
 // The limits of requests to a lock server or a ConfigMap, and their failures as those of a lock.
-import Registry
+import HTTPClient
 
 extension APIClient.Limits {
     /// A ConfigMap has at most 1 MiB, and its JSON some more. A renewal has to be known before its lease ends.

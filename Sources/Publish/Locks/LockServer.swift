@@ -1,7 +1,7 @@
 // A client of werf's lock API (Locks.md#http-api): of `werf synchronization`, of weft's own, or of a mesh's voters.
 import FoundationEssentials
+import HTTPClient
 import HTTPTypes
-import Registry
 import TLS
 
 package struct LockServer: Sendable {

@@ -1,4 +1,5 @@
-// The client for a registry vendor's own API, and the check of its address.
+// The client for a registry vendor's own API.
+import HTTPClient
 import TLS
 
 extension APIClient {
@@ -13,23 +14,5 @@ extension APIClient {
             limits: Limits(
                 responseBytesMax: 16 << 20, connectTimeout: timeouts.connect, responseTimeout: timeouts.document,
                 idleTimeout: timeouts.idle))
-    }
-}
-
-/// An address that credentials may be sent to: https, or http on loopback.
-package struct APIAddress: Sendable, CustomStringConvertible {
-    /// With the port, unless that is the scheme's.
-    package let host: String
-    /// Empty, or it begins with a slash; it ends with none.
-    package let path: String
-    package let description: String
-
-    package init?(_ text: String) {
-        guard let address = WebAddress(text), address.scheme == .https || address.isLoopback,
-            address.target == address.path
-        else { return nil }
-        host = address.hostAndPort
-        path = address.path.hasSuffix("/") ? String(address.path.dropLast()) : address.path
-        description = "\(address.scheme.rawValue)://\(host)\(path)"
     }
 }

@@ -1,4 +1,5 @@
 // Knows how each registry wants to be asked, and keeps the tokens that it was given.
+import HTTPClient
 import Images
 import Tasks
 

@@ -1,4 +1,5 @@
 // How far this host's clock is from a registry's, read off the `Date` of its answers.
+import HTTPClient
 import HTTPMessages
 import HTTPTypes
 import Synchronization

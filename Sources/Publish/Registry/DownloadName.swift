@@ -1,4 +1,5 @@
 // The file name of a download, as BuildKit chooses it.
+import HTTPClient
 
 enum DownloadName {
     /// BuildKit's name for a download whose address has none.

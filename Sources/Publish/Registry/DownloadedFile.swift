@@ -1,4 +1,5 @@
 // The file that a download goes into: bounded, begun anew when the download is, and errors that say what and where.
+import HTTPClient
 package import SystemPackage
 
 /// A download's file can't be made or written.

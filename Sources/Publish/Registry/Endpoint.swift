@@ -1,4 +1,5 @@
 // Where a registry is reached: its name in image references, and its address.
+import HTTPClient
 import HTTPTypes
 import Images
 import Tasks

@@ -1,4 +1,5 @@
 // The Link header (RFC 8288), with which registries name the next page of a list.
+import HTTPClient
 
 package enum LinkHeader {
     /// The target of the first link whose relations include `next`. Its angle brackets may be missing.

@@ -1,4 +1,5 @@
 // Which registries are waited for while they are unavailable, since when, and what the user is told about it.
+import HTTPClient
 import Synchronization
 
 /// Only a registry that is published to is waited for, and only if its address is known to be right: a typo fails at once.

@@ -1,4 +1,5 @@
 // What a response says about an exceeded rate limit, and how long one request waits for it: values without a clock.
+import HTTPClient
 import HTTPMessages
 package import HTTPTypes
 

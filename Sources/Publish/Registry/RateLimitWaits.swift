@@ -1,4 +1,5 @@
 // Waits for rate limits to reset during a cleanup, and tells the user (Cleanup.md#rate-limits).
+package import HTTPClient
 import HTTPMessages
 import Synchronization
 

@@ -1,4 +1,5 @@
 // Which redirects are followed, and what goes along.
+import HTTPClient
 import HTTPTypes
 import Images
 

@@ -1,4 +1,5 @@
 // Authorizes requests, and tells a lack of permission from a 401 or 403 for something that does not exist yet.
+import HTTPClient
 import HTTPTypes
 package import Images
 import Synchronization

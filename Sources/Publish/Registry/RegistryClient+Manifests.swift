@@ -1,5 +1,6 @@
 // Manifests: get, ask for the digest, delete. Bytes are believed by their digest, never by a header.
 package import Digests
+import HTTPClient
 import HTTPTypes
 package import Images
 

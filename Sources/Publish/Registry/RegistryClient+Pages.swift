@@ -1,4 +1,5 @@
 // Lists come in pages: where the next one is.
+import HTTPClient
 
 extension RegistryClient {
     /// The target of the answer's `Link`, which has to stay at the registry.

@@ -1,5 +1,6 @@
 // Pushes blobs: not at all when they are there, by mount, in one request, or in a session that survives lost connections.
 package import Digests
+import HTTPClient
 import HTTPTypes
 package import Images
 import Logging

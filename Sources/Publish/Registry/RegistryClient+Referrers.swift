@@ -1,6 +1,7 @@
 // What refers to a manifest: the registry's own list, or the one that clients keep where it has none.
 package import Digests
 import FoundationEssentials
+import HTTPClient
 import HTTPTypes
 package import Images
 

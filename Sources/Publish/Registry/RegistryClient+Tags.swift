@@ -1,5 +1,6 @@
 // All tags of a repository, page by page.
 import FoundationEssentials
+import HTTPClient
 import HTTPTypes
 package import Images
 

@@ -1,4 +1,5 @@
 // The client of OCI registries: finds the endpoint, authorizes, repeats, and turns refusals into errors.
+import HTTPClient
 import HTTPTypes
 package import Images
 import Logging

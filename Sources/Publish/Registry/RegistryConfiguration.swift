@@ -1,4 +1,5 @@
 // How to talk to registries: what the user allows, and what the client needs from outside (clock, chance, credentials).
+package import HTTPClient
 package import Logging
 
 package struct RegistryConfiguration: Sendable {

@@ -1,4 +1,5 @@
 // How a registry proves who it is, and this client where it is asked: also with certificates of a mesh.
+import HTTPClient
 import Synchronization
 import TLS
 

@@ -1,4 +1,5 @@
 // Repeats what failed in passing: connections that are lost, servers that are busy.
+import HTTPClient
 import Images
 import Logging
 

@@ -1,4 +1,5 @@
 // Decides which page of tags to request next, and when a listing is known to be whole (Registries.md#tag-listings).
+import HTTPClient
 
 /// `Link` is optional in the distribution specification and often wrong behind a proxy, and some registries ignore `n`
 /// or `last`. So a listing ends only with evidence, and otherwise fails.

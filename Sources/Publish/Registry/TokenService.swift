@@ -1,5 +1,6 @@
 // Fetches tokens for registries from the servers that they name: the distribution project's token authentication.
 import FoundationEssentials
+import HTTPClient
 import HTTPTypes
 import Images
 import Logging
@@ -151,12 +152,5 @@ private struct WrittenToken: Decodable {
         case token
         case accessToken = "access_token"
         case expiresIn = "expires_in"
-    }
-}
-
-package enum BasicHeader {
-    /// RFC 7617.
-    package static func value(user: String, password: String) -> String {
-        "Basic " + AuthConfig.encoded(user: user, password: password)
     }
 }

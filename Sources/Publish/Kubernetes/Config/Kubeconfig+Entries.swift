@@ -1,7 +1,7 @@
 // The keys of a kubeconfig's cluster and user, after client-go's clientcmd/api/v1.
 import GoCompat
+import HTTPClient
 import HTTPTypes
-import Registry
 
 extension Kubeconfig {
     /// Bytes that stand in the config, or a file of them.

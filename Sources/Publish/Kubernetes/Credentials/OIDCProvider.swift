@@ -1,8 +1,8 @@
 // The `oidc` auth-provider of a kubeconfig: its ID token, and the refresh of an expired one.
 import FoundationEssentials
 import GoCompat
+import HTTPClient
 import HTTPTypes
-import Registry
 
 struct OIDCProvider: Hashable, Sendable {
     let idToken: String?

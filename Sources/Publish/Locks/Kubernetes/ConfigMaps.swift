@@ -1,8 +1,8 @@
 // ConfigMaps of one namespace: read whole, and written back only where nobody else did meanwhile.
 import FoundationEssentials
+import HTTPClient
 import HTTPTypes
 import Kubernetes
-import Registry
 
 struct ConfigMaps: Sendable {
     private let namespace: String

@@ -1,5 +1,6 @@
 // The content of Docker's config.json, podman's auth.json or DOCKER_AUTH_CONFIG, and which entry a repository gets.
 import GoCompat
+import HTTPClient
 import Images
 
 package struct AuthConfig {

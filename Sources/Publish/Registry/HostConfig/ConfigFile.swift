@@ -1,4 +1,5 @@
 // Reads a configuration file of Docker or podman, which need not exist.
+import HTTPClient
 import SystemPackage
 
 enum ConfigFile {

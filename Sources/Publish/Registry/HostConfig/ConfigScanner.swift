@@ -1,4 +1,5 @@
 // What the readers of JSON and TOML share: a position in the bytes, escapes, and bare scalars.
+import HTTPClient
 
 struct ConfigScanner {
     private let bytes: [UInt8]

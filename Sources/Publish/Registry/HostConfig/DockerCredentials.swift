@@ -1,4 +1,5 @@
 // Credentials where Docker and podman keep them: in files, in a variable, and with the helper programs that these name.
+import HTTPClient
 import Images
 import Linux
 package import SystemPackage
@@ -153,13 +154,5 @@ package enum CredentialError: Error, CustomStringConvertible {
 
     private static func located(_ reason: String, _ line: Int?) -> String {
         line.map { "line \($0): \(reason)" } ?? reason
-    }
-}
-
-extension Substring {
-    func trimming(_ drops: (Character) -> Bool) -> String {
-        var rest = drop(while: drops)
-        while let last = rest.last, drops(last) { rest.removeLast() }
-        return String(rest)
     }
 }

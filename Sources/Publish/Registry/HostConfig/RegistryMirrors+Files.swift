@@ -1,4 +1,5 @@
 // Where a host keeps daemon.json and registries.conf (containers-registries.conf(5) and containers-registries.conf.d(5)).
+import HTTPClient
 import SystemPackage
 
 extension RegistryMirrors {

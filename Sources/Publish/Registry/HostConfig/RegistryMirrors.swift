@@ -1,4 +1,5 @@
 // Which mirrors serve a repository, according to Docker's daemon.json and podman's registries.conf.
+import HTTPClient
 package import Images
 
 /// A place that is asked for a repository's content before its registry.

@@ -1,7 +1,7 @@
 // Deletes tags through the Docker Hub API: its registry does not delete a manifest that has a tag.
+import HTTPClient
 import HTTPTypes
 import Images
-import Registry
 import Synchronization
 
 final class DockerHubDeleter: VendorDeleter {

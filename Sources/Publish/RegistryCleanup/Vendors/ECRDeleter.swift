@@ -1,5 +1,6 @@
 // Deletes images through BatchDeleteImage of the Amazon ECR API.
 import Digests
+import HTTPClient
 import HTTPTypes
 import Images
 import Linux

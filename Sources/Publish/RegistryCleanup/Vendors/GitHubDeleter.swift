@@ -1,5 +1,6 @@
 // Deletes package versions through GitHub's REST API: a version is a manifest with its tags.
 import Digests
+import HTTPClient
 import HTTPTypes
 import Images
 import Registry

@@ -1,4 +1,5 @@
 // How each vendor's API says that a rate limit is exceeded.
+import HTTPClient
 import HTTPTypes
 import Registry
 

@@ -1,6 +1,7 @@
 // Requests to a vendor's API, which deletes what its registry serves.
 import Digests
 import FoundationEssentials
+import HTTPClient
 import HTTPTypes
 import Images
 import Publishing
@@ -39,7 +40,7 @@ struct VendorAPI: Sendable {
     ) async throws -> APIResponse {
         func limit(_ response: APIResponse) -> RateLimit? { vendor.rateLimit(in: response, now: configuration.now()) }
         do {
-            return try await APIClient.retrying(configuration) {
+            return try await APIClient.retrying(configuration.retryPolicy) {
                 try await configuration.waitingForRateLimits(at: address.host, limit) {
                     var fields = try await headers()
                     fields[.userAgent] = configuration.userAgent

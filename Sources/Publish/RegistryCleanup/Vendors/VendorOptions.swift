@@ -1,6 +1,6 @@
 // The values of the flags that say how one repo's registry deletes.
+import HTTPClient
 import Images
-import Registry
 
 /// Holds secrets: dumping it shows nothing.
 package struct VendorOptions: Sendable, CustomReflectable {

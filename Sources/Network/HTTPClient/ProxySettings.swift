@@ -1,5 +1,4 @@
 // Which proxy an address is reached by: HTTP_PROXY, HTTPS_PROXY and NO_PROXY, as Go's httpproxy reads them.
-package import HTTPClient
 package import TLS
 
 /// What one of the variables names. Printing it shows no password.
@@ -72,7 +71,7 @@ package struct ProxySettings: Sendable {
     package static func isValid(_ url: String) -> Bool { Proxy(url).kind != .unusable }
 
     /// Follows the reason why a request through a proxy failed.
-    var hint: String {
+    package var hint: String {
         forced.map { "through the proxy \($0)" } ?? "through a proxy; NO_PROXY lists hosts that bypass it"
     }
 
@@ -83,7 +82,7 @@ package struct ProxySettings: Sendable {
         return address.scheme == .https ? https : http
     }
 
-    func route(to address: WebAddress) throws(InvalidProxy) -> ClientRequest.Proxy? {
+    package func route(to address: WebAddress) throws(InvalidProxy) -> ClientRequest.Proxy? {
         guard let proxy = proxy(for: address) else { return nil }
         switch proxy.kind {
         case .http: return .http(host: proxy.host, port: proxy.port, authorization: proxy.authorization)

@@ -1,5 +1,4 @@
 // Bounded requests to a JSON API: a lock server, a Kubernetes cluster, a registry's own API.
-import HTTPClient
 package import HTTPTypes
 package import TLS
 
@@ -103,25 +102,25 @@ package final class APIClient: Sendable {
 }
 
 extension APIClient {
-    /// Repeats `attempt` after lost connections, server errors and rate limits, as requests to registries are repeated.
+    /// Repeats `attempt` after lost connections, server errors and rate limits.
     /// The last response is returned whatever its status.
     package static func retrying(
-        _ configuration: RegistryConfiguration, attempt: () async throws -> APIResponse
+        _ policy: RetryPolicy, attempt: () async throws -> APIResponse
     ) async throws -> APIResponse {
-        var plan = RetryPlan(configuration.bounds)
+        var plan = RetryPlan(attemptsMax: policy.attemptsMax, waitMax: policy.waitMax)
         while true {
             let delay: Duration
             do {
                 let response = try await attempt()
                 guard let outcome = RetryPlan.Outcome(status: response.status, response.headers),
-                    let next = plan.delay(after: outcome, jitter: configuration.jitter())
+                    let next = plan.delay(after: outcome, jitter: policy.jitter())
                 else { return response }
                 delay = next
             } catch let failure as APIFailure where !failure.isPermanent {
-                guard let next = plan.delay(after: .failed, jitter: configuration.jitter()) else { throw failure }
+                guard let next = plan.delay(after: .failed, jitter: policy.jitter()) else { throw failure }
                 delay = next
             }
-            try await configuration.timing.sleep(delay)
+            try await policy.sleep(delay)
         }
     }
 

@@ -1,19 +1,19 @@
 // Removing or finding a file, and listing a directory by their paths.
 import Glibc
-import Linux
-import SystemPackage
+package import Linux
+package import SystemPackage
 
-enum FileSystemCall {
-    static func remove(_ path: FilePath) throws(SystemError) {
+package enum FileSystemCall {
+    package static func remove(_ path: FilePath) throws(SystemError) {
         try Kernel.remove(FileName(path.string), at: Kernel.workingDirectory)
     }
 
-    static func exists(_ path: FilePath) -> Bool {
+    package static func exists(_ path: FilePath) -> Bool {
         (try? Kernel.status(FileName(path.string), at: Kernel.workingDirectory)) != nil
     }
 
     /// Names in `folder`, at most `countMax` and in no order; none when it can't be read.
-    static func names(in folder: FilePath, countMax: Int) -> [String] {
+    package static func names(in folder: FilePath, countMax: Int) -> [String] {
         guard let directory = try? Kernel.open(FileName(folder.string), flags: O_RDONLY | O_DIRECTORY),
             let entries = try? Kernel.entries(in: directory, stoppingAfter: countMax)
         else { return [] }

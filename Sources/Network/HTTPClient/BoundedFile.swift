@@ -1,9 +1,11 @@
 // Reads a small file whole, or refuses it.
-import SystemPackage
+package import SystemPackage
 
-enum BoundedFile {
+package enum BoundedFile {
     /// Throws `Errno`; `.fileTooLarge` beyond `bytesMax`.
-    static func read(_ path: FilePath, bytesMax: Int, options: FileDescriptor.OpenOptions = []) throws -> [UInt8] {
+    package static func read(_ path: FilePath, bytesMax: Int, options: FileDescriptor.OpenOptions = []) throws
+        -> [UInt8]
+    {
         let file = try FileDescriptor.open(path, .readOnly, options: options.union(.closeOnExec))
         return try file.closeAfter {
             var bytes: [UInt8] = []

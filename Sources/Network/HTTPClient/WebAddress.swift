@@ -4,29 +4,29 @@
 ///
 /// Hosts of two addresses decide whether credentials may follow, so that nothing is left to another parser's
 /// opinion: the text given to the HTTP client is written from these parts.
-struct WebAddress: Hashable, Sendable, CustomStringConvertible {
-    enum Scheme: String, Sendable {
+package struct WebAddress: Hashable, Sendable, CustomStringConvertible {
+    package enum Scheme: String, Sendable {
         case http, https
 
-        var usualPort: Int { self == .http ? 80 : 443 }
+        package var usualPort: Int { self == .http ? 80 : 443 }
     }
 
-    let scheme: Scheme
+    package let scheme: Scheme
     /// Lower case; an IPv6 address keeps its brackets.
-    let host: String
-    let port: Int
+    package let host: String
+    package let port: Int
     /// Begins with a slash; only printable ASCII, the rest percent-encoded.
-    let target: String
+    package let target: String
 
     /// Longest address taken, in bytes; signed addresses of object stores have about 2,000.
-    static let bytesMax = 16 << 10
+    package static let bytesMax = 16 << 10
 
-    init(scheme: Scheme, host: String, port: Int, target: String) {
+    package init(scheme: Scheme, host: String, port: Int, target: String) {
         (self.scheme, self.host, self.port, self.target) = (scheme, host, port, target)
     }
 
     /// Nil unless `text` is an absolute http or https address without a name or password.
-    init?(_ text: String) {
+    package init?(_ text: String) {
         guard text.utf8.count <= Self.bytesMax, let colon = text.range(ofFirst: "://"),
             let scheme = Scheme(rawValue: text[..<colon.lowerBound].lowercased())
         else { return nil }
@@ -39,7 +39,7 @@ struct WebAddress: Hashable, Sendable, CustomStringConvertible {
     }
 
     /// RFC 3986 §5.2 as far as servers use it: absolute, `//host/…`, `/path`, `?query`, or relative to the folder.
-    func resolving(_ reference: String) -> WebAddress? {
+    package func resolving(_ reference: String) -> WebAddress? {
         guard reference.utf8.count <= Self.bytesMax else { return nil }
         if reference.hasPrefix("//") { return WebAddress(scheme.rawValue + ":" + reference) }
         if let slash = reference.range(ofFirst: "://"),
@@ -54,37 +54,37 @@ struct WebAddress: Hashable, Sendable, CustomStringConvertible {
         return with(target: folder + Self.encoded(reference))
     }
 
-    func with(target: String) -> WebAddress {
+    package func with(target: String) -> WebAddress {
         WebAddress(scheme: scheme, host: host, port: port, target: target)
     }
 
     /// The same address with one more query item, which is percent-encoded here.
-    func adding(_ name: String, _ value: String) -> WebAddress {
+    package func adding(_ name: String, _ value: String) -> WebAddress {
         with(target: target + (target.contains("?") ? "&" : "?") + name + "=" + Self.encodedItem(value))
     }
 
     /// Without the query.
-    var path: String { String(target.prefix { $0 != "?" }) }
+    package var path: String { String(target.prefix { $0 != "?" }) }
 
     /// `host` or `host:port`.
-    var hostAndPort: String { port == scheme.usualPort ? host : "\(host):\(port)" }
+    package var hostAndPort: String { port == scheme.usualPort ? host : "\(host):\(port)" }
 
     /// The whole address. It may carry a signature in its query: never log it.
-    var text: String { "\(scheme.rawValue)://\(hostAndPort)\(target)" }
+    package var text: String { "\(scheme.rawValue)://\(hostAndPort)\(target)" }
 
     /// Without the query, which may hold signatures and tokens.
-    var description: String { "\(scheme.rawValue)://\(hostAndPort)\(path)" }
+    package var description: String { "\(scheme.rawValue)://\(hostAndPort)\(path)" }
 
-    var isLoopback: Bool { Self.isLoopback(host) }
+    package var isLoopback: Bool { Self.isLoopback(host) }
 
     /// RFC 6454.
-    var origin: String { "\(scheme)://\(host):\(port)" }
+    package var origin: String { "\(scheme)://\(host):\(port)" }
 
-    func isSameOrigin(as other: WebAddress) -> Bool {
+    package func isSameOrigin(as other: WebAddress) -> Bool {
         scheme == other.scheme && host == other.host && port == other.port
     }
 
-    static func isLoopback(_ host: String) -> Bool {
+    package static func isLoopback(_ host: String) -> Bool {
         if host == "localhost" || host.hasSuffix(".localhost") || host == "[::1]" { return true }
         let parts = host.split(separator: ".", omittingEmptySubsequences: false)
         return parts.count == 4 && parts[0] == "127" && parts.allSatisfy { UInt8($0) != nil }
@@ -96,7 +96,7 @@ struct WebAddress: Hashable, Sendable, CustomStringConvertible {
     }
 
     /// A value inside a query: RFC 3986's unreserved characters, slash and colon stay.
-    static func encodedItem(_ text: some StringProtocol) -> String {
+    package static func encodedItem(_ text: some StringProtocol) -> String {
         percentEncoded(text) { byte in
             switch byte {
             case 0x30...0x39, 0x41...0x5A, 0x61...0x7A: true
@@ -119,7 +119,7 @@ struct WebAddress: Hashable, Sendable, CustomStringConvertible {
     }
 
     /// `%XX` become bytes; a text that these make no UTF-8 of stays as it is.
-    static func decoded(_ text: String) -> String {
+    package static func decoded(_ text: String) -> String {
         var bytes: [UInt8] = []
         var rest = Array(text.utf8)[...]
         while let byte = rest.popFirst() {
@@ -162,17 +162,5 @@ struct WebAddress: Hashable, Sendable, CustomStringConvertible {
             && host.utf8.allSatisfy {
                 (0x30...0x39).contains($0) || (0x61...0x7A).contains($0) || $0 == 0x2D || $0 == 0x2E || $0 == 0x5F
             }
-    }
-}
-
-extension StringProtocol {
-    /// The first place where `text` stands.
-    func range(ofFirst text: String) -> Range<Index>? {
-        var start = startIndex
-        while start < endIndex {
-            if self[start...].hasPrefix(text) { return start..<index(start, offsetBy: text.count) }
-            start = index(after: start)
-        }
-        return nil
     }
 }

@@ -1,14 +1,14 @@
 // An address of a Dockerfile's ADD, which may bear a name and a password.
 
 /// `http://name:password@host/file`, taken apart: the address alone is what is compared, followed and shown.
-struct SourceAddress {
-    let address: WebAddress
-    let login: (user: String, password: String)?
+package struct SourceAddress {
+    package let address: WebAddress
+    package let login: (user: String, password: String)?
 
     /// Basic's value for the address's own host; nil when it names nobody.
-    var authorization: String? { login.map { BasicHeader.value(user: $0.user, password: $0.password) } }
+    package var authorization: String? { login.map { BasicHeader.value(user: $0.user, password: $0.password) } }
 
-    init?(_ text: String) {
+    package init?(_ text: String) {
         guard text.utf8.count <= WebAddress.bytesMax, let user = Self.userInfo(of: text) else {
             guard let address = WebAddress(text) else { return nil }
             (self.address, login) = (address, nil)
@@ -22,7 +22,7 @@ struct SourceAddress {
     }
 
     /// The text without name and password, also where it is no address.
-    static func redacted(_ text: String) -> String {
+    package static func redacted(_ text: String) -> String {
         guard let user = userInfo(of: text) else { return text }
         return String(text[..<user.lowerBound] + text[text.index(after: user.upperBound)...])
     }

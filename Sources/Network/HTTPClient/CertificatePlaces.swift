@@ -1,6 +1,6 @@
 // Which CAs this host trusts for registries, lock servers, clusters and proxies (Registries.md#tls-and-proxies).
-import Logging
-import SystemPackage
+package import Logging
+package import SystemPackage
 package import TLS
 
 /// As in Go, SSL_CERT_FILE replaces the system's bundle but not its folders, and both variables together replace all.
@@ -8,7 +8,7 @@ package struct CertificatePlaces: Sendable {
     private let file: FilePath?
     private let folders: [FilePath]
     /// Has a folder for each registry, `HOST` or `HOST:PORT`.
-    var dockerFolder = FilePath("/etc/docker/certs.d")
+    package var dockerFolder = FilePath("/etc/docker/certs.d")
 
     /// Where Go's crypto/x509 looks on Linux. The first that can be read counts.
     package static let systemBundles = [
@@ -33,7 +33,9 @@ package struct CertificatePlaces: Sendable {
         tls(verifies: verifies, identity: identity, adding: authorities, logger: nil)
     }
 
-    func tls(verifies: Bool, identity: ClientTLS.Identity?, adding authorities: [ParsedCertificate], logger: Logger?)
+    package func tls(
+        verifies: Bool, identity: ClientTLS.Identity?, adding authorities: [ParsedCertificate], logger: Logger?
+    )
         -> ClientTLS
     {
         ClientTLS(verifies: verifies, system: system, identity: identity) {
@@ -66,7 +68,7 @@ package struct CertificatePlaces: Sendable {
     }
 
     /// Docker's for the registry at `address`.
-    func ofDocker(_ address: WebAddress, _ logger: Logger) -> [ParsedCertificate] {
+    package func ofDocker(_ address: WebAddress, _ logger: Logger) -> [ParsedCertificate] {
         var found: [ParsedCertificate] = []
         for place in Set([address.hostAndPort, "\(address.host):\(address.port)"]) {
             let folder = dockerFolder.appending(place)
