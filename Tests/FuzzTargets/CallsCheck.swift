@@ -3,7 +3,7 @@ import MeshProtocol
 import MeshSimulation
 import RPC
 import Reports
-import Solver
+import Stages
 import Synchronization
 
 /// The first byte says who the peer is, and whether it begins with a hello as it should; frames follow.

@@ -4,7 +4,6 @@ import Gossip
 import MeshProtocol
 package import RPC
 import Reports
-import Solver
 import Stages
 
 package enum MessageReaders {

@@ -2,7 +2,6 @@
 // test (werf/werf, pull request 7288).
 import Digests
 import Projects
-import Solver
 import Stages
 import Testing
 

@@ -1,6 +1,5 @@
 // A git history drawn from a seed: branches that get commits, merges and force pushes.
 import Digests
-import Solver
 package import Stages
 import Synchronization
 

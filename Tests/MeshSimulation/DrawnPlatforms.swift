@@ -1,6 +1,5 @@
 // Platforms of images and hosts, drawn from a seed.
 package import Images
-import Solver
 import Stages
 
 extension Platform {

@@ -3,7 +3,7 @@ import Claims
 package import Digests
 package import Reports
 package import Scheduling
-package import Solver
+import Solver
 package import Stages
 import Synchronization
 

@@ -2,7 +2,6 @@
 package import Digests
 import Images
 package import Scheduling
-package import Solver
 package import Stages
 import Synchronization
 

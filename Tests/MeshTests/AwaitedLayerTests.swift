@@ -1,7 +1,6 @@
 // Orders of a shard are written before their layers are known, and filled in where they run.
 import Digests
 import RPC
-import Solver
 import Stages
 import Testing
 

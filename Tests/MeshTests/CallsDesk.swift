@@ -5,7 +5,7 @@ import MeshSimulation
 import NodeState
 import RPC
 import Reports
-import Solver
+import Stages
 import Synchronization
 
 /// Counts what runs, so that a test sees what goes on after it should have ended.

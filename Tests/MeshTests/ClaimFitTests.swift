@@ -2,7 +2,6 @@
 import Digests
 import Images
 import MeshProtocol
-import Solver
 import Stages
 import Testing
 

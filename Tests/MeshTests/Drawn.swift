@@ -2,7 +2,6 @@
 import Digests
 import MeshProtocol
 import Reports
-import Solver
 import Stages
 
 enum Drawn {

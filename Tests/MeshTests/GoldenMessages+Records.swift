@@ -2,7 +2,6 @@
 import MeshProtocol
 import RPC
 import Reports
-import Solver
 import Stages
 
 @testable import BuildRecords

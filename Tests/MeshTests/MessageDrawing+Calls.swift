@@ -5,7 +5,6 @@ import MeshProtocol
 import MeshSimulation
 import RPC
 import Reports
-import Solver
 import Stages
 
 extension MessageDrawing {

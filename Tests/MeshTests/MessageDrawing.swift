@@ -3,7 +3,6 @@ import Digests
 import Images
 import MeshSimulation
 import Reports
-import Solver
 import Stages
 
 struct MessageDrawing {

@@ -2,7 +2,7 @@
 import Digests
 import MeshProtocol
 import RPC
-import Solver
+import Reports
 import Stages
 import Testing
 

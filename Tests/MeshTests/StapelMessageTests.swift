@@ -2,7 +2,6 @@
 import Digests
 import MeshProtocol
 import RPC
-import Solver
 import Stages
 import Testing
 

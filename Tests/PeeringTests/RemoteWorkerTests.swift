@@ -5,6 +5,7 @@ import MeshProtocol
 import NodeState
 import PeerConnections
 import RemoteExecution
+import Reports
 import Solver
 import Stages
 import Synchronization

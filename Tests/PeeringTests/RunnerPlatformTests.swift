@@ -5,7 +5,6 @@ import Executor
 import Fetching
 import Linux
 import Registry
-import Solver
 import Stages
 import SystemPackage
 import TestSupport

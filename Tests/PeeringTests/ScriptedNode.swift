@@ -6,7 +6,6 @@ import PeerConnections
 import RPC
 import Registry
 import Reports
-import Solver
 import Stages
 import Synchronization
 

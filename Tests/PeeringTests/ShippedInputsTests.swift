@@ -5,7 +5,6 @@ import Fetching
 import Foundation
 import MeshProtocol
 import RemoteExecution
-import Solver
 import Stages
 import SystemPackage
 import TestSupport

@@ -1,6 +1,7 @@
 // Nodes that are lost while a build goes on: what they take with them, and what it costs the others.
 import Digests
 import MeshSimulation
+import Reports
 import Scheduling
 import Solver
 import Testing

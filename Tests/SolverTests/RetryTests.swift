@@ -1,5 +1,6 @@
 // Builds that start over inside the machine: after a broken stage, and after layers were lost.
 import MeshSimulation
+import Reports
 import Scheduling
 import Solver
 import Stages

@@ -1,6 +1,7 @@
 // What a build makes of the nodes' step caches, and of nodes that are too old for a step.
 import Digests
 import MeshSimulation
+import Reports
 import Scheduling
 import Solver
 import Stages

@@ -1,7 +1,6 @@
 // Values that werf recorded in its own tests and logs. Those of its version 1.1 differ only in the cache format version.
 import Digests
 import Projects
-import Solver
 import Stages
 import Testing
 

@@ -5,7 +5,6 @@ package import Images
 package import Layers
 package import Registry
 package import Reports
-import Solver
 package import Stages
 import Synchronization
 import Tasks

@@ -3,7 +3,6 @@ import BlobStore
 import Digests
 import Layers
 import Sandbox
-import Solver
 import Stages
 import SystemPackage
 

@@ -4,8 +4,7 @@ package import Fetching
 import Layers
 package import Linux
 package import Reports
-package import Solver
-import Stages
+package import Stages
 
 package struct CopyComparison: Sendable {
     private let store: Store

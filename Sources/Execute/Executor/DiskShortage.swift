@@ -1,7 +1,7 @@
 // Tells a step's failure for lack of disk space from its own, although eviction has freed space again by then.
 package import BlobStore
 import Reports
-import Solver
+import Stages
 
 package enum DiskShortage {
     /// Runs a step on a node. If it fails after the disk was full, the cache is evicted and the error is retryable.

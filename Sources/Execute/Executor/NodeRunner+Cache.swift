@@ -5,7 +5,7 @@ import Fetching
 import Glibc
 import Layers
 import Linux
-package import Solver
+package import Reports
 package import Stages
 import SystemPackage
 import Tasks

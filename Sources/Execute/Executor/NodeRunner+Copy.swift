@@ -5,7 +5,6 @@ import GoCompat
 import Layers
 import Reports
 import Sandbox
-import Solver
 import Stages
 import SystemPackage
 

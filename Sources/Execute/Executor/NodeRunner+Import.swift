@@ -5,7 +5,6 @@ import Fetching
 import Linux
 import Reports
 import Sandbox
-import Solver
 package import Stages
 import SystemPackage
 import Tasks

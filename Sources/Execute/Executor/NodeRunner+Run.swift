@@ -4,7 +4,6 @@ import Fetching
 import Linux
 import Reports
 import Sandbox
-import Solver
 import Stages
 import Synchronization
 import SystemPackage

@@ -2,7 +2,6 @@
 import Fetching
 import Reports
 import Sandbox
-import Solver
 import Stages
 
 extension NodeRunner {

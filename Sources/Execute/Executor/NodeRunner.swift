@@ -6,7 +6,6 @@ import Images
 package import Linux
 package import Reports
 import Sandbox
-package import Solver
 package import Stages
 import SystemPackage
 import Tasks

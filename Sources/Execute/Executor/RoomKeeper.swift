@@ -2,7 +2,7 @@
 package import Linux
 import Reports
 import Sandbox
-import Solver
+import Stages
 import Synchronization
 
 /// Control groups hold memory, and nothing holds what a step writes. On the same disk may lie the records of the mesh.

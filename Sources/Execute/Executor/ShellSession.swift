@@ -1,7 +1,7 @@
 // Runs a shell in the sandbox of a step, and relays between it and the user's terminal.
 import Linux
 import Sandbox
-import Solver
+import Stages
 import Synchronization
 
 final class ShellSession: Sendable {

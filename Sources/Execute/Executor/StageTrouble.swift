@@ -3,7 +3,7 @@ import BlobStore
 import Layers
 import Linux
 import Registry
-import Solver
+import Stages
 import SystemPackage
 
 /// Something that the host owes a step was not there.

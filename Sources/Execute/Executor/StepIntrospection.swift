@@ -3,7 +3,6 @@ import Fetching
 import Linux
 import Reports
 import Sandbox
-import Solver
 import Stages
 import SystemPackage
 

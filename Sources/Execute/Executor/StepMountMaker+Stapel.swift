@@ -2,7 +2,6 @@
 import Fetching
 import Linux
 import Sandbox
-import Solver
 import Stages
 import SystemPackage
 

@@ -5,7 +5,6 @@ import Fetching
 import Linux
 import Reports
 import Sandbox
-import Solver
 import Stages
 import SystemPackage
 

@@ -2,7 +2,6 @@
 package import Distributed
 package import RPC
 package import Reports
-package import Solver
 package import Stages
 
 package distributed actor BuildWatcher {
@@ -84,7 +83,7 @@ extension BuildWatcher {
             callers: [.node], timeout: .seconds(180)),
         CallTarget(
             "build.terminal/1", of: BuildWatcher.self,
-            symbol: "$s12MeshProtocol12BuildWatcherC8terminaly6Solver13TerminalReplyVAE0G7RequestOYaKFTE",
+            symbol: "$s12MeshProtocol12BuildWatcherC8terminaly6Stages13TerminalReplyVAE0G7RequestOYaKFTE",
             callers: [.node], timeout: .seconds(180)),
     ]
 }

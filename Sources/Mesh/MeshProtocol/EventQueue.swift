@@ -1,7 +1,6 @@
 // What a stage says, on its way to the one who watches it: in order, a batch at a time, and never more than a bound.
 import RPC
 package import Reports
-package import Solver
 package import Stages
 import Synchronization
 

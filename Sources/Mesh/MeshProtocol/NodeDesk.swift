@@ -2,7 +2,7 @@
 package import Distributed
 package import RPC
 import Reports
-import Solver
+import Stages
 
 /// Every node has one, named `NodeDesk.name`.
 package distributed actor NodeDesk {

@@ -1,7 +1,6 @@
 // Which SSH agents of a client one node may use, and how a step on that node calls them.
 import Distributed
 import RPC
-import Solver
 package import Stages
 import Synchronization
 

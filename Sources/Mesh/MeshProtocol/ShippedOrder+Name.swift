@@ -1,6 +1,5 @@
 // Whether an order's step is what its digest says: found by the node that is to make it, from what it makes it of.
 import Digests
-import Solver
 import Stages
 
 extension ShippedOrder {

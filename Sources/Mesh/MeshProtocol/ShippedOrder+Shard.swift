@@ -1,5 +1,4 @@
 // A shipped order as a part of its shard.
-package import Solver
 package import Stages
 
 extension ShippedOrder {

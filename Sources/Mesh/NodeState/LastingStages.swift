@@ -1,7 +1,6 @@
 // The stages of a node that outlive their calls: a caller whose link broke finds them going on when it orders them again.
 package import MeshProtocol
 package import RPC
-import Solver
 import Stages
 import Synchronization
 import Tasks

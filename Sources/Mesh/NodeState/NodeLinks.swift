@@ -2,6 +2,7 @@
 package import MeshProtocol
 package import RPC
 import Solver
+import Stages
 
 /// A node as it is asked.
 package struct NodePlace: Hashable, Sendable {

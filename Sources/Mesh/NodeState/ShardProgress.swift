@@ -1,5 +1,6 @@
 // How far a shard is that another node works on: what is made, and what the next stages stand on.
 package import MeshProtocol
+package import Reports
 package import Solver
 package import Stages
 import Synchronization

@@ -1,5 +1,6 @@
 // What stages are made of: put together when it is asked for, so that a long chain is not kept once per stage.
 import Digests
+import Reports
 import Scheduling
 import Stages
 

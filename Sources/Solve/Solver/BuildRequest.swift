@@ -1,6 +1,7 @@
 // What a coordinator is asked to build, and how.
 package import Images
 package import Reports
+package import Stages
 
 package struct BuildRequest: Sendable {
     package enum Mode: Hashable, Sendable {

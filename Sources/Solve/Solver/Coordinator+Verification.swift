@@ -1,24 +1,9 @@
 // Makes the stages of a build a second time, on other nodes where there are any, and asks whether their files are the same.
 import Images
 import Reports
-package import Scheduling
+import Scheduling
 package import Stages
 import Synchronization
-
-/// A stage that was made twice, from the same layers.
-package struct StageCopies: Sendable {
-    package struct Copy: Sendable {
-        package let node: Scheduler.NodeID
-        /// As people know it; empty for the coordinator's own process.
-        package let nodeName: String
-        /// Nil when no file changed.
-        package let layer: LayerName?
-    }
-
-    package let title: StageTitle
-    package let first: Copy
-    package let second: Copy
-}
 
 /// How many stages were made again, and how many of them came out otherwise, or not at all.
 package struct Verification: Hashable, Sendable {

@@ -55,9 +55,6 @@ package struct NodeMemory: Sendable {
     }
 }
 
-/// A failure after which the same work may succeed elsewhere, or later.
-package protocol RetryableFailure: Error {}
-
 /// A stage ran out of memory although it had all that its node has for stages.
 package struct NodeTooSmall: Error, CustomStringConvertible {
     package let description: String
@@ -71,11 +68,6 @@ package struct NodeTooSmall: Error, CustomStringConvertible {
 package protocol UnreachedNode: Error {
     /// Nobody listens where it was: it did not only fall silent.
     var isAbsent: Bool { get }
-}
-
-/// A layer of the build could not be had from anybody.
-package protocol MissedLayer: RetryableFailure {
-    var layer: BlobDigest { get }
 }
 
 /// A node did not take an order, or gave it back.

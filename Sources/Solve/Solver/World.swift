@@ -116,25 +116,6 @@ package struct KeptImage: Sendable {
     }
 }
 
-/// Makes layers on a node.
-package protocol StageRunner: Sendable {
-    /// Layers of steps that this node remembers; a step without an entry is not known.
-    func remembered(_ steps: [StageDigest]) async -> [StageDigest: RememberedStep]
-    /// Those of `uses` whose cache this node has.
-    func warmCaches(_ uses: [CacheUse]) async -> [CacheUse: CacheWarmth]
-    /// Blocks its thread while it works on files: never called on an actor.
-    ///
-    /// - Parameter began: called before the work begins; never for a result that is found in a cache at once.
-    @concurrent func run(
-        _ order: StageOrder, report: @escaping @Sendable (BuildEvent) -> Void, began: @Sendable () -> Void
-    ) async throws -> StageResult
-}
-
-/// For a node without cache mounts.
-extension StageRunner {
-    package func warmCaches(_ uses: [CacheUse]) async -> [CacheUse: CacheWarmth] { [:] }
-}
-
 /// How far a worker is with a shard. The scheduler goes by it, and the log's events follow from it.
 package enum StageProgress: Sendable {
     /// Its inputs are on their way to the node, or have arrived; then it waits for a slot.

@@ -4,7 +4,7 @@ import Gossip
 import MeshProtocol
 import NodeState
 import RPC
-import Solver
+import Stages
 import Synchronization
 
 /// Layers that a stage stands on, and nobody gives.

@@ -1,6 +1,5 @@
 // The platforms of a whole mesh's nodes and clients, such that every build can end with its images.
 import Images
-import Solver
 import Stages
 
 struct MeshPlatforms: Sendable {

@@ -7,7 +7,6 @@ import MeshProtocol
 import NodeState
 import RPC
 import Reports
-import Solver
 import Stages
 import Synchronization
 

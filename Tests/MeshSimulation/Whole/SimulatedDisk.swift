@@ -2,7 +2,6 @@
 import Digests
 import Gossip
 import MeshProtocol
-import Solver
 import Stages
 import Synchronization
 

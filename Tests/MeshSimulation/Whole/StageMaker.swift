@@ -1,6 +1,6 @@
 // Makes stages on a host of a simulated mesh: on layers that are there with their right bytes.
 import Digests
-import Solver
+import Reports
 import Stages
 
 struct StageMaker: Sendable {

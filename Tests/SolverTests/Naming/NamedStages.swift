@@ -1,6 +1,5 @@
 // Names all stages of a lowered image, as a build does that finds each published stage under a given name.
 import Digests
-import Solver
 import Stages
 
 struct NamedStages {

@@ -1,7 +1,6 @@
 // Names of unstaged images, against digests put together by hand from what werf's code lists.
 import Digests
 import DockerfileStages
-import Solver
 import Stages
 import Testing
 

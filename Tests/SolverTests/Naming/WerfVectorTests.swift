@@ -4,7 +4,6 @@ import DockerfileStages
 import Dockerfiles
 import Images
 import Projects
-import Solver
 import Stages
 import Testing
 

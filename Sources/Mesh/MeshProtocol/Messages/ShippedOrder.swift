@@ -1,7 +1,7 @@
 // A stage order with everything that the node can't read for itself, and what comes of it.
 package import RPC
+package import Reports
 import Scheduling
-package import Solver
 package import Stages
 
 /// Roots of contents are scratch or bases.

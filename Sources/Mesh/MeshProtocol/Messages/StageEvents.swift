@@ -3,7 +3,6 @@ import Digests
 package import RPC
 package import Reports
 import Scheduling
-package import Solver
 package import Stages
 
 /// Only `stageStarted`, `stageOutput`, `stageProgress`, `transferred`, `warning` and `detail`; others are left out.

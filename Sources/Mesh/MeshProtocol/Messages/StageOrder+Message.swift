@@ -3,7 +3,6 @@ import Digests
 import Images
 package import RPC
 import Reports
-package import Solver
 package import Stages
 import Tasks
 

@@ -1,6 +1,6 @@
 // What a shell on a node asks of its client's terminal, and the reply.
 package import RPC
-package import Solver
+import Stages
 
 private let chunkBytesMax = 1 << 20
 

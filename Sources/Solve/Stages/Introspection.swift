@@ -1,5 +1,4 @@
 // A shell in a step's file system, and what it asks of the user's terminal (Debugging.md).
-import Reports
 
 package enum Introspection: UInt8, Sendable {
     /// If the command fails, in the files that it left.
@@ -42,28 +41,3 @@ package struct TerminalReply: Hashable, Sendable {
 }
 
 package typealias TerminalExchange = @Sendable (TerminalRequest) async throws -> TerminalReply
-
-/// The user's terminal, which one shell has at a time.
-package protocol SharedTerminal: Sendable {
-    /// Lets the shell of one job ask for the terminal while `job` runs, and takes it back afterwards.
-    func lend(for purpose: Introspection, on node: String, _ job: (@escaping TerminalExchange) async throws -> Void)
-        async throws
-    func waitUntilFree() async
-}
-
-extension NodeArrival {
-    /// As `WorkerLink.perform`, with shells if both `purpose` and `terminal` are given.
-    func perform(
-        _ orders: [StageOrder], introspecting purpose: Introspection?, on terminal: (any SharedTerminal)?,
-        report: @escaping @Sendable (BuildEvent) -> Void, progress: @escaping @Sendable (StageProgress) -> Void
-    ) async throws {
-        guard let purpose, let terminal else {
-            return try await worker.perform(orders, report: report, progress: progress)
-        }
-        try await terminal.lend(for: purpose, on: name) { exchange in
-            var orders = orders
-            for index in orders.indices { (orders[index].introspection, orders[index].terminal) = (purpose, exchange) }
-            try await worker.perform(orders, report: report, progress: progress)
-        }
-    }
-}

@@ -1,5 +1,4 @@
 // Orders of one shard are written together: what each makes is filled into the next where it runs.
-package import Stages
 
 /// A layer that an order's contents miss, because an earlier stage of its shard makes it.
 package struct AwaitedLayer: Hashable, Sendable {

@@ -1,6 +1,5 @@
 // Names stages that do not wait for each other: their texts lie side by side and are hashed together.
 import Digests
-import Stages
 
 /// Room for texts, used again by one wave after the other.
 struct NamingWave {

@@ -1,7 +1,6 @@
 // Whether the result of another run can stand for a request.
 package import Digests
 import Images
-package import Stages
 
 extension StageOrder {
     /// The layer of a step says something on the bytes only that it was made on, and made from.

@@ -1,6 +1,5 @@
 // The constants of werf's digests, and the content digest of a newly built stage.
 package import Digests
-package import Stages
 
 package enum DigestFormat {
     /// werf's BuildCacheVersion: a part of every stage digest.

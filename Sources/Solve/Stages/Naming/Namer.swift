@@ -1,6 +1,5 @@
 // Names stages: a digest is given as soon as everything that goes into it is known.
 package import Digests
-package import Stages
 
 /// A machine: told of stages and of what was chosen for them, it answers with digests.
 ///

@@ -1,6 +1,5 @@
 // The cache keys of a step that follow from the layers in its request (Digests.md#steps).
 package import Digests
-package import Stages
 
 extension StageOrder {
     /// Its origins with the actual layers in place of the keys of earlier steps. Nil when those layers are not all told, or

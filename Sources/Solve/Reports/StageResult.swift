@@ -1,0 +1,27 @@
+// What a worker answers for a stage that it built.
+package import Stages
+
+package struct StageResult: Sendable {
+    /// Nil when the stage changed no file.
+    package let layer: LayerName?
+    /// What it was built on was fetched from there first; nil when the node had it.
+    package var pulledFrom: BaseSource?
+    package let duration: Duration
+    /// Its maker's word for the layer; nil where nobody else is to rely on it.
+    package let statement: StepStatement?
+    /// The layer is that of an earlier run.
+    package let isCached: Bool
+    /// Bytes that its program needed at most, without the page cache; 0: not measured.
+    package var peakMemory: Int64 = 0
+
+    package init(
+        layer: LayerName?, pulledFrom: BaseSource?, duration: Duration, statement: StepStatement? = nil,
+        isCached: Bool = false
+    ) {
+        self.layer = layer
+        self.pulledFrom = pulledFrom
+        self.duration = duration
+        self.statement = statement
+        self.isCached = isCached
+    }
+}

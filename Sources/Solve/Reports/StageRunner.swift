@@ -1,0 +1,22 @@
+// What a worker asks of the executor on its node.
+package import Digests
+package import Stages
+
+/// Makes layers on a node.
+package protocol StageRunner: Sendable {
+    /// Layers of steps that this node remembers; a step without an entry is not known.
+    func remembered(_ steps: [StageDigest]) async -> [StageDigest: RememberedStep]
+    /// Those of `uses` whose cache this node has.
+    func warmCaches(_ uses: [CacheUse]) async -> [CacheUse: CacheWarmth]
+    /// Blocks its thread while it works on files: never called on an actor.
+    ///
+    /// - Parameter began: called before the work begins; never for a result that is found in a cache at once.
+    @concurrent func run(
+        _ order: StageOrder, report: @escaping @Sendable (BuildEvent) -> Void, began: @Sendable () -> Void
+    ) async throws -> StageResult
+}
+
+/// For a node without cache mounts.
+extension StageRunner {
+    package func warmCaches(_ uses: [CacheUse]) async -> [CacheUse: CacheWarmth] { [:] }
+}

@@ -1,0 +1,58 @@
+// What a worker is asked to build.
+package import Digests
+package import Images
+package import Scheduling
+
+/// One stage to run, with everything that its result depends on.
+package struct StageOrder: Sendable {
+    package let stage: StageIndex
+    package let title: StageTitle
+    package var digest: StageDigest?
+    package let work: StageWork
+    /// What it is built on.
+    package var parent: StageContent
+    /// The content of stages that it reads.
+    package var sources: [StageIndex: StageContent]
+    /// Whether the result is remembered on the node under the digest.
+    package var isRemembered: Bool
+    /// What names the step beside its work, digests filled in: whoever is given the order finds `digest` again.
+    package var origins: StepOrigins?
+    /// By diff id, the nodes that have a layer which no repo has.
+    package var holders: [BlobDigest: [Scheduler.NodeID]]
+    /// What its contents miss; the order can't be run before `filled(by:)`.
+    package var awaited: [AwaitedLayer]
+    /// The step runs whatever caches hold, and its result replaces theirs.
+    package var ignoresCache = false
+    /// Ids of the `tmp_dir` mounts that an earlier stage used: the step fails on a host that does not have them.
+    package var existingDirectories: [String] = []
+    package var introspection: Introspection?
+    /// For `introspection`. It is not sent: a node calls the client back.
+    package var terminal: TerminalExchange?
+
+    package init(
+        stage: StageIndex, title: StageTitle, digest: StageDigest?, work: StageWork, parent: StageContent,
+        sources: [StageIndex: StageContent], isRemembered: Bool, origins: StepOrigins?,
+        holders: [BlobDigest: [Scheduler.NodeID]] = [:], awaited: [AwaitedLayer] = []
+    ) {
+        self.stage = stage
+        self.title = title
+        self.digest = digest
+        self.work = work
+        self.parent = parent
+        self.sources = sources
+        self.isRemembered = isRemembered
+        self.origins = origins
+        self.holders = holders
+        self.awaited = awaited
+    }
+
+    /// As `Stage.programPlatform`. It travels in `origins`, where clients of every protocol version put it.
+    package var programPlatform: Platform? {
+        work.process == nil ? nil : origins.flatMap { Platform(nameInDigests: $0.platform) }
+    }
+
+    /// The oldest version of the mesh protocol whose nodes can build it.
+    package var protocolVersion: UInt32 {
+        ProtocolVersion.required(for: work, origins: origins, ignoresCache: ignoresCache)
+    }
+}
