@@ -1,4 +1,5 @@
 // Signatures that cost nothing: a hash that everybody can make, bound to the name.
+import Digests
 package import Gossip
 
 package struct FakeSigner: RecordSigner {

@@ -1,6 +1,6 @@
 // Which part of a big blob comes from whom: a value, so that it can be tried with any order of events.
 import BlobStore
-import Gossip
+import Digests
 
 /// Sources are nodes that have the whole blob, and fetchers, which are getting it at the same time. What a fetcher has is
 /// asked of it, the rarest first. A whole source is asked for what no fetcher has or is getting, each fetcher beginning in

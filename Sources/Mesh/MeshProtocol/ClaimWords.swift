@@ -1,6 +1,5 @@
 // What is said about claims: which stage, who builds it, what a home answers.
 package import Digests
-import Solver
 
 /// Names a stage: what one class builds is not shared with another by its claims.
 package struct ClaimKey: Hashable, Comparable, Sendable, CustomStringConvertible {

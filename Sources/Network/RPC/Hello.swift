@@ -1,5 +1,4 @@
 // The first frame of each side: who speaks, and in which versions of the protocol.
-import Stages
 
 /// Its fields never change their meaning: all versions must be able to tell each other which is the older one.
 struct Hello: Message, Hashable {
@@ -9,9 +8,6 @@ struct Hello: Message, Hashable {
     let program: String
     /// As in its certificate, or that of a guest of the node that the certificate names.
     let name: String
-
-    /// Versions that this program speaks.
-    static let spoken = ProtocolVersion.oldest...ProtocolVersion.current
 
     init(versions: ClosedRange<UInt32>, program: String, name: String) {
         self.versions = versions

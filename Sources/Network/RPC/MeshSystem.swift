@@ -38,10 +38,10 @@ package final class MeshSystem: DistributedActorSystem, Sendable {
     /// - Parameters:
     ///   - program: the version of weft, for people.
     ///   - refused: hears of callers whose role may not do what they ask for.
-    ///   - protocols: versions of the protocol that are spoken; only tests speak others.
+    ///   - protocols: versions of the protocol that are spoken.
     package init(
         name: String, program: String, clock: MeshClock, limits: CallLimits = CallLimits(),
-        targets: [CallTarget], protocols: ClosedRange<UInt32>? = nil,
+        targets: [CallTarget], protocols: ClosedRange<UInt32>,
         refused: @escaping @Sendable (_ peer: PeerIdentity, _ reason: String) -> Void = { _, _ in }
     ) {
         self.name = name
@@ -49,7 +49,7 @@ package final class MeshSystem: DistributedActorSystem, Sendable {
         self.limits = limits
         self.refused = refused
         table = CallTable(targets)
-        hello = Hello(versions: protocols ?? Hello.spoken, program: program, name: name)
+        hello = Hello(versions: protocols, program: program, name: name)
     }
 
     // MARK: Actors

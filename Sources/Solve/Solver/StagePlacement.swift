@@ -1,23 +1,18 @@
 // What speaks for a node when a stage is placed: bytes that it need not fetch, and whether it is the stage's home.
-package import Digests
-import Gossip
+import Digests
 import Scheduling
 import Stages
 
-extension StageDigest {
-    /// What the home of a stage is chosen by, in the solver and in claims alike.
-    package var homeBytes: [UInt8] { Array(hex.utf8) }
-}
-
 /// The nodes of a build as homes: by their names and slots, as the nodes themselves see it.
 struct StageHomes: Sendable {
-    private var weights: [NodeName: (id: Scheduler.NodeID, slots: Int, platforms: PlatformSupport?)] = [:]
+    private var weights: [String: (id: Scheduler.NodeID, slots: Int, platforms: PlatformSupport?)] = [:]
     /// By what stages need, homes among the nodes that take them; emptied when a node changes.
-    private var homes: [[PlatformNeed]: Homes] = [:]
+    private var homes: [[PlatformNeed]: (nodes: [Scheduler.NodeID], hash: RendezvousHash)] = [:]
 
     mutating func note(_ node: NodeArrival) {
         // The coordinator's own process has no name, and is no member.
-        guard let name = NodeName(node.name) else { return }
+        let name = node.name
+        guard !name.isEmpty else { return }
         if let known = weights[name], known.slots == node.capacity.run, known.platforms == node.platforms { return }
         weights[name] = (node.id, node.capacity.run, node.platforms)
         homes = [:]
@@ -34,9 +29,11 @@ struct StageHomes: Sendable {
             let hosts = [PlatformSupport.Mode.native, .emulated].map { mode in
                 weights.filter { $0.value.slots > 0 && table.mode(of: needs, on: $0.value.id) == mode }
             }
-            homes[needs] = Homes((hosts.first { !$0.isEmpty } ?? [:]).map { (name: $0.key, weight: $0.value.slots) })
+            let nodes = Array(hosts.first { !$0.isEmpty } ?? [:])
+            homes[needs] = (nodes.map(\.value.id), RendezvousHash(nodes.map { (name: $0.key, weight: $0.value.slots) }))
         }
-        return homes[needs]?.home(of: digest.homeBytes).flatMap { weights[$0]?.id }
+        guard let (nodes, hash) = homes[needs] else { return nil }
+        return hash.index(for: digest.homeBytes).map { nodes[$0] }
     }
 }
 

@@ -1,4 +1,5 @@
 // What a node may hold: a step, a layer or a blob, by its digest.
+import Digests
 
 package struct HeldName: Hashable, Sendable {
     package enum Kind: UInt8, Sendable {

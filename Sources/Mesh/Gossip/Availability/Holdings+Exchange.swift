@@ -1,4 +1,5 @@
 // Exchanges with peers: a hash, then versions where it differs, then what is missing.
+import Digests
 
 extension Holdings {
     private var ownKnown: KnownVersion {

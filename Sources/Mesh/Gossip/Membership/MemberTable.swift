@@ -1,4 +1,5 @@
 // The members that a node knows: rows in one array, found by name, with a hash per bucket to compare tables by.
+import Digests
 
 /// 32 bytes a row, and 16 or less to find it by name; the records are shared.
 struct MemberTable: Sendable {

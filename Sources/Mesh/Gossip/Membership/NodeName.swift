@@ -1,4 +1,5 @@
 // The name of a node, as its certificate bears it.
+import Digests
 
 /// 1 to 63 bytes of `[a-z0-9.-]`.
 package struct NodeName: Hashable, Comparable, Sendable, CustomStringConvertible {
@@ -32,5 +33,5 @@ package struct NodeName: Hashable, Comparable, Sendable, CustomStringConvertible
         left.stableHash == right.stableHash && left.text == right.text
     }
 
-    package func hash(into hasher: inout Hasher) { hasher.combine(stableHash) }
+    package func hash(into hasher: inout Swift.Hasher) { hasher.combine(stableHash) }
 }

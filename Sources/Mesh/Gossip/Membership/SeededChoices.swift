@@ -1,4 +1,5 @@
 // Random choices of a machine: a value, so that the same seed makes the same choices.
+import Digests
 
 /// SplitMix64 (Steele, Lea, Flood 2014).
 package struct SeededChoices: Sendable {

@@ -9,12 +9,12 @@ package enum Mixing {
     }
 
     /// The finalizer of SplitMix64 (Steele, Lea, Flood 2014): every bit of the input changes half of the output.
-    package static func spread(_ value: UInt64) -> UInt64 {
+    @inlinable package static func spread(_ value: UInt64) -> UInt64 {
         var mixed = (value ^ (value >> 30)) &* 0xbf58_476d_1ce4_e5b9
         mixed = (mixed ^ (mixed >> 27)) &* 0x94d0_49bb_1331_11eb
         return mixed ^ (mixed >> 31)
     }
 
     /// The step of SplitMix64's counter: odd, near the golden ratio of 2^64.
-    package static let step: UInt64 = 0x9e37_79b9_7f4a_7c15
+    @inlinable package static var step: UInt64 { 0x9e37_79b9_7f4a_7c15 }
 }
