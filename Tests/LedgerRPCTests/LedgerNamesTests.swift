@@ -2,9 +2,9 @@
 import Digests
 import Etcd
 import EtcdTesting
+import Images
 import Ledgers
 import MeshProtocol
-import Settings
 import TestSupport
 import Testing
 

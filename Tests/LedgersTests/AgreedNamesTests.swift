@@ -2,7 +2,7 @@
 import Digests
 import Etcd
 import EtcdTesting
-import Settings
+import Images
 import TestSupport
 import Testing
 

@@ -1,4 +1,5 @@
 // The keys of a node's config that must be the same on all nodes, which a joining node takes from the first one.
+import Images
 import Settings
 
 /// Voters enforce `classes`: one that joined without them would let every class publish anywhere.

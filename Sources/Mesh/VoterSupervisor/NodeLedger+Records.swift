@@ -1,6 +1,7 @@
 // The records that a voter opens to whoever may ask: their epoch is the one that this host knows, or its successor's.
 import CommandSupport
 import Etcd
+import Images
 import Ledgers
 import Logging
 import MeshAccess

@@ -1,6 +1,7 @@
 // The ledger on a voter: its member of etcd kept running, its epoch remembered, and the records open to whoever may ask.
 package import Etcd
 import FoundationEssentials
+import Images
 package import LedgerRPC
 import Ledgers
 package import Logging

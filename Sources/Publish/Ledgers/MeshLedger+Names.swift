@@ -1,6 +1,6 @@
 // Repos that builds call by several names have one record: the voters agree on the names, whatever each one's config says.
 package import Etcd
-package import Settings
+package import Images
 
 /// Which names mean the same repo, as the ledger has it.
 package struct AgreedNames: Sendable {

@@ -1,6 +1,6 @@
 // The mesh's ledger: the records of all repos in one etcd.
 package import Etcd
-package import Settings
+package import Images
 import Synchronization
 
 package final class MeshLedger: Sendable {

@@ -1,4 +1,5 @@
 // A node's config file → values, or the first mistake with its place.
+import Images
 
 extension NodeSettings {
     /// Drain and stages take at least this and at most that.

@@ -1,4 +1,5 @@
 // A node's config as values, all defaults applied.
+package import Images
 
 package struct NodeSettings: Equatable, Sendable {
     package let name: String

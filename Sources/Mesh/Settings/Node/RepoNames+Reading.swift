@@ -1,4 +1,5 @@
 // `ledger.repos` of a node's config.
+import Images
 
 extension RepoNames {
     /// - Parameter ledger: nil where the config has none.

@@ -31,7 +31,7 @@ package struct RepoNames: Equatable, Sendable {
     }
 
     /// What follows `name` in `repo`; nil where the repo is another one.
-    static func rest(of repo: String, in name: String) -> Substring? {
+    package static func rest(of repo: String, in name: String) -> Substring? {
         guard repo.hasPrefix(name) else { return nil }
         let rest = repo.dropFirst(name.count)
         return rest.isEmpty || rest.hasPrefix("/") ? rest : nil
