@@ -132,7 +132,7 @@ package struct DrawnProject: Sendable {
             BuildTarget(
                 name: image.platformOf ?? image.name, platform: image.platform,
                 needs: image.needs.map(\.image), isFinal: true,
-                configType: image.isStaged ? .staged : .dockerfile)
+                configType: image.isStaged ? .staged : .dockerfile, hasEarlySteps: !image.isStaged)
         }
         return BuildRequest(
             targets: targets, mode: mode, tasksLimit: tasksLimit, keepsGoing: keepsGoing, runsAhead: runsAhead,

@@ -25,7 +25,7 @@ private struct ShellBuild {
     init(_ first: NodeArrival) {
         let target = BuildTarget(
             name: "app", platform: Platform(os: "linux", architecture: "amd64"), needs: [], isFinal: true,
-            configType: .stapel)
+            configType: .stapel, hasEarlySteps: false)
         machine = BuildMachine(
             BuildRequest(targets: [target], mode: .build, retries: 1, repo: "r", beganAt: 0),
             nodes: [Self.node(0), first],

@@ -18,7 +18,7 @@ private func build(
     let targets = [("app", "arm64"), ("app", "amd64"), ("tool", "amd64")].map { name, architecture in
         var target = BuildTarget(
             name: name, platform: Platform(os: "linux", architecture: architecture), needs: [], isFinal: true,
-            configType: .staged)
+            configType: .staged, hasEarlySteps: false)
         target.showsPlatform = true
         return target
     }

@@ -6,7 +6,8 @@ import Stages
 extension BuildMachine {
     /// A `tmp_dir` on the client keeps its stages there, also when nodes would take them.
     func capabilities(for work: StageWork, in image: Int) -> Capabilities {
-        work.requiredCapabilities.union(temporaries.pinnedNode(of: work, in: image) == Self.ownNode ? .client : [])
+        work.requiredCapabilities.union(
+            carryover.temporaries.pinnedNode(of: work, in: image) == Self.ownNode ? .client : [])
     }
 
     /// Warns or fails, after stages were ready and none ran for `waited` nanoseconds.

@@ -29,7 +29,8 @@ struct FirstPublication: Sendable {
 extension BuildMachine {
     /// Discarding early steps costs a new round, which starts nothing early: so it happens once in a build.
     private var startsEarly: Bool {
-        request.runsAhead && request.retries > 0 && round == 0 && !request.keepsGoing && request.tasksLimit != 1
+        request.runsAhead && request.retries > 0 && carryover.round == 0 && !request.keepsGoing
+            && request.tasksLimit != 1
     }
 
     mutating func publicationBegan(_ job: Job, _ order: PublishOrder) -> [Effect] {
@@ -46,7 +47,7 @@ extension BuildMachine {
     /// Asks once all that the image still waits for is being published.
     mutating func askEarlySteps(_ image: Int) -> [Effect] {
         guard images[image].publishingNeeds == images[image].waitsFor, images[image].early == nil,
-            images[image].target.configType == .dockerfile
+            images[image].target.hasEarlySteps
         else { return [] }
         let dependencies = images[image].target.needs.compactMap { need -> EarlyRequest.Dependency? in
             images[need].published.map { .published($0) }
@@ -146,7 +147,7 @@ extension BuildMachine {
             if case .run(let index) = vertices[job.vertex] { discarded.contains(index.image) } else { false }
         }
         outdated.formUnion(jobs)
-        spareRounds = 1
+        carryover.setOneSpareRound()
         return jobs.sorted { ($0.attempt.raw, $0.vertex) < ($1.attempt.raw, $1.vertex) }.map { .stop($0) }
             + planAgain(reason)
     }

@@ -80,7 +80,7 @@ extension BuildMachine {
     /// What has come of the build so far.
     func outcome() -> BuildOutcome {
         BuildOutcome(
-            records: records, missing: images.flatMap(\.missing), failure: failure, durations: measured,
+            records: records, missing: images.flatMap(\.missing), failure: failure, durations: carryover.measured,
             mustPlanAgain: mustPlanAgain, images: images.map { SolvedImage(state: $0, repos: repos) })
     }
 }

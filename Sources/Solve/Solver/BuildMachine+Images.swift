@@ -63,7 +63,7 @@ extension BuildMachine {
             effects.append(.report(.warning(text)))
         }
         var expansion = expansion
-        temporaries.disableCache(in: &expansion, of: image, after: images[image].stages)
+        carryover.temporaries.disableCache(in: &expansion, of: image, after: images[image].stages)
         images[image].append(expansion)
         images[image].nameStages()
         grounds[image] = nil
@@ -118,7 +118,7 @@ extension BuildMachine {
             }
             images[image].publishedStages = Dictionary(named) { _, last in last }
         }
-        if record.isRebuilt { measured[DurationKey.image(target.label)] = nanoseconds }
+        if record.isRebuilt { carryover.measured[DurationKey.image(target.label)] = nanoseconds }
         return (inner + [record]).map { .report(.imageFinished($0)) } + requestIndex(after: image) + close(image)
     }
 

@@ -76,7 +76,7 @@ extension BuildMachine {
                 ?? StepOrigins(platform: stage.rule.platform, below: [], sources: [:]),
             holders: places.holders(of: [parent] + sources.values), awaited: awaited)
         order.ignoresCache = stage.ignoresCache
-        order.existingDirectories = temporaries.existingDirectories(of: stage.work, in: index.image)
+        order.existingDirectories = carryover.temporaries.existingDirectories(of: stage.work, in: index.image)
         return order
     }
 
@@ -120,7 +120,7 @@ extension BuildMachine {
         }
         let next = follower.map { begun($0, isQueued: false) } ?? []
         let stage = images[index.image].stages[index.number]
-        temporaries.noteRun(of: stage, in: index.image, on: job.node, named: nodeNames[job.node] ?? "")
+        carryover.temporaries.noteRun(of: stage, in: index.image, on: job.node, named: nodeNames[job.node] ?? "")
         images[index.image].states[index.number].result = result
         images[index.image].states[index.number].node = result.isCached ? "" : nodeNames[job.node] ?? ""
         let report = Effect.report(
@@ -138,10 +138,10 @@ extension BuildMachine {
         images[index.image].underWay -= 1
         if !result.isCached {
             let key = isEmulated(index, on: job.node) ? DurationKey.emulated(runKey(index)) : runKey(index)
-            measured[key] = result.duration.wholeNanoseconds
-            if result.peakMemory > 0 { measured[DurationKey.memory(runKey(index))] = result.peakMemory }
+            carryover.measured[key] = result.duration.wholeNanoseconds
+            if result.peakMemory > 0 { carryover.measured[DurationKey.memory(runKey(index))] = result.peakMemory }
         }
-        if hasOtherNodes { measured[DurationKey.bytes(runKey(index))] = result.layer?.byteCount ?? 0 }
+        if hasOtherNodes { carryover.measured[DurationKey.bytes(runKey(index))] = result.layer?.byteCount ?? 0 }
         return [report] + next + finished(job, .done) + closeIfFailed(index.image)
     }
 
@@ -164,7 +164,7 @@ extension BuildMachine {
         ]
         let record = record(of: index, outcome)
         images[index.image].underWay -= 1
-        if !outcome.isAdopted { measured[publishKey(index)] = outcome.duration.wholeNanoseconds }
+        if !outcome.isAdopted { carryover.measured[publishKey(index)] = outcome.duration.wholeNanoseconds }
         // The layer may have been made again while this one was being published. Nothing is built on collected steps
         // before they are published.
         let made = [images[index.image].states[index.number].result?.layer].compactMap { $0 }

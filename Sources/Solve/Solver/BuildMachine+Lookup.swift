@@ -88,8 +88,8 @@ extension BuildMachine {
         selection.isProvisional = stage.isDeferred
         if stage.ignoresCache, let digest = images[index.image].states[index.number].digest {
             let newest = repos.listings.compactMap { $0.greatestTimestamp(of: digest) }.max() ?? 0
-            selection.supersedes = superseded[digest] ?? newest
-            superseded[digest] = selection.supersedes
+            selection.supersedes = carryover.superseded[digest] ?? newest
+            carryover.superseded[digest] = selection.supersedes
         }
         return selection
     }

@@ -8,7 +8,7 @@ extension BuildMachine {
     /// `StageWork.platforms` of a stage. Notes in `platformFailure` when no host will ever run it.
     mutating func platformBits(of index: StageIndex) -> UInt32 {
         let needs = platforms.needs(of: images[index.image].stages[index.number])
-        if hasFixedNodes, platformFailure == nil, !needs.isEmpty, !platforms.hadWorker(for: needs) {
+        if carryover.hasFixedNodes, platformFailure == nil, !needs.isEmpty, !platforms.hadWorker(for: needs) {
             platformFailure = missingPlatform(for: index)
         }
         var bits: UInt32 = 0
@@ -38,10 +38,10 @@ extension BuildMachine {
                 + "(see `weft mesh status`), or allow local builds with `work.here`"
         }
         let problem = "\(title) runs programs for \(platform), which "
-        let isLocal = hasFixedNodes || capabilities(for: stage.work, in: index.image).contains(.client)
+        let isLocal = carryover.hasFixedNodes || capabilities(for: stage.work, in: index.image).contains(.client)
         guard !isLocal else {
             return problem + "this host can neither run nor emulate: install the package qemu-user-static"
-                + (hasFixedNodes ? "" : ", and check `work.emulate` in the mesh config")
+                + (carryover.hasFixedNodes ? "" : ", and check `work.emulate` in the mesh config")
         }
         return problem + "no host that accepts this stage runs or may emulate: " + Self.nodeAdvice(for: platform)
     }

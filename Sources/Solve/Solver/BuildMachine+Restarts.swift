@@ -6,12 +6,13 @@ import Stages
 extension BuildMachine {
     /// Replans when a stage waits for a node that accepts no work while another one does.
     mutating func restartStrandedImages() -> [Effect] {
-        for image in temporaries.images where phase == .building && isStranded(image) {
+        for image in carryover.temporaries.images where phase == .building && isStranded(image) {
             let waiting = unpublishedRuns(withTemporariesOf: image).first { number, vertex in
                 images[image].states[number].result == nil && !running.contains { $0.vertex == vertex }
             }
-            guard waiting != nil, let host = temporaries.host(of: image) else { continue }
-            return restart(image, "that node " + (arrivals[host.node] == nil ? "was lost" : "no longer accepts work"))
+            guard waiting != nil, let host = carryover.temporaries.host(of: image) else { continue }
+            return restart(
+                image, "that node " + (carryover.arrivals[host.node] == nil ? "was lost" : "no longer accepts work"))
         }
         return []
     }
@@ -21,13 +22,13 @@ extension BuildMachine {
         switch end {
         case .retryable: break
         case .outOfMemory(let bytes):
-            guard arrivals.values.contains(where: { $0.takesWork && $0.capacity.memory ?? 0 > bytes }) else {
+            guard carryover.arrivals.values.contains(where: { $0.takesWork && $0.capacity.memory ?? 0 > bytes }) else {
                 return nil
             }
         case .failed, .missed, .stopped, .returned, .refused: return nil
         }
         guard phase == .building, case .run(let index) = vertices[job.vertex],
-            temporaries.pinnedNode(of: images[index.image].stages[index.number].work, in: index.image) != nil
+            carryover.temporaries.pinnedNode(of: images[index.image].stages[index.number].work, in: index.image) != nil
         else { return nil }
         return restart(index.image, "\(title(of: index)) failed there (\(message))")
     }
@@ -35,7 +36,7 @@ extension BuildMachine {
     /// Before a new round, which would otherwise replan once more for each stranded image, and would run an uncached
     /// stage a second time in the directory that it has changed.
     mutating func abandonUnusableTemporaries() {
-        for image in temporaries.images {
+        for image in carryover.temporaries.images {
             let runs = unpublishedRuns(withTemporariesOf: image)
             let runsTwice = runs.contains { number, _ in
                 images[image].stages[number].ignoresCache && images[image].states[number].result != nil
@@ -45,26 +46,26 @@ extension BuildMachine {
     }
 
     private mutating func restart(_ image: Int, _ cause: String) -> [Effect] {
-        let name = temporaries.host(of: image)?.name ?? ""
+        let name = carryover.temporaries.host(of: image)?.name ?? ""
         let reason =
             "the tmp_dir of \(images[image].target.displayName) is on \(name.isEmpty ? "this host" : "node \(name)"), "
             + "and \(cause)"
-        guard temporaries.abandonedNodes(of: image).count + 1 < Self.attemptsMax else {
+        guard carryover.temporaries.abandonedNodes(of: image).count + 1 < Self.attemptsMax else {
             return fail("\(reason). The image was started \(Self.attemptsMax) times: see `weft mesh status`")
         }
         abandonTemporaries(of: image)
-        spareRounds += 1
+        carryover.addSpareRound()
         return planAgain(reason)
     }
 
     private mutating func abandonTemporaries(of image: Int) {
-        temporaries.restart(image)
-        for digest in images[image].states.compactMap(\.digest) { superseded[digest] = nil }
+        carryover.temporaries.restart(image)
+        for digest in images[image].states.compactMap(\.digest) { carryover.superseded[digest] = nil }
     }
 
     private func isStranded(_ image: Int) -> Bool {
-        guard let node = temporaries.host(of: image)?.node, node != Self.ownNode else { return false }
-        return arrivals[node]?.takesWork != true && arrivals.values.contains(where: \.takesWork)
+        guard let node = carryover.temporaries.host(of: image)?.node, node != Self.ownNode else { return false }
+        return carryover.arrivals[node]?.takesWork != true && carryover.arrivals.values.contains(where: \.takesWork)
     }
 
     private func unpublishedRuns(withTemporariesOf image: Int) -> [(number: Int, vertex: Scheduler.StageIndex)] {

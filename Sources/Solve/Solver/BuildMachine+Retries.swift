@@ -28,11 +28,11 @@ extension BuildMachine {
             return [.report(.warning("cannot mark broken stages as rejected: \(message)"))] + end()
         case .rejected(let hasRejected):
             guard hasRejected || mustPlanAgain else { return end() }
-            guard round < request.retries + spareRounds else {
+            guard carryover.hasRoundsLeft else {
                 if retry.isAfterDelivery {
                     failure =
-                        "image blobs went missing after each of \(round + 1) build attempts: find out what deletes "
-                        + "blobs from \(request.repo), and build again. Last error: \(failure ?? "")"
+                        "image blobs went missing after each of \(carryover.round + 1) build attempts: find out "
+                        + "what deletes blobs from \(request.repo), and build again. Last error: \(failure ?? "")"
                 }
                 return end()
             }
@@ -46,21 +46,8 @@ extension BuildMachine {
 
     private mutating func startOver() -> [Effect] {
         abandonUnusableTemporaries()
-        var next = BuildMachine(
-            request, nodes: arrivals.values.sorted { $0.id.raw < $1.id.raw }, hasFixedNodes: hasFixedNodes, now: now)
-        (next.round, next.startedAt, next.superseded, next.measured) = (round + 1, startedAt, superseded, measured)
-        (next.openQuestions, next.temporaries, next.spareRounds) = (0, temporaries, spareRounds)
-        self = next
+        let nodes = carryover.beginNextRound()
+        self = BuildMachine(carryover, nodes: nodes, now: now)
         return [.report(.warning("retrying the build without the rejected or lost stages")), .list]
-    }
-
-    /// Keeps the nodes for the next round, in every phase.
-    mutating func noteNodes(_ event: Event) {
-        switch event {
-        case .nodeJoined(let node): arrivals[node.id] = node
-        case .nodeLeft(let node, .lost, _): arrivals[node] = nil
-        case .nodeLeft(let node, .draining, _): arrivals[node]?.capacity.run = 0
-        default: break
-        }
     }
 }

@@ -109,7 +109,7 @@ extension BuildMachine {
     ) -> Scheduler.StageIndex {
         let vertex = batch.append(runWork(index), parents: parents, held: ground(below: index).held)
         if let benefit = cacheBenefit(of: index) { batch.setBenefit(benefit, of: vertex) }
-        let abandoned = temporaries.abandonedNodes(of: index.image)
+        let abandoned = carryover.temporaries.abandonedNodes(of: index.image)
         if !abandoned.isEmpty { scheduler.noteFailures(of: vertex, in: Self.build, on: abandoned) }
         images[index.image].underWay += 1
         return vertices.append(.run(index))

@@ -28,7 +28,8 @@ package struct BuildMachine: Sendable {
 
     static let build = Scheduler.BuildID(0)
 
-    let request: BuildRequest
+    /// All that outlives a round; every other field starts anew.
+    var carryover: Carryover
     var scheduler = Scheduler()
     var repos = RepoKnowledge()
     var images: [ImageState]
@@ -40,9 +41,6 @@ package struct BuildMachine: Sendable {
     var followers: [StageIndex: [StageIndex]] = [:]
     /// The layers of steps, as this build was first told of them or made them: one content for a key.
     var layers: [StageKey: LayerName?] = [:]
-    /// By digest, the newest tag that a stage which ignores the cache supersedes. It is kept when the build starts over, so
-    /// that what this build published is a cache hit then.
-    var superseded: [StageDigest: Int64] = [:]
     /// On which nodes the layers lie that no repo has.
     var places = LayerPlaces()
     var nodeNames: [Scheduler.NodeID: String] = [:]
@@ -65,11 +63,8 @@ package struct BuildMachine: Sendable {
     /// Of each of those nodes.
     var seenCapabilities: Set<Capabilities> = []
     var platforms: PlatformTable
-    /// No node can come or go, so no time is told, and a stage that no host can run fails at once.
-    let hasFixedNodes: Bool
     /// Why a stage that was just planned will never run.
     var platformFailure: String?
-    var temporaries = TemporaryHosts()
     /// Since when stages are ready and no node takes them; nil while one does.
     var idle: (since: Scheduler.Moment, isReported: Bool)?
     var misses = LayerMisses()
@@ -82,8 +77,6 @@ package struct BuildMachine: Sendable {
     var durations: ExpectedDurations
     /// Of each image, nanoseconds that are likely to pass after it; empty while nobody asked.
     var expectedAfterImages: [Int64] = []
-    /// Nanoseconds that work of this build took, by `DurationKey`.
-    var measured: [String: Int64] = [:]
     /// Images that are being opened or built, and indexes that are under way.
     var openCount = 0
     var now: Scheduler.Moment
@@ -91,16 +84,10 @@ package struct BuildMachine: Sendable {
     var phase = Phase.building
     /// It was stopped from outside, and does not start over.
     var isCancelled = false
-    /// How often the build has started over.
-    var round = 0
-    /// Rounds that do not count as retries.
-    var spareRounds = 0
-    /// Of the first round.
-    var startedAt: Scheduler.Moment
-    /// The nodes as they are now, for the next round.
-    var arrivals: [Scheduler.NodeID: NodeArrival] = [:]
-    /// Questions without an answer; the first is that of `start`.
-    var openQuestions = 1
+    /// Questions without an answer.
+    var openQuestions = 0
+
+    var request: BuildRequest { carryover.request }
 
     /// Tries of a stage that fails through no fault of its own.
     package static let attemptsMax = 4
@@ -109,16 +96,23 @@ package struct BuildMachine: Sendable {
     package static let ownNode = Scheduler.NodeID(0)
 
     package init(_ request: BuildRequest, nodes: [NodeArrival], hasFixedNodes: Bool = false, now: Scheduler.Moment) {
-        self.request = request
-        self.hasFixedNodes = hasFixedNodes
+        self.init(
+            Carryover(request, nodes: nodes, hasFixedNodes: hasFixedNodes, startedAt: now), nodes: nodes, now: now)
+        // That of `start`; `step` counts all others.
+        openQuestions = 1
+    }
+
+    /// One round.
+    init(_ carryover: Carryover, nodes: [NodeArrival], now: Scheduler.Moment) {
+        let request = carryover.request
+        self.carryover = carryover
         platforms = PlatformTable(client: nodes.clientPlatform)
-        (self.now, startedAt) = (now, now)
+        self.now = now
         durations = ExpectedDurations(request.durations)
         images = request.targets.enumerated().map { ImageState(number: $0, target: $1) }
         for (index, target) in request.targets.enumerated() {
             for dependency in target.needs { images[dependency].dependents.append(index) }
         }
-        for node in nodes { arrivals[node.id] = node }
         let limits = Scheduler.BuildLimits(
             keepGoing: request.keepsGoing, tasksPerNode: request.tasksLimit, attempts: Self.attemptsMax)
         for node in nodes { _ = join(node) }
@@ -129,7 +123,7 @@ package struct BuildMachine: Sendable {
 
     package mutating func step(_ event: Event, now: Scheduler.Moment) -> [Effect] {
         self.now = now
-        noteNodes(event)
+        carryover.noteNodes(event)
         if event.isAnswer { openQuestions -= 1 }
         if case .cancelled = event { isCancelled = true }
         var effects = decide(event)
@@ -168,7 +162,7 @@ package struct BuildMachine: Sendable {
     private mutating func answered(_ event: Event) -> [Effect] {
         switch event {
         case .listed(let tags, let secondary):
-            let clock = request.beganAt + (now.nanoseconds - startedAt.nanoseconds) / 1_000_000
+            let clock = request.beganAt + (now.nanoseconds - carryover.startedAt.nanoseconds) / 1_000_000
             repos.listings = ([tags] + secondary).map { TagListing($0, now: clock) }
             return warnings() + openFirst()
         case .expanded(let image, let expansion): return expanded(image, expansion)
@@ -212,19 +206,19 @@ package struct BuildMachine: Sendable {
         for effect in scheduler.step(event, now: now) {
             switch effect {
             case .assign(_, let shard, let node, let attempt):
-                let jobs = shard.map { Job(vertex: $0, node: node, attempt: attempt, round: round) }
+                let jobs = shard.map { Job(vertex: $0, node: node, attempt: attempt, round: carryover.round) }
                 running.formUnion(jobs)
                 for (job, next) in zip(jobs, jobs.dropFirst()) { upNext[job] = next }
                 if let assigned = assign(jobs) { effects += assigned } else { broken.append(jobs[0]) }
             case .stop(_, let vertex, let node, let attempt, _):
-                effects.append(.stop(Job(vertex: vertex, node: node, attempt: attempt, round: round)))
+                effects.append(.stop(Job(vertex: vertex, node: node, attempt: attempt, round: carryover.round)))
             case .ended(_, let outcome): effects += ended(outcome)
             case .failed(_, let vertex):
                 effects += gaveUp(vertex)
                 lost.append(vertex)
             case .skipped(_, let vertex, _): lost.append(vertex)
             case .recall(_, let vertex, let node, let attempt):
-                effects.append(.recall(Job(vertex: vertex, node: node, attempt: attempt, round: round)))
+                effects.append(.recall(Job(vertex: vertex, node: node, attempt: attempt, round: carryover.round)))
             }
         }
         // After the loop: the events of one step of the scheduler stay together.

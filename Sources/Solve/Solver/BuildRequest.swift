@@ -66,17 +66,23 @@ package struct BuildTarget: Sendable {
     package let isFinal: Bool
     /// Only passed on to the build report.
     package let configType: ImageRecord.ConfigType
+    /// Its frontend may have an answer to `Frontend.earlySteps`; otherwise it is not asked.
+    package let hasEarlySteps: Bool
     /// As `ImagePlatforms.isExplicit`: the image's config has the platform whatever the base's says, as in BuildKit.
     package var isPlatformExplicit = false
     /// The build has more than one platform: logs name this one after the image.
     package var showsPlatform = false
 
-    package init(name: String, platform: Platform, needs: [Int], isFinal: Bool, configType: ImageRecord.ConfigType) {
+    package init(
+        name: String, platform: Platform, needs: [Int], isFinal: Bool, configType: ImageRecord.ConfigType,
+        hasEarlySteps: Bool
+    ) {
         self.name = name
         self.platform = platform
         self.needs = needs
         self.isFinal = isFinal
         self.configType = configType
+        self.hasEarlySteps = hasEarlySteps
     }
 
     /// Unique in a build: `backend`, or `backend [linux/arm64]`. Titles and events carry it, records carry `name`.

@@ -61,7 +61,7 @@ extension BuildMachine {
             hasOtherNodes && stage.publicity == .step && (expected > 0 ? expected : emulated) <= Self.chainedMax
         var work = Scheduler.StageWork(
             slot: .run, expected: expected, bytes: ground(below: index).bytes,
-            place: temporaries.pinnedNode(of: stage.work, in: index.image).map { .node($0) } ?? .anywhere,
+            place: carryover.temporaries.pinnedNode(of: stage.work, in: index.image).map { .node($0) } ?? .anywhere,
             home: images[index.image].caches.warmest ?? home(of: index),
             chainable: isChained,
             movable: !stage.work.hasSecrets && !stage.work.isStateful && request.introspection == nil,
