@@ -35,37 +35,16 @@ extension FileTree {
             try tree.filteredID(of: tree.node(at: $0, in: directory), at: self.path(path, tree.name(of: $0)), filter)
         }
         if zip(range, ids).allSatisfy({ tree.entries[$0].id == $1 }) { return node.id }
-        var object: [UInt8] = []
+        var object = TreeObject()
         for case (let entry, let id?) in zip(range, ids) {
-            object += tree.entries[entry].kind.gitMode.utf8
-            object.append(UInt8(ascii: " "))
-            object += tree.name(of: entry)
-            object.append(0)
-            object += id.bytes
+            object.add(tree.name(of: entry), kind: tree.entries[entry].kind, id: id)
         }
-        if object.isEmpty { return nil }
-        var hasher = Hasher(node.id.byteCount == 20 ? .sha1 : .sha256)
-        hasher.update("tree \(object.count)\0")
-        hasher.update(object)
-        return ObjectID(bytes: hasher.finish())
+        return object.id(node.id.byteCount == 20 ? .sha1 : .sha256)
     }
 
     /// The entries called `name` of all directories outside submodules; equal directories count once.
     package func nodes(named name: String) -> [Node] {
         let name = Array(name.utf8)[...]
         return directories.indices.compactMap { node(at: name, in: $0) }
-    }
-}
-
-extension FileKind {
-    /// As a tree object spells it.
-    fileprivate var gitMode: String {
-        switch self {
-        case .directory: "40000"
-        case .file: "100644"
-        case .executable: "100755"
-        case .link: "120000"
-        case .submodule: "160000"
-        }
     }
 }

@@ -14,7 +14,7 @@ package struct TreeFile: Sendable, Equatable {
     package let path: PathBytes
     package let kind: FileKind
     package let id: ObjectID
-    /// Which object store holds the blob: an index that only the tree's maker understands.
+    /// Which object store holds the blob: an index that only the tree's producer understands.
     package let source: Int
 
     package init(path: PathBytes, kind: FileKind, id: ObjectID, source: Int) {
@@ -23,6 +23,9 @@ package struct TreeFile: Sendable, Equatable {
         self.id = id
         self.source = source
     }
+
+    /// False for a file that a checkout filter makes, and for one of a `DirectoryTree`: other hosts can't verify its `id`.
+    package var isGitBlob: Bool { source >= 0 }
 }
 
 /// Equal directories are stored once, so that the memory is that of the distinct tree objects; how many files the tree

@@ -12,16 +12,21 @@ struct FolderListing {
     private let handle: Handle
     /// The folder's path, for messages.
     private let path: String
+    private let filter: Filter?
+
+    /// Whether an entry is listed.
+    typealias Filter = (_ name: PathBytes, _ isDirectory: Bool) -> Bool
 
     /// Bytes asked of the kernel at once.
     static let bufferBytes = 64 * 1_024
 
-    init(of handle: Handle, path: String) {
+    init(of handle: Handle, path: String, filter: Filter? = nil) {
         self.handle = handle
         self.path = path
+        self.filter = filter
     }
 
-    /// Throws `specialFile` at a socket, fifo or device.
+    /// Throws `specialFile` at a socket, fifo or device that the filter accepts.
     mutating func read(_ reader: DirectoryReader) throws(FileTreeError) {
         while true {
             let next: [DirectoryEntry]?
@@ -34,7 +39,7 @@ struct FolderListing {
 
     /// Without `kind` it is looked up.
     mutating func add(_ name: PathBytes, _ inode: UInt64, kind: FileStatus.Kind?) throws(FileTreeError) {
-        let found = try self.kind(kind, name)
+        guard let found = try self.kind(kind, name) else { return }
         let nameStart = names.count
         names += name
         names.append(0)
@@ -56,7 +61,8 @@ struct FolderListing {
         )
     }
 
-    private func kind(_ told: FileStatus.Kind?, _ name: PathBytes) throws(FileTreeError) -> WalkedEntry.Kind {
+    /// Nil for an entry that the filter rejects.
+    private func kind(_ told: FileStatus.Kind?, _ name: PathBytes) throws(FileTreeError) -> WalkedEntry.Kind? {
         var kind = told
         if kind == nil {
             do { kind = try Kernel.status(FileName(bytes: name), at: handle)?.kind } catch {
@@ -64,6 +70,7 @@ struct FolderListing {
             }
         }
         guard let kind else { throw failure("looking up", name, ENOENT) }
+        if let filter, !filter(name, kind == .directory) { return nil }
         switch DiskStatus.Kind(kind) {
         case .file: return .file
         case .directory: return .folder

@@ -27,25 +27,28 @@ package struct TreeHasher: Sendable {
     }
 
     func walk(
-        _ root: consuming DiskFolder, _ reading: TreeWalk.Reading, _ order: WalkedFolder.Order
+        _ root: consuming DiskFolder, _ reading: TreeWalk.Reading, _ order: WalkedFolder.Order,
+        matching matcher: (any PathMatcher)? = nil
     ) throws(FileTreeError) -> WalkedFolder {
-        try walk(root, reading, order, only: nil)
+        try walk(root, reading, order, only: nil, matcher: matcher)
     }
 
     /// Only what stands at `name` in the folder `root`, which is no folder.
     func walk(
         _ root: consuming DiskFolder, only name: PathBytes, _ reading: TreeWalk.Reading
     ) throws(FileTreeError) -> WalkedFolder {
-        try walk(root, reading, .names, only: name)
+        try walk(root, reading, .names, only: name, matcher: nil)
     }
 
     private func walk(
-        _ root: consuming DiskFolder, _ reading: TreeWalk.Reading, _ order: WalkedFolder.Order, only name: PathBytes?
+        _ root: consuming DiskFolder, _ reading: TreeWalk.Reading, _ order: WalkedFolder.Order, only name: PathBytes?,
+        matcher: (any PathMatcher)?
     ) throws(FileTreeError) -> WalkedFolder {
         let snapshot = reading.isSomethingRead ? index?.snapshot() : nil
         let threads = name == nil ? threadCount : 1
         let walk = TreeWalk(
-            root, reading, order, only: name, threadCount: threads, index: snapshot, progress: progress)
+            root, reading, order, only: name, matcher: matcher, threadCount: threads, index: snapshot,
+            progress: progress)
         defer { if let snapshot { index?.remember(walk.read, since: snapshot) } }
         try walk.run()
         return walk.top

@@ -73,6 +73,8 @@ final class TreeWalk: Sendable {
     private let root: DiskFolder
     /// The one entry of the root that counts, and is no folder; nil: all.
     private let only: PathBytes?
+    /// What it rejects is neither entered nor read; nil accepts everything.
+    private let matcher: (any PathMatcher)?
     private let reading: Reading
     private let order: WalkedFolder.Order
     private let threadCount: Int
@@ -87,10 +89,11 @@ final class TreeWalk: Sendable {
 
     init(
         _ root: consuming DiskFolder, _ reading: Reading, _ order: WalkedFolder.Order, only: PathBytes?,
-        threadCount: Int, index: FileIndex.Snapshot?, progress: HashProgress?
+        matcher: (any PathMatcher)?, threadCount: Int, index: FileIndex.Snapshot?, progress: HashProgress?
     ) {
         self.root = root
         self.only = only
+        self.matcher = matcher
         self.reading = reading
         self.order = order
         self.threadCount = threadCount
@@ -133,7 +136,7 @@ final class TreeWalk: Sendable {
     ) throws(FileTreeError) {
         let text = path(folder.path)
         let handle = try root.handle(ofFolder: folder.path)
-        var listing = FolderListing(of: handle, path: text)
+        var listing = FolderListing(of: handle, path: text, filter: filter(in: folder.path))
         if let only { try listing.add(only, 0, kind: nil) } else { try listing.read(directories) }
         try count(listing)
         guard listing.folders.isEmpty || folder.depth + 1 < FileTree.depthMax else {
@@ -147,6 +150,14 @@ final class TreeWalk: Sendable {
         let opened = OpenedFolder(handle, folder)
         try hashFiles(of: opened, &worker)
         folder.sort(order, filesByInode: opened.files)
+    }
+
+    private func filter(in directory: PathBytes) -> FolderListing.Filter? {
+        guard let matcher else { return nil }
+        let prefix = directory.isEmpty ? [] : directory + [GoPath.slash]
+        return { name, isDirectory in
+            isDirectory ? matcher.isOfInterest(prefix + name) : matcher.isMatched(prefix + name)
+        }
     }
 
     /// The first batch is for this thread. Others may take the rest, before they open further folders: so few are open.

@@ -6,8 +6,8 @@ import Synchronization
 extension TreeFile {
     fileprivate static let filteredSource = -1
 
-    /// True for a file whose bytes a filter makes: `id` is then no name that git knows, and says nothing to other hosts.
-    package var isFiltered: Bool { source == Self.filteredSource }
+    /// True for a file whose bytes a filter makes.
+    var isFiltered: Bool { source == Self.filteredSource }
 }
 
 /// The attributes that count are the commit's; the commands of filters are those that git's configuration names here.

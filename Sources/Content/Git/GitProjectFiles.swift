@@ -2,7 +2,7 @@
 import FileTrees
 import GoCompat
 import Synchronization
-import SystemPackage
+package import SystemPackage
 
 /// Where files come from, and what may differ from the commit.
 package enum Giterminism: Sendable {
@@ -16,12 +16,13 @@ package enum Giterminism: Sendable {
 /// Paths are relative to the project's root, with `/`, cleaned, without a leading slash. Links are followed inside the
 /// repository; one that leaves it is an error.
 package final class GitProjectFiles: Sendable {
-    private let repository: Repository
-    private let files: CommitFiles
+    /// The top of the work tree.
+    private let root: FilePath
+    /// Nil outside a repository, where giterminism is loose.
+    private let commit: (files: CommitFiles, changes: SeenChanges)?
     private let giterminism: Giterminism
     private let uncommittedRoots: [String]?
     private let project: PathBytes
-    private let seenChanges: SeenChanges
     private let expected = ExpectedFiles()
     /// Opened once: each path is looked up from it.
     private let disk = Mutex<DiskView?>(nil)
@@ -35,11 +36,16 @@ package final class GitProjectFiles: Sendable {
         uncommittedRoots: [String]? = nil
     ) {
         self.uncommittedRoots = uncommittedRoots
-        seenChanges = changes ?? SeenChanges(repository)
-        self.files = files
-        self.repository = repository
+        commit = (files, changes ?? SeenChanges(repository))
+        root = repository.workTree
         self.giterminism = giterminism
         project = PathBytes(repository.projectPath.utf8)
+    }
+
+    /// The files of a directory that need not be in a repository.
+    package init(directory: FilePath) {
+        (root, project, giterminism) = (directory, [], .loose)
+        (commit, uncommittedRoots) = (nil, nil)
     }
 
     /// The file's bytes; nil when there is no such file where it has to be. Throws `uncommitted` when the file, or what
@@ -56,22 +62,24 @@ package final class GitProjectFiles: Sendable {
     }
 
     /// Fetches committed files that are going to be read.
-    package func expect(_ paths: [String]) { expected.fetch(blobs(paths), from: files) }
+    package func expect(_ paths: [String]) {
+        if let commit { expected.fetch(blobs(paths), from: commit.files) }
+    }
 
     private func blobs(_ paths: [String]) -> [TreeFile] {
         paths.filter { !isFromDisk($0) }.compactMap { path -> TreeFile? in
-            guard let place = try? place(of: path), let node = try? files.tree.node(at: place),
+            guard let place = try? place(of: path), let node = try? commit?.files.tree.node(at: place),
                 node.kind == .file || node.kind == .executable
             else { return nil }
             return TreeFile(path: place, kind: node.kind, id: node.id, source: node.source)
         }
     }
 
-    private var commitView: CommitView { CommitView(files: files, expected: expected) }
+    private var commitView: CommitView? { commit.map { CommitView(files: $0.files, expected: expected) } }
 
     private func diskView() throws -> DiskView {
         try disk.withLock { disk in
-            let view = try disk ?? DiskView(repository.workTree)
+            let view = try disk ?? DiskView(root)
             disk = view
             return view
         }
@@ -89,7 +97,7 @@ package final class GitProjectFiles: Sendable {
         let place = try place(of: path)
         if let found = try diskView().resolve(place) { return !found.isDirectory }
         if case .loose = giterminism { return false }
-        return try commitView.resolve(place).map { !$0.isDirectory } ?? false
+        return try commitView?.resolve(place).map { !$0.isDirectory } ?? false
     }
 
     /// Files that a doublestar pattern matches, or that lie in a folder that it matches; sorted. Throws `uncommitted` when
@@ -129,7 +137,8 @@ package final class GitProjectFiles: Sendable {
     }
 
     private func view(for path: String) throws -> any ProjectView {
-        try isFromDisk(path) ? diskView() : commitView
+        guard !isFromDisk(path), let commitView else { return try diskView() }
+        return commitView
     }
 
     /// What links led to must obey the same rule as the path itself.
@@ -147,7 +156,7 @@ package final class GitProjectFiles: Sendable {
     private func check(_ places: [PathBytes]) throws {
         guard case .strict(_, isDevelopment: false) = giterminism else { return }
         let matchers = places.map { BasePath($0) }
-        try seenChanges.require { changes in
+        try commit?.changes.require { changes in
             let found = changes.filter { change in
                 matchers.contains { change.isSubmodule ? $0.isOfInterest(change.path) : $0.isMatched(change.path) }
             }
@@ -166,9 +175,9 @@ package final class GitProjectFiles: Sendable {
         case .loose:
             return try found(in: diskView(), matcher)
         case .strict(let allows, let isDevelopment):
-            let committed = try found(in: commitView, matcher)
+            let committed = try commitView.map { try found(in: $0, matcher) } ?? []
             // What is listed is read next, one file at a time; a failure is reported then.
-            try? files.prefetch(blobs(committed))
+            try? commit?.files.prefetch(blobs(committed))
             if !isDevelopment { try checkChanges(matching: BasePath(base, matcher), but: allows) }
             guard let allows, uncommittedRoots != [] else { return committed }
             let roots = try IncludeGlobs(base == project ? uncommittedRoots ?? [] : [])
@@ -179,7 +188,7 @@ package final class GitProjectFiles: Sendable {
 
     /// `matcher` sees paths from the top of the work tree.
     private func checkChanges(matching matcher: some PathMatcher, but allows: (@Sendable (String) -> Bool)?) throws {
-        try seenChanges.require { changes in
+        try commit?.changes.require { changes in
             let found = changes.filter { change in
                 let isMeant = change.isSubmodule ? matcher.isOfInterest(change.path) : matcher.isMatched(change.path)
                 return isMeant && !(allows?(self.shown(change.path)) ?? false)

@@ -1,7 +1,7 @@
 // Bare clones of remote repositories, one for each URL, that any number of builds read and fetch into at once.
 import FileTrees
 import Synchronization
-import SystemPackage
+package import SystemPackage
 
 /// The clones are in the repository's git directory and only git writes them, so under sudo they are its owner's. Objects
 /// are never pruned: readers take no lock. Deleting the directory between builds costs time, nothing else.
@@ -46,14 +46,22 @@ package final class RemoteCache: Sendable {
     private let projectDirectory: FilePath
     private let remotes = Mutex<[String: Remote]>([:])
 
-    init(_ git: GitProgram, workTree: FilePath, commonDirectory: FilePath, projectDirectory: FilePath) {
-        host = RemoteClone.Host(git: git, workTree: workTree, commonDirectory: commonDirectory)
-        self.projectDirectory = projectDirectory
+    init(_ host: RemoteClone.Host, projectDirectory: FilePath) {
+        (self.host, self.projectDirectory) = (host, projectDirectory)
     }
 
     func withoutFetching() -> RemoteCache {
-        RemoteCache(
-            host.git.withoutFetching(), workTree: host.workTree, commonDirectory: host.commonDirectory,
+        var host = host
+        host.git = host.git.withoutFetching()
+        return RemoteCache(host, projectDirectory: projectDirectory)
+    }
+
+    /// For a project that is in no repository.
+    ///
+    /// - Parameter directory: holds the clones; it must exist.
+    package convenience init(_ git: GitProgram, in directory: FilePath, projectDirectory: FilePath) {
+        self.init(
+            RemoteClone.Host(git: git, workTree: directory, commonDirectory: directory, isRepository: false),
             projectDirectory: projectDirectory)
     }
 

@@ -6,9 +6,11 @@ import SystemPackage
 struct RemoteClone: Sendable {
     /// The repository that the cache belongs to.
     struct Host: Sendable {
-        let git: GitProgram
+        var git: GitProgram
         let workTree: FilePath
         let commonDirectory: FilePath
+        /// False for a directory that only holds the cache: it has no configuration.
+        var isRepository = true
     }
 
     /// The raw value is the bytes of an object id.
@@ -36,10 +38,11 @@ struct RemoteClone: Sendable {
         self.format = format ?? (Self.exists("HEAD", in: directory(.sha256)) ? .sha256 : .sha1)
         self.directory = directory(self.format)
         (url, self.host) = (access.url, host)
-        let local = try GitConfig(host.git, in: host.workTree, ["--local", "--includes"])
+        let local =
+            try host.isRepository ? GitConfig(host.git, in: host.workTree, ["--local", "--includes"]).entries : []
         git = try host.git.forRemotes(
             in: host.workTree,
-            config: local.entries.filter { Self.isInherited($0.key) } + [("remote.origin.url", url.text)],
+            config: local.filter { Self.isInherited($0.key) } + [("remote.origin.url", url.text)],
             overrides: access.credentials.map { $0.auth.config(for: $0.url) } ?? [],
             variables: ["GIT_DIR=\(self.directory)", "GIT_PROTOCOL_FROM_USER=\(access.isFromUser ? 1 : 0)"]
                 + (access.credentials?.auth.variables ?? []))

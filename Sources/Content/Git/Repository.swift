@@ -57,7 +57,8 @@ package struct Repository: Sendable {
             workTree: top, gitDirectory: FilePath(lines[1]), commonDirectory: common, head: head, projectPath: path,
             isShallow: lines[2] == "true", objects: ObjectReader(trusting, repository: top, gitDirectory: common),
             git: trusting,
-            remotes: RemoteCache(git, workTree: top, commonDirectory: common, projectDirectory: project))
+            remotes: RemoteCache(
+                RemoteClone.Host(git: git, workTree: top, commonDirectory: common), projectDirectory: project))
     }
 
     /// Asked by whom the folder belongs to, where root builds. One who may not reach it leaves it to git's own judgement
