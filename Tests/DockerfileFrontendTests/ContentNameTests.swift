@@ -6,20 +6,21 @@ import SystemPackage
 import TestSupport
 import Testing
 
+@testable import BuildInputs
 @testable import DockerfileFrontend
 
 @Suite(.tags(.io), .enabled(if: geteuid() == 0, "needs root")) struct `The content name of sources` {
-    @Test(.tags(.slow)) func `differs whenever the copied files differ`() {
+    @Test(.tags(.slow), arguments: [true, false]) func `differs whenever the copied files differ`(hasGit: Bool) {
         var differences = 0
         let seeds = Seeds.first(30)
         Seeds.check(seeds) { seed in
-            do { return try violation(seed, &differences) } catch { return "\(error)" }
+            do { return try violation(seed, hasGit: hasGit, &differences) } catch { return "\(error)" }
         }
         #expect(seeds.count < 10 || differences > seeds.count, "too few edits changed a result")
     }
 
     /// Follows one context through single edits. The expected results come from the whole context.
-    private func violation(_ seed: UInt64, _ differences: inout Int) throws -> String? {
+    private func violation(_ seed: UInt64, hasGit: Bool, _ differences: inout Int) throws -> String? {
         var random = RandomContext(numbers: SeededNumbers(seed: seed))
         var state = random.state()
         let sources = (0..<8).map { _ in random.sources(in: state) }
@@ -31,11 +32,11 @@ import Testing
                 + [Use.copy.outcome(patterns, of: directory, in: project.scratch.path, excludes: excludes)]
         }
         var known: [[String]: (name: String, results: [[String]])] = [:]
-        var context = try project.context(state)
+        var context = try hasGit ? project.context(state) : project.plainContext(state)
         for step in 0..<6 {
             if step > 0 {
                 state = random.edited(state)
-                context = try project.context(state)
+                context = try hasGit ? project.context(state) : project.plainContext(state)
             }
             try state.visible().write(into: whole)
             for patterns in sources {
@@ -46,20 +47,21 @@ import Testing
                     if before.name == name { return "the same name for \(before.results) and \(expected): \(place)" }
                 }
                 known[patterns] = (name, expected)
-                try context.write(patterns, into: FilePath(part))
+                let selected = try SelectedFiles(patterns, of: context.context)
+                try selected.write(into: FilePath(part))
                 defer { try? Kernel.removeTree(FileName(part)) }
                 if try results(patterns, part) != expected { return "the selected files are not enough: \(place)" }
-                let entries = try context.shipped(patterns).files.map(\.entry)
-                if ShippedContext(patterns: patterns, entries: entries, folders: []).name != name {
+                let entries = try selected.shipped().files.map(\.entry)
+                if ShippedContext(key: .sources(patterns), entries: entries, folders: []).name != name {
                     return "a node would compute another name: \(place)"
                 }
             }
         }
         let other = try ContextProject(context: "other")
         defer { withExtendedLifetime(other) {} }
-        let elsewhere = try other.context(state, isDev: false)
+        let elsewhere = try hasGit ? other.context(state, isDev: false) : other.plainContext(state)
         return try sources.first { try elsewhere.contentName(patterns: $0) != known[$0]?.name }
-            .map { "another name when committed in another repository: \($0) in \(state)" }
+            .map { "another name in another project: \($0) in \(state)" }
     }
 
     @Test func `stays when a file changes that the sources do not take`() throws {

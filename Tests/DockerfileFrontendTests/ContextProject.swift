@@ -7,6 +7,7 @@ import Projects
 import SystemPackage
 import Testing
 
+@testable import BuildInputs
 @testable import DockerfileFrontend
 @testable import Git
 
@@ -89,11 +90,22 @@ final class ContextProject {
     func context(ignored: [String] = [], added: [String] = [], isDev: Bool = false) throws -> ImageContext {
         let repository = try Repository.discover(from: FilePath(workTree), git: program)
         let files = try repository.files(of: isDev ? repository.devCommit().id : repository.head)
-        var image = DockerfileImage(name: "app", dockerfile: "Dockerfile", location: ConfigLocation(file: "w", line: 1))
-        (image.context, image.contextAddFiles) = (directory, added)
-        let patterns = try IgnorePatterns(ignored)
-        return ImageContext(
-            image, tree: .commit(files, in: repository, changes: nil), ignore: patterns, digestIgnore: patterns,
-            hashes: try BlobHashes(cacheDirectory: cache), hasher: TreeHasher(index: FileIndex(cacheDirectory: cache)))
+        return try open(.commit(.commit(files, in: repository, changes: nil)), ignored: ignored, added: added)
+    }
+
+    /// The context after `state` was written, read without git.
+    func plainContext(_ state: ContextState) throws -> ImageContext {
+        try state.write(into: workTree + "/" + directory)
+        return try open(.directory(FilePath(workTree)), ignored: state.ignored, added: state.added)
+    }
+
+    private func open(_ origin: ContextSource.Origin, ignored: [String], added: [String]) throws -> ImageContext {
+        let image = DockerfileImage(
+            name: "app", dockerfile: "../Dockerfile", location: ConfigLocation(file: "w", line: 1))
+        let source = ContextSource(
+            origin, hashes: try BlobHashes(cacheDirectory: cache),
+            hasher: TreeHasher(index: FileIndex(cacheDirectory: cache)))
+        let spec = ContextSpec(directory: directory, ignore: try IgnorePatterns(ignored), addedPaths: added)
+        return try ImageContext(image, source.open(spec))
     }
 }

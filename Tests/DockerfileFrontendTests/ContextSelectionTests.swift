@@ -3,7 +3,7 @@ import Glibc
 import TestSupport
 import Testing
 
-@testable import DockerfileFrontend
+@testable import BuildInputs
 @testable import Sandbox
 
 @Suite(.enabled(if: geteuid() == 0, "needs root")) struct `A selected part of a context` {

@@ -2,6 +2,7 @@
 import TestSupport
 import Testing
 
+@testable import BuildInputs
 @testable import DockerfileFrontend
 
 @Suite(.tags(.io)) struct `The checksum of literal sources` {

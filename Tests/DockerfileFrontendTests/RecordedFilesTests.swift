@@ -4,6 +4,7 @@ import Stages
 import TestSupport
 import Testing
 
+@testable import BuildInputs
 @testable import DockerfileFrontend
 
 private func hash(_ patterns: [String], in context: ImageContext) throws -> BlobDigest {

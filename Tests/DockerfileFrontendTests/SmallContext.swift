@@ -5,7 +5,7 @@ import GoCompat
 import Linux
 import Testing
 
-@testable import DockerfileFrontend
+@testable import BuildInputs
 @testable import Sandbox
 
 // Safety: paths are passed to system calls for the length of the call only.

@@ -1,4 +1,5 @@
 // Git mappings on a `GitFixture`, and a directory that stands for the image that they are written to.
+import BuildInputs
 import FileTrees
 import Foundation
 import GitMappings
@@ -26,7 +27,8 @@ extension GitFixture {
             repository, files: try repository.files(of: repository.head), commit: try commit ?? head,
             changes: SeenChanges(repository), shallowClone: shallowClone)
         return MappingSources(
-            local, threads: threads, environment: environment, results: results, secret: { _ in [] }, warn: { _ in })
+            local, contexts: GitContexts(), threads: threads, environment: environment, results: results,
+            secret: { _ in [] }, warn: { _ in })
     }
 
     /// A git that appends each of its command lines to `log`.
@@ -43,11 +45,15 @@ func mapping(_ add: String = "/", to: String = "/app", include: [String] = [], e
     return GitMapping(files: files, location: ConfigLocation(file: "werf.yaml", line: 7, rendered: false))
 }
 
+private struct NotOfGit: Error { let key: ContextKey }
+
 extension MappingSources {
     /// What `files` writes, by absolute path in the image: the text, with `*` after that of an executable file, or
     /// `-> TARGET`.
     func written(_ files: GitFiles) throws -> [String: String] {
-        guard let context = try contexts.context(files.context) else { return [:] }
+        guard let key = files.context else { return [:] }
+        guard case .git(let id) = key else { throw NotOfGit(key: key) }
+        let context = try contexts.context(id)
         let manager = FileManager.default
         let directory = manager.temporaryDirectory.appendingPathComponent("weft-context-\(UUID().uuidString)").path
         defer { try? manager.removeItem(atPath: directory) }

@@ -142,10 +142,10 @@ extension DrawnImage {
     }
 
     /// What patterns take of the project: one file, whose bytes are theirs alone.
-    static func context(_ patterns: [String]) -> ShippedContext {
-        let digest = BlobDigest(of: Array(patterns.joined(separator: " ").utf8))
+    static func context(_ key: ContextKey) -> ShippedContext {
+        let digest = BlobDigest(of: Array(key.description.utf8))
         return ShippedContext(
-            patterns: patterns, entries: [ContextEntry(path: Array("file".utf8), kind: .file, digest: digest)])
+            key: key, entries: [ContextEntry(path: Array("file".utf8), kind: .file, digest: digest)])
     }
 
     static func baseImage(_ name: String) -> BaseImage {

@@ -5,7 +5,8 @@ import Stages
 extension GoldenMessages {
     static var stapel: StapelWork {
         var git = GitFiles(
-            context: ["k"], directory: "/app", isSingleFile: true, removed: [Array("a".utf8), Array("b/c".utf8)],
+            context: .sources(["k"]), directory: "/app", isSingleFile: true,
+            removed: [Array("a".utf8), Array("b/c".utf8)],
             owner: "u", group: "g")
         git.isPatch = true
         let imported = ImportedFiles(
@@ -21,7 +22,7 @@ extension GoldenMessages {
 
     /// With the fields of protocol version 5.
     static var keepingStapel: StapelWork {
-        var git = GitFiles(context: [], directory: "/")
+        var git = GitFiles(context: nil, directory: "/")
         git.edited = [Array("a".utf8)]
         var commands = StapelCommands(language: .bash, items: [], network: .none)
         commands.keptMountPoints = ["/m"]

@@ -17,7 +17,7 @@ enum GoldenMessages {
     static let shipped = ShippedLayer(diffID: blob, blob: BlobDigest(of: [2]), byteCount: 7, holders: ["n1", "n2"])
 
     static let context = ShippedContext(
-        patterns: ["src", "*.c"],
+        key: .sources(["src", "*.c"]),
         entries: [
             ContextEntry(
                 path: Array("src/a.c".utf8), kind: .file, digest: blob, objectID: [UInt8](repeating: 7, count: 20)),
@@ -111,7 +111,7 @@ enum GoldenMessages {
         build: "b-1", order: order.order,
         contexts: [
             ShippedContext(
-                patterns: ["src"],
+                key: .sources(["src"]),
                 entries: [
                     ContextEntry(path: Array("src/a.c".utf8), kind: .file, digest: blob, modified: 1_800_000_000)
                 ],

@@ -158,7 +158,7 @@ import Testing
         let entries = paths.map {
             ContextEntry(path: Array($0.utf8), kind: .link, digest: drawing.object())
         }
-        let context = ShippedContext(patterns: [], entries: entries)
+        let context = ShippedContext(key: .sources([]), entries: entries)
         #expect(throws: MessageError.self) { try ShippedContext(encoded: context.encoded) }
     }
 }

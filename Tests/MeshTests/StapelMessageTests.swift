@@ -44,7 +44,7 @@ import Testing
 
     @Test func `may remove more files than a list has elements`() throws {
         let removed = (0...MessageLimits.elementsMax).map { Array("\($0)".utf8) }
-        let files = GitFiles(context: [], directory: "/", removed: removed)
+        let files = GitFiles(context: nil, directory: "/", removed: removed)
         #expect(try GitFiles(encoded: files.encoded).removed.elementsEqual(removed))
     }
 
@@ -64,7 +64,7 @@ import Testing
 
     @Test func `has another key after any change that can change its files`() throws {
         let changes: [Change] = [
-            { _ in }, { $0.emptied = [] }, { $0.git[0].context = ["l"] }, { $0.git[0].directory = "/b" },
+            { _ in }, { $0.emptied = [] }, { $0.git[0].context = .sources(["l"]) }, { $0.git[0].directory = "/b" },
             { $0.git[0].isSingleFile = false }, { $0.git[0].isPatch = false }, { $0.git[0].owner = "" },
             { $0.git[0].group = "" }, { $0.git[0].removed = [Array("ab/c".utf8)] }, { $0.imports[0].to = "/u" },
             { $0.imports[0].owner = "" }, { $0.imports[0].group = "" }, { $0.imports[0].selection.add = "/b" },
@@ -81,7 +81,7 @@ import Testing
             (StageIndex(image: 1, number: $0), [StepOrigins.word(for: BlobDigest(of: [UInt8($0)]))])
         }
         let origins = StepOrigins(platform: nil, below: [], sources: Dictionary(uniqueKeysWithValues: sources))
-        let keys = try changes.map { try #require(try order(changed($0)).key(by: origins) { $0.joined() }) }
+        let keys = try changes.map { try #require(try order(changed($0)).key(by: origins) { $0.description }) }
         #expect(Set(keys).count == changes.count)
     }
 }

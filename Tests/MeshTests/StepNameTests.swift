@@ -11,7 +11,7 @@ import Testing
     private static let origins = StepOrigins(
         platform: nil, below: [.text("\(base)")], sources: [other: [.text(StageDigest(of: ["other"]).hex)]])
     private static let context = ShippedContext(
-        patterns: ["src"],
+        key: .sources(["src"]),
         entries: [
             ContextEntry(
                 path: Array("src/a".utf8), kind: .file, digest: BlobDigest(of: [2]),
@@ -60,7 +60,7 @@ import Testing
             parent: StageContent(root: .scratch), sources: [:], isRemembered: true, origins: origins)
         return ShippedOrder(
             build: "b", order: order,
-            contexts: [context, ShippedContext(patterns: ["src", "b"], entries: context.entries)], layers: [],
+            contexts: [context, ShippedContext(key: .sources(["src", "b"]), entries: context.entries)], layers: [],
             secrets: [], watcher: "ear", buildClass: "ci"
         ).nameProblem
     }
@@ -121,10 +121,10 @@ import Testing
             [ContextEntry(path: entries[0].path, kind: .file, digest: entries[0].digest), entries[1]],
         ]
         for (number, entries) in changed.enumerated() {
-            let context = ShippedContext(patterns: ["src"], entries: entries)
+            let context = ShippedContext(key: .sources(["src"]), entries: entries)
             #expect(Self.problem(Self.copy(), called: digest, context: context) != nil, "\(number)")
         }
-        let absent = ShippedContext(patterns: ["lib"], entries: Self.context.entries)
+        let absent = ShippedContext(key: .sources(["lib"]), entries: Self.context.entries)
         #expect(Self.problem(Self.copy(), called: digest, context: absent)?.contains("lacks the build context") == true)
     }
 

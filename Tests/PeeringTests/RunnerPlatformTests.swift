@@ -13,13 +13,13 @@ import Testing
 private struct NoInputs: StageInputs {
     struct Absent: Error {}
 
-    func writeContext(of stage: StageIndex, _ patterns: [String], into directory: FilePath) throws { throw Absent() }
+    func writeContext(of stage: StageIndex, _ key: ContextKey, into directory: FilePath) throws { throw Absent() }
     func file(_ remote: RemoteFile, of stage: StageIndex, into directory: FilePath) throws -> FetchedFile {
         throw Absent()
     }
     func secret(_ id: String, of stage: StageIndex) -> [UInt8]? { nil }
     func sshExchange(_ id: String) throws -> SSHExchange { throw Absent() }
-    func contextName(of stage: StageIndex, _ patterns: [String]) throws -> String { throw Absent() }
+    func contextName(of stage: StageIndex, _ key: ContextKey) throws -> String { throw Absent() }
 }
 
 @Suite(.tags(.io)) struct `A step of a platform that the host cannot run` {

@@ -9,7 +9,7 @@ import Reports
 import Stages
 import Synchronization
 
-@testable import DockerfileFrontend
+@testable import BuildInputs
 @testable import Fetching
 @testable import Linux
 @testable import RemoteExecution

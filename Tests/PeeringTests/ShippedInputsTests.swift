@@ -31,10 +31,10 @@ import Testing
                 stage: StageIndex(image: 0, number: 0),
                 title: StageTitle(image: "app", name: "COPY1", text: "COPY a /", place: ""), digest: nil, work: .config,
                 parent: StageContent(root: .scratch), sources: [:], isRemembered: false, origins: nil),
-            contexts: [ShippedContext(patterns: ["a"], entries: [entry])], layers: [], secrets: [], watcher: "ear",
+            contexts: [ShippedContext(key: .sources(["a"]), entries: [entry])], layers: [], secrets: [], watcher: "ear",
             buildClass: "default")
         let folder = store.work.temporaryPath("context")
-        try ShippedInputs(order, store: store).writeContext(of: order.order.stage, ["a"], into: folder)
+        try ShippedInputs(order, store: store).writeContext(of: order.order.stage, .sources(["a"]), into: folder)
         defer { withExtendedLifetime(temporary) {} }
         return [UInt8](try Data(contentsOf: URL(filePath: folder.appending("a").string)))
     }

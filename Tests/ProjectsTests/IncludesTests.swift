@@ -1,5 +1,6 @@
 // werf-includes.yaml, its lock file, and which file or template counts where there are several.
 import Projects
+import Stages
 import Synchronization
 import Testing
 

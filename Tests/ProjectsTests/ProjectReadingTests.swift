@@ -1,6 +1,7 @@
 // werf.yaml → Project: what each key gives.
 import Images
 import Projects
+import Stages
 import Testing
 
 @Suite struct `A project` {

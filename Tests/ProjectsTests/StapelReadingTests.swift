@@ -1,5 +1,6 @@
 // Stapel documents are read to the values that werf hashes.
 import Projects
+import Stages
 import Testing
 
 /// The first image of a file, read without giterminism. `lines` follow `image: app` and `from: debian`.

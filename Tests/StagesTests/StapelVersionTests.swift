@@ -5,7 +5,7 @@ import Testing
 @Suite struct `Stapel work` {
     @Test(arguments: ["edited", "globs", "mount points", "none"])
     func `needs version 5 only for its new fields`(field: String) {
-        var git = GitFiles(context: [], directory: "/")
+        var git = GitFiles(context: nil, directory: "/")
         git.edited = field == "edited" ? [[97]] : []
         var selection = ImportSelection(add: "/a")
         selection.hasRsyncGlobs = field == "globs"

@@ -4,6 +4,7 @@ import Foundation
 import Images
 import Projects
 import Reports
+import Stages
 import Testing
 
 @testable import weft

@@ -2,7 +2,7 @@
 package import BlobStore
 package import Digests
 package import Registry
-package import Stages
+import Stages
 import Synchronization
 package import SystemPackage
 import Tasks
@@ -25,11 +25,6 @@ package struct FetchedFile: Sendable {
 
     /// As BuildKit gives it.
     package static let mode: CInterop.Mode = 0o600
-}
-
-extension RemoteFile {
-    /// Under which it goes to a node, as a context of one file: those of a Dockerfile don't begin with an empty one.
-    package var patterns: [String] { ["", url] }
 }
 
 /// Only who asked for the build fetches: a node that did would show strangers its loopback, its network and the metadata of its

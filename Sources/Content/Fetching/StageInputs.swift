@@ -3,14 +3,14 @@ package import Stages
 package import SystemPackage
 
 package protocol StageInputs: Sendable {
-    /// Writes what `patterns` take of the context of the stage's image into `directory`, which is made.
-    func writeContext(of stage: StageIndex, _ patterns: [String], into directory: FilePath) throws
+    /// Writes the files of `key` into `directory`, which is made.
+    func writeContext(of stage: StageIndex, _ key: ContextKey, into directory: FilePath) throws
     /// What ADD takes from the web: where this process has it, or written into `directory`, which is made then.
     func file(_ remote: RemoteFile, of stage: StageIndex, into directory: FilePath) async throws -> FetchedFile
     /// The bytes of a secret; nil when the image has none with that id.
     func secret(_ id: String, of stage: StageIndex) throws -> [UInt8]?
     /// The SSH agent with this id; throws when there is none.
     func sshExchange(_ id: String) throws -> SSHExchange
-    /// Names what `patterns` take of the context of the stage's image, for step keys.
-    func contextName(of stage: StageIndex, _ patterns: [String]) throws -> String
+    /// Names the files of `key`, for step keys.
+    func contextName(of stage: StageIndex, _ key: ContextKey) throws -> String
 }

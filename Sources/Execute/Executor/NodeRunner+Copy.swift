@@ -61,7 +61,7 @@ extension NodeRunner {
         _ work: CopyWork, local: CopyRequest?, _ order: StageOrder, _ target: RootDirectory, _ place: StagePlace,
         report: @escaping @Sendable (BuildEvent) -> Void
     ) async throws {
-        var (patterns, contexts, remotes) = (work.patterns[...], work.repositoryContexts[...], work.remoteFiles[...])
+        var (patterns, repositories, remotes) = (work.patterns[...], work.repositories[...], work.remoteFiles[...])
         for kind in work.sourceOrder.isEmpty ? work.groupedOrder : work.sourceOrder {
             switch kind {
             case .pattern:
@@ -70,7 +70,7 @@ extension NodeRunner {
                 request.inlineFiles = []
                 try FileCopier.copy(request, into: target) { try Task.checkCancellation() }
             case .repository:
-                let root = try await root(of: .context, patterns: contexts.removeFirst(), order, place, report: report)
+                let root = try root(of: .git(repositories.removeFirst()), order, place)
                 let request = try self.request(work, [CopySource(root: root, origin: .context, patterns: ["."])])
                 try FileCopier.copy(request, into: target) { try Task.checkCancellation() }
             case .remoteFile:

@@ -44,8 +44,8 @@ extension NodeRunner {
         (request.removed, request.owner, request.group) = (files.removed, files.owner, files.group)
         (request.isSingleFile, request.isPatch) = (files.isSingleFile, files.isPatch)
         request.edited = Set(files.edited)
-        if !files.context.isEmpty {
-            request.source = try await self.root(of: .context, patterns: files.context, order, place) { _ in }
+        if let key = files.context {
+            request.source = try self.root(of: key, order, place)
         }
         try GitFileWriter.apply(request, to: root) { try Task.checkCancellation() }
     }

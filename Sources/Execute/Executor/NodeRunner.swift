@@ -168,12 +168,16 @@ package struct NodeRunner: StageRunner {
     ) async throws -> RootDirectory {
         switch source {
         case .scratch: return try RootDirectory(path: place.makeFolder("empty").string)
-        case .context:
-            let folder = place.unusedPath("context")
-            try inputs.writeContext(of: order.stage, patterns, into: folder)
-            return try RootDirectory(path: folder.string)
+        case .context: return try root(of: .sources(patterns), order, place)
         case .stage(let index): return try await mount(index, order, place, for: users, report: report).root
         }
+    }
+
+    /// The files of `key`, in a directory that lives as long as `place`.
+    func root(of key: ContextKey, _ order: StageOrder, _ place: StagePlace) throws -> RootDirectory {
+        let directory = place.unusedPath("context")
+        try inputs.writeContext(of: order.stage, key, into: directory)
+        return try RootDirectory(path: directory.string)
     }
 
     private func mount(

@@ -1,8 +1,9 @@
 // Finds and reads the ignore file of a Dockerfile image.
+package import BuildInputs
 import Dockerfiles
 import Fetching
 import GoCompat
-import Projects
+package import Projects
 
 struct IgnoreFiles {
     private static let werf3Suffix = ".containerignore"
@@ -43,5 +44,14 @@ struct IgnoreFiles {
 
     private func path(of image: DockerfileImage, in version: WerfVersion) throws -> String? {
         try image.ignoreFilePaths(in: version).first(where: files.isAnywhere)
+    }
+}
+
+extension ContextSpec {
+    /// Reads the image's ignore file.
+    package init(of image: DockerfileImage, _ files: ProjectFileSet) throws {
+        self.init(
+            directory: image.context, ignore: try IgnoreFiles(files).patterns(of: image),
+            addedPaths: image.contextAddFiles)
     }
 }

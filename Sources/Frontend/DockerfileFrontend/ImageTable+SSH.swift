@@ -1,17 +1,13 @@
-// The SSH agents of a build's images.
+// Which SSH agent the mounts of a Dockerfile get.
+import BuildInputs
 import Dockerfiles
-import Fetching
 import Projects
 import SSH
-package import Stages
 import Synchronization
 
 extension ImageTable {
-    /// The id of the command's agent, for `RunMount.ssh`; nil when it has none. No agent is started for it.
-    package var sshAgent: String? { sshAgents?.id(at: []) }
-
     func sshAgent(of image: DockerfileImage) -> String? {
-        withholdsSSHAgents.withLock { $0 } ? nil : sshAgents?.id(at: image.ssh.paths)
+        withholdsSSHAgents.withLock { $0 } ? nil : inputs.sshAgents?.id(at: image.ssh.paths)
     }
 
     /// Optional SSH mounts of Dockerfiles get no socket from here on, as without an agent. Gives a warning for each.
@@ -23,26 +19,14 @@ extension ImageTable {
             .sorted()
     }
 
-    package func sshExchange(_ id: String) throws -> SSHExchange {
-        guard let agent = sshAgents?.agent(id: id) else {
-            throw BuildingError(
-                "RUN --mount=type=ssh is required, and there is no SSH agent with its id: set SSH_AUTH_SOCK or use "
-                    + "--ssh-key; an id other than `default` needs `ssh: ID` in werf.yaml")
-        }
-        return { try await agent.exchange($0) }
-    }
-
     /// Asks for the passphrases that steps may need, before any step prints. Gives a warning for each RUN whose image has
     /// no agent.
     package func prepareSSH() -> [String] {
         var warnings: Set<String> = []
         for (number, image) in images.enumerated() {
-            guard let image = image.dockerfile else {
-                sshAgents?.standard?.askForPassphrases()
-                continue
-            }
+            guard let image = image.dockerfile else { continue }
             guard let mounts = try? dockerfile(number).sshMounts, !mounts.isEmpty else { continue }
-            sshAgents?.agent(at: image.ssh.paths)?.askForPassphrases()
+            inputs.sshAgents?.agent(at: image.ssh.paths)?.askForPassphrases()
             guard sshAgent(of: image) == nil else { continue }
             warnings.formUnion(
                 mounts.map { "\($0): there is no SSH agent for --mount=type=ssh: set SSH_AUTH_SOCK or use --ssh-key" })

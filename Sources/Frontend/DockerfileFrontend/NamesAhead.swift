@@ -1,4 +1,5 @@
 // The names of a context's files before it is known whether they are committed.
+import BuildInputs
 import DockerfileStages
 import Stages
 import Synchronization

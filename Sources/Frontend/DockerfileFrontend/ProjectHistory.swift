@@ -1,4 +1,5 @@
 // The project as it was at other commits of the local repository, which is never fetched from.
+import BuildInputs
 package import FileTrees
 package import Git
 import GoCompat

@@ -50,6 +50,8 @@ extension ProjectSource: Frontend {
     package func isCurrent(
         _ stage: Stage, at index: StageIndex, commit: String, dependencies: [PublishedStage]
     ) async -> Bool {
+        // Nothing tells what a stage without a record was built from.
+        guard let recordless else { return false }
         let image = index.image
         guard let recipe = try? recipe(image, arguments(of: images.image(image), dependencies)) else { return true }
         return await recordless.isCurrent(stage, of: image, recipe, in: images, commit: commit) {

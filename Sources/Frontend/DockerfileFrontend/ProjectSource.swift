@@ -1,8 +1,8 @@
 // Opens the images of a project for a coordinator: reads their Dockerfiles, names them, and turns them into stages.
+import BuildInputs
 import Digests
 package import DockerfileStages
 package import Fetching
-import GitMappings
 package import Images
 import Projects
 package import Stages
@@ -14,7 +14,8 @@ package struct ProjectSource: Sendable {
     private let platforms: [ImagePlatforms]
     private let hasFromStage: Bool
     let publisher: PublisherInfo
-    let recordless: RecordlessCheck
+    /// Nil without a git history.
+    let recordless: RecordlessCheck?
 
     /// Rounds of looking for base images: a base's ONBUILD may name others, and theirs again.
     static let baseRoundsMax = 32
@@ -22,7 +23,7 @@ package struct ProjectSource: Sendable {
     package init(
         images: ImageTable, bases: BaseImages, platforms: [ImagePlatforms], hasFromStage: Bool,
         publisher: PublisherInfo,
-        recordless: RecordlessCheck
+        recordless: RecordlessCheck?
     ) {
         self.images = images
         self.bases = bases
@@ -99,20 +100,17 @@ package struct ProjectSource: Sendable {
     func lower(_ recipe: ImageRecipe, _ bases: [BaseName: BaseImage], image: Int) async throws -> LoweredImage {
         let context = try images.context(of: image)
         let first = try DockerfileLowering.lower(recipe, bases: bases, names: context, imageNumber: image)
-        var repositoryNames: [[String]: String] = [:]
+        var repositoryNames: [BlobDigest: String] = [:]
         for use in first.repositories {
-            try await images.mappings.add(
-                use, token: recipe.image.secrets.first { $0.id == use.source.tokenSecret },
-                isNeeded: !recipe.image.staged, scratch: images.remotes.makeDirectory)
+            try await images.inputs.add(use, of: image, isNeeded: !recipe.image.staged)
             if recipe.image.staged { continue }
-            let key = GitContextKey.of(use.source.id)
-            repositoryNames[key] = try images.contextName(of: first.last, key)
+            repositoryNames[use.source.id] = try images.inputs.contextName(of: first.last, .git(use.source.id))
         }
         guard !first.unknownRemotes.isEmpty || !repositoryNames.isEmpty else { return first }
         var contents: [String: BlobDigest] = [:]
         for use in first.unknownRemotes where contents[use.url] == nil {
             do {
-                contents[use.url] = try await images.remotes.file(use.url, checksum: nil).digest
+                contents[use.url] = try await images.inputs.downloads.file(use.url, checksum: nil).digest
             } catch  where !(error is CancellationError) {
                 throw BuildingError("\(use.place): \(error)")
             }

@@ -1,6 +1,8 @@
 // Whether a published stage without a record had today's inputs at its commit (Digests.md#stages-without-a-record).
+import BuildInputs
 import Digests
 import DockerfileStages
+import Dockerfiles
 package import FileTrees
 import Git
 import Images
@@ -107,11 +109,14 @@ package final class RecordlessCheck: Sendable {
         if image == recipe.image, try history.hasSameFiles(image, commit) { return .same }
         image.werfVersion = .two
         let snapshot = try history.snapshot(of: commit)
-        let pastTable = table.table(of: image, tree: snapshot.tree, files: snapshot.files)
+        guard let dockerfile = try snapshot.files.dockerfiles.read(image.dockerfilePath) else { return .unknown }
         let past = ImageRecipe(
-            image: image, dockerfile: try pastTable.dockerfile(0), platforms: recipe.platforms,
+            image: image, dockerfile: try Dockerfile.parse(dockerfile, name: image.dockerfilePath),
+            platforms: recipe.platforms,
             dependencyArguments: recipe.dependencyArguments, hasFromStage: recipe.hasFromStage)
-        let names = try pastTable.context(of: 0)
+        var source = table.inputs.source
+        source.origin = .commit(snapshot.tree)
+        let names = try ImageContext(image, source.open(ContextSpec(of: image, snapshot.files)))
         if image.staged {
             return .staged(try DockerfileLowering.inputs(ofStaged: past, bases: await resolve(), names: names))
         }

@@ -1,6 +1,8 @@
 // The files of a context as werf's checksums of staged instructions see them.
+import BuildInputs
 import FileTrees
 import Git
+import GoCompat
 
 final class StagedFiles: Sendable {
     private let context: ContextTree
@@ -9,8 +11,8 @@ final class StagedFiles: Sendable {
     private let hashes: BlobHashes
     private let files = ListingCache<ContextFiles>()
 
-    init(_ context: ContextTree, ignore: any PathMatcher, hashes: BlobHashes) {
-        (self.context, self.ignore, self.hashes) = (context, ignore, hashes)
+    init(_ context: ContextTree, ignore: any PathMatcher) {
+        (self.context, self.ignore, hashes) = (context, ignore, context.hashes)
     }
 
     /// werf's checksum of `globs` where it can be had without a list of the context.
@@ -18,7 +20,7 @@ final class StagedFiles: Sendable {
         let (tree, scope) = (context.tree, context.scope)
         guard context.added == nil,
             let sources = try LiteralSources(
-                tree.tree, scope: scope, ignore: context.ignoreDepth.isEmpty ? nil : ignore),
+                tree.tree, scope: scope, ignore: context.ignorePatterns.texts.isEmpty ? nil : ignore),
             let checksum = sources.checksum(globs: globs, hashes: hashes)
         else { return nil }
         return try tree.conversions(scope).hasAttributes ? nil : checksum

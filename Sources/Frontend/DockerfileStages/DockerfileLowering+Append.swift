@@ -66,10 +66,14 @@ extension DockerfileLowering {
     }
 
     func stepRule(_ work: StageWork, _ origins: StepOrigins, _ location: SourceLocation) throws -> NameRule {
-        let contexts = if case .copy(let copy) = work { copy.repositoryContexts } else { [[String]]() }
-        return try placed(location.description) {
-            try StepNames.rule(of: work, origins) {
-                try contexts.contains($0) ? repositoryNames[$0] ?? "" : names.contentName(patterns: $0)
+        try placed(location.description) {
+            try StepNames.rule(of: work, origins) { key in
+                switch key {
+                case .sources(let patterns): try names.contentName(patterns: patterns)
+                case .git(let id): repositoryNames[id] ?? ""
+                // A step's key has the address and the content's digest in their place.
+                case .download: ""
+                }
             }
         }
     }

@@ -19,8 +19,8 @@ package struct DockerfileLowering {
     /// Addresses that are not among them, and the steps that need them.
     var unknownRemotes: [RemoteUse] = []
     var repositories: [RepositoryUse] = []
-    /// The names of their files, by `GitContextKey`.
-    var repositoryNames: [[String]: String] = [:]
+    /// The names of their files, by `RepositorySource.id`.
+    var repositoryNames: [BlobDigest: String] = [:]
     let imageNumber: Int
 
     /// werf's own table of them, for the names of staged images.
@@ -83,7 +83,7 @@ package struct DockerfileLowering {
     /// `repositoryNames` lacks one of its `repositories`.
     package static func lower(
         _ recipe: ImageRecipe, bases: [BaseName: BaseImage], remotes: [String: BlobDigest] = [:],
-        repositoryNames: [[String]: String] = [:], names: any ContextNames, imageNumber: Int
+        repositoryNames: [BlobDigest: String] = [:], names: any ContextNames, imageNumber: Int
     ) throws -> LoweredImage {
         var lowering = try DockerfileLowering(
             recipe, bases: bases, remotes: remotes, names: names, imageNumber: imageNumber)

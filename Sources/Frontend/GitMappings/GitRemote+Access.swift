@@ -1,6 +1,7 @@
 // A remote of the configuration in the terms of the cache of remotes.
 package import Git
 package import Projects
+package import Stages
 
 extension RemoteRevision {
     package init(_ revision: GitRemote.Revision) {

@@ -6,6 +6,7 @@ import Git
 import Projects
 import Stages
 import SystemPackage
+import Tasks
 
 final class MappedCommit: Sendable {
     let files: CommitFiles

@@ -6,6 +6,7 @@ import GoCompat
 import Projects
 import Stages
 import StapelStages
+import Tasks
 
 /// Calls block.
 final class MappedSelection: Sendable {

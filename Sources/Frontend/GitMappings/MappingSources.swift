@@ -1,4 +1,5 @@
 // The git mappings of one build, on the project's repository and on remote ones.
+package import BuildInputs
 import Fetching
 package import FileTrees
 package import Git
@@ -8,7 +9,6 @@ package import Projects
 package import Stages
 package import StapelStages
 import Synchronization
-package import SystemPackage
 import Tasks
 
 /// Does no work until a mapping is opened.
@@ -31,7 +31,7 @@ package final class MappingSources: GitSources {
         }
     }
 
-    package let contexts = GitContexts()
+    package let contexts: GitContexts
     /// What earlier builds learned from git.
     package let results: StoredTexts?
     private let local: Local
@@ -41,7 +41,6 @@ package final class MappingSources: GitSources {
     private let warn: @Sendable (String) -> Void
     /// By remote; nil is the project's repository.
     private let commits = Memo<GitRemote?, MappedCommit>()
-    private let added = Memo<RepositorySource, GitContext>()
     /// Those who wait for a fetch take no thread.
     private let opening = KeyedFlights<GitRemote?>()
     /// By `MappingCommit.historyID`. Two repositories may be at one commit.
@@ -49,11 +48,12 @@ package final class MappingSources: GitSources {
 
     /// - Parameter secret: reads the password of a remote.
     package init(
-        _ local: Local, threads: BlockingThreads, environment: [String: String], results: StoredTexts? = nil,
+        _ local: Local, contexts: GitContexts, threads: BlockingThreads, environment: [String: String],
+        results: StoredTexts? = nil,
         secret: @escaping @Sendable (Secret) throws -> [UInt8], warn: @escaping @Sendable (String) -> Void
     ) {
         (self.local, self.threads, self.secret, self.warn) = (local, threads, secret, warn)
-        self.results = results
+        (self.contexts, self.results) = (contexts, results)
         checksAncestry = environment["WERF_DISABLE_GIT_COMMIT_ANCESTRY_CHECK"].flatMap(goBool) != true
     }
 
@@ -79,24 +79,6 @@ package final class MappingSources: GitSources {
                 return try question.virtualMerge.map { try source.find($0) != nil } ?? true
             }
         }
-    }
-
-    /// Makes a repository of ADD a context, under the key of its id.
-    ///
-    /// - Parameter isNeeded: fetches it now; otherwise that is done when a step asks for it.
-    /// - Parameter scratch: makes a directory that lasts as long as the build.
-    package func add(
-        _ use: RepositoryUse, token: Secret?, isNeeded: Bool, scratch: @escaping @Sendable () throws -> FilePath
-    ) async throws {
-        let make: @Sendable () throws -> GitContext = { [added, secret, warn, remotes = local.repository.remotes] in
-            try added.value(for: use.source) {
-                try AddedRepository(use.source, in: remotes, token: token.map(secret)).context(
-                    scratch: scratch, warn: warn)
-            }
-        }
-        contexts.register(use.source.id, make)
-        guard isNeeded else { return }
-        _ = try await placed(use.place) { try await threads.run(make) }
     }
 
     private func commit(of remote: GitRemote?) async throws -> MappedCommit {

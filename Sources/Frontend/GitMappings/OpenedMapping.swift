@@ -1,4 +1,5 @@
 // One git mapping at the commit that is built: its archive and its patches, as paths in the image.
+import BuildInputs
 import Digests
 import Fetching
 import FileTrees
@@ -157,7 +158,7 @@ struct OpenedMapping: MappedFiles {
                 files, at: files.map { target(of: $0.path, isInParent: isInParent) }, of: source.files)
         }
         let removed = changes.filter { $0.new == nil }.map { target(of: $0.path, isInParent: isInParent) }
-        var patch = files(written.isEmpty ? [] : key, isInParent: isInParent, removed: removed)
+        var patch = files(written.isEmpty ? nil : key, isInParent: isInParent, removed: removed)
         patch.isPatch = true
         patch.edited = changes.filter { $0.old?.kind == $0.new?.kind }.map {
             target(of: $0.path, isInParent: isInParent)
@@ -186,7 +187,7 @@ struct OpenedMapping: MappedFiles {
         return top.isEmpty || rest.isEmpty ? top + rest : top + [GoPath.slash] + rest
     }
 
-    private func files(_ context: [String], isInParent: Bool, removed: [PathBytes] = []) -> GitFiles {
+    private func files(_ context: ContextKey?, isInParent: Bool, removed: [PathBytes] = []) -> GitFiles {
         GitFiles(
             context: context, directory: isInParent ? parent : mapping.files.to, isSingleFile: isInParent,
             removed: removed.filter { !$0.isEmpty }, owner: mapping.files.owner, group: mapping.files.group)

@@ -3,6 +3,7 @@ import FileTrees
 package import Git
 import GitMappings
 package import Projects
+package import Stages
 
 /// Its calls block while git fetches.
 package struct IncludeResolver {

@@ -1,5 +1,6 @@
 // An image of werf.yaml, of either kind, and what both kinds have.
 package import Images
+package import Stages
 
 package enum ProjectImage: Sendable, Equatable {
     case dockerfile(DockerfileImage)

@@ -1,5 +1,6 @@
 // An image that werf.yaml describes without a Dockerfile, as one name of one document asks for it.
 package import Images
+package import Stages
 
 package struct StapelImage: Sendable, Equatable {
     package enum Base: Sendable, Hashable {

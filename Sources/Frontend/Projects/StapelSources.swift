@@ -1,4 +1,5 @@
 // Where a Stapel image takes files and values from: git repositories and other images.
+package import Stages
 
 /// Which files are taken, and where they go. All paths are cleaned, and all of it enters werf's digests.
 package struct FileMapping: Sendable, Hashable {

@@ -30,14 +30,14 @@ extension ShippedOrder {
     }
 
     private struct MissingContext: Error, CustomStringConvertible {
-        let patterns: [String]
+        let key: ContextKey
 
-        var description: String { "the request lacks the build context for \(patterns.joined(separator: " "))" }
+        var description: String { "the request lacks the build context for \(key)" }
     }
 
-    private func name(of patterns: [String]) throws(MissingContext) -> String {
-        guard let context = contexts.first(where: { $0.isFor(patterns) }) else {
-            throw MissingContext(patterns: patterns)
+    private func name(of key: ContextKey) throws(MissingContext) -> String {
+        guard let context = contexts.first(where: { $0.key == key }) else {
+            throw MissingContext(key: key)
         }
         return context.name
     }
@@ -51,9 +51,4 @@ extension ShippedOrder {
         }
         return ClaimWant(key: ClaimKey(buildClass: buildClass, digest: digest), build: build)
     }
-}
-
-extension ShippedContext {
-    /// Compares bytes: strings are equal across Unicode forms, and paths are not.
-    package func isFor(_ wanted: [String]) -> Bool { patterns.elementsEqual(wanted) { $0.utf8.elementsEqual($1.utf8) } }
 }

@@ -1,6 +1,5 @@
 // What a node tells its peers of itself, and hears of them: the machines of gossip with their clock, keys and links.
 import BlobStore
-import BuildDriver
 import CommandSupport
 import Gossip
 import Logging

@@ -1,7 +1,6 @@
 // What a node's host needs of the other parts: who it is, how it runs steps, and whom it asks and tells.
 import BlobExchange
 import BlobStore
-import BuildDriver
 import BuildRecords
 import Claims
 import CommandSupport
@@ -140,8 +139,8 @@ private struct NoStages: PublishedLayers {
 
 /// Orders bring their own.
 private struct NoInputs: StageInputs {
-    func writeContext(of stage: StageIndex, _ patterns: [String], into directory: FilePath) throws {}
-    func contextName(of stage: StageIndex, _ patterns: [String]) throws -> String {
+    func writeContext(of stage: StageIndex, _ key: ContextKey, into directory: FilePath) throws {}
+    func contextName(of stage: StageIndex, _ key: ContextKey) throws -> String {
         throw UsageError("a node has no build context of its own")
     }
     func file(_ remote: RemoteFile, of stage: StageIndex, into directory: FilePath) throws -> FetchedFile {

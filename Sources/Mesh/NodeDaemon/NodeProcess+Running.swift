@@ -1,7 +1,6 @@
 // A node from its first listener to its last: what runs meanwhile, and how it ends in order.
 import BlobExchange
 import BlobStore
-import BuildDriver
 import BuildRecords
 import Claims
 import CommandSupport

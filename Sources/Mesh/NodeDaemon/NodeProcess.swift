@@ -1,10 +1,10 @@
 // A node while it runs: its store, its links, its view of the mesh, and the listeners; joined here and nowhere else.
 import BlobExchange
 import BlobStore
-import BuildDriver
 import Claims
 import CommandSupport
 import Digests
+import Executor
 import FoundationEssentials
 import Gossip
 import Images
@@ -71,7 +71,7 @@ package struct NodeProcess {
         let trust = try NodeTrust(settings, tls, logger)
         self.trust = trust
         store = try Store(root: FilePath(settings.store)) { logger.info("\($0)") }
-        threads = BlockingThreads(count: NodeParts.blockingThreads)
+        threads = BlockingThreads()
         if settings.runsSteps { try RuntimeState.makeDirectory() }
         try RuntimeState.reapDead(of: store) { event in
             if case .warning(let text) = event { logger.warning("\(text)") }

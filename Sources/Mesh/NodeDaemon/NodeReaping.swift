@@ -1,6 +1,6 @@
 // Cleans up after a killed node without starting one.
 import BlobStore
-import BuildDriver
+import Executor
 package import Logging
 import Reports
 package import Settings

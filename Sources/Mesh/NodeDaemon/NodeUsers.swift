@@ -1,6 +1,6 @@
 // Who the steps of a node's builds are: users of their own, or the host's where the config lets them be.
-import BuildDriver
 import CommandSupport
+import Executor
 import Logging
 import Sandbox
 package import Settings

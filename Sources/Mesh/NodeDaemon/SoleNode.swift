@@ -1,7 +1,6 @@
 // A node without a mesh: the registry of one host, and a cache of others. Nobody gives it stages to build.
 import BlobExchange
 import BlobStore
-import BuildDriver
 import CommandSupport
 import FoundationEssentials
 import HTTPMessages
@@ -19,7 +18,7 @@ package struct SoleNode {
     private let logger: Logger
     private let store: Store
     private let client: RegistryClient
-    private let threads = BlockingThreads(count: NodeParts.blockingThreads)
+    private let threads = BlockingThreads()
     private let registry: NodeRegistry
     private let distrust: Distrust
     private let cleaning: StoreEvictor

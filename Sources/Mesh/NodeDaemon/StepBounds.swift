@@ -1,6 +1,5 @@
 // What steps of a node's builds may, by the class of the build: networks, users, memory, processes, time; and the disk.
 import BlobStore
-import BuildDriver
 import Executor
 import Linux
 import Logging

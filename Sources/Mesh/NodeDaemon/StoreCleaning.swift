@@ -1,6 +1,5 @@
 // Cleaning of this host's store, with all that says what must stay: of the command, and of a node now and then.
 package import BlobStore
-import BuildDriver
 import CommandSupport
 import Executor
 import FoundationEssentials

@@ -1,8 +1,8 @@
 // What a remote worker gives its node before the order: layers and files of contexts that nobody there has.
 import BlobExchange
 import BlobStore
+import BuildInputs
 import Digests
-import DockerfileFrontend
 import Fetching
 import HTTPMessages
 import HTTPTypes

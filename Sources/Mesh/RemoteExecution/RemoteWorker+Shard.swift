@@ -1,6 +1,6 @@
+import BuildInputs
 // How a remote worker gets a shard made: as many of its stages as can go together in one order, then the next ones.
 import Distributed
-import DockerfileFrontend
 import HTTPMessages
 import MeshProtocol
 import NodeState
@@ -8,7 +8,7 @@ import PeerConnections
 import RPC
 package import Reports
 package import Solver
-import Stages
+package import Stages
 import Transport
 
 extension RemoteWorker {

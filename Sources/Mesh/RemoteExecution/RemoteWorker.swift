@@ -1,7 +1,7 @@
 // The way to the worker of another node: gives it what it lacks, hands the order over, and hears what it says.
 package import BlobStore
+package import BuildInputs
 package import Digests
-package import DockerfileFrontend
 package import Fetching
 import FileTrees
 import HTTPMessages
@@ -13,7 +13,7 @@ package import NodeState
 package import PeerConnections
 package import Reports
 import Scheduling
-package import Solver
+import Solver
 package import Stages
 import Transport
 

@@ -24,17 +24,17 @@ package struct ShippedInputs: StageInputs {
         secrets = order.secrets
     }
 
-    private func context(_ patterns: [String]) throws -> ShippedContext {
-        guard let context = contexts.first(where: { $0.isFor(patterns) }) else {
-            throw BuildingError("the request lacks the build context for \(patterns.joined(separator: " "))")
+    private func context(_ key: ContextKey) throws -> ShippedContext {
+        guard let context = contexts.first(where: { $0.key == key }) else {
+            throw BuildingError("the request lacks the build context for \(key)")
         }
         return context
     }
 
-    package func contextName(of stage: StageIndex, _ patterns: [String]) throws -> String { try context(patterns).name }
+    package func contextName(of stage: StageIndex, _ key: ContextKey) throws -> String { try context(key).name }
 
-    package func writeContext(of stage: StageIndex, _ patterns: [String], into directory: FilePath) throws {
-        let context = try context(patterns)
+    package func writeContext(of stage: StageIndex, _ key: ContextKey, into directory: FilePath) throws {
+        let context = try context(key)
         let files = try context.entries.map { entry in
             guard let id = ObjectID(entry.digest.hex) else {
                 throw BuildingError("\(GoPath.text(entry.path)) has no digest")
@@ -51,14 +51,15 @@ package struct ShippedInputs: StageInputs {
     }
 
     package func file(_ remote: RemoteFile, of stage: StageIndex, into directory: FilePath) throws -> FetchedFile {
-        let entries = contexts.first { $0.patterns == remote.patterns }?.entries ?? []
+        let key = ContextKey.download(url: remote.url)
+        let entries = contexts.first { $0.key == key }?.entries ?? []
         // Its mode is set by its name: no link may stand there, or on the way.
         guard entries.count == 1, let entry = entries.first, entry.kind == .file else {
             throw BuildingError(
                 "the request lacks the file that ADD downloads, and nodes do not download it themselves: install "
                     + "this node's version of weft on the host that started the build")
         }
-        try writeContext(of: stage, remote.patterns, into: directory)
+        try writeContext(of: stage, key, into: directory)
         let name = String(decoding: entry.path, as: UTF8.self)
         try HostFolder.setMode(directory.appending(name), FetchedFile.mode)
         return FetchedFile(folder: directory, name: name, digest: entry.digest, modified: entry.modified ?? 0)

@@ -1,7 +1,7 @@
 // How a build runs: the values of the flags of the same names.
 import CommandSupport
-import DockerfileStages
 import Settings
+import Stages
 
 package struct BuildOptions: Sendable {
     package var parallel: Bool

@@ -1,7 +1,7 @@
+import BuildInputs
 // What a build that starts now would find and do, by a dry run of the solver.
 import CommandSupport
 package import Digests
-import DockerfileFrontend
 import Images
 package import Projects
 package import Solver
@@ -49,7 +49,7 @@ extension BuildSession {
         // The dry run has not opened the images that wait for another.
         for (request, solved) in zip(requests, outcome.images) where solved.stages.isEmpty {
             do {
-                for mapping in request.image.stapel?.git ?? [] { _ = try await reading.table.git.open(mapping) }
+                for mapping in request.image.stapel?.git ?? [] { _ = try await reading.sources.mappings.open(mapping) }
             } catch { throw UsageError("image \(request.target.displayName): \(error)") }
         }
         return try zip(requests, outcome.images).map { request, solved in
@@ -64,7 +64,8 @@ extension BuildSession {
             }
             var missingSources: [Int: [String]] = [:]
             for (number, fate) in fates.enumerated() where fate.isBuilt {
-                let sources = try reading.table.missingSources(of: solved.stages[number].work, image: solved.number)
+                let sources = try reading.sources.inputs.missingSources(
+                    of: solved.stages[number].work, image: solved.number)
                 if !sources.isEmpty { missingSources[number] = sources }
             }
             return PreviewedImage(
@@ -73,7 +74,7 @@ extension BuildSession {
                 memoryName: request.memoryName, solved: solved, state: state, fates: fates, titles: solved.titles,
                 otherVariants: solved.otherVariants, sameAs: sameAs,
                 missingSources: missingSources,
-                ignoredSourceHint: reading.table.ignoredSourceHint(
+                ignoredSourceHint: reading.sources.inputs.ignoredSourceHint(
                     missingSources.values.joined().sorted(), image: solved.number))
         }
     }

@@ -51,7 +51,7 @@ extension BuildSession {
         if let client { return try await client.run { try await withMesh(client, reading, mode, body) } }
         if let obstacle = parts.obstacle, mode == .build { throw LocalExecution.missingMesh(obstacle) }
         let supply = try parts.supply(opened.project)
-        let (runner, repo) = (parts.runner(reading.table, supply), try parts.repo(opened, supply))
+        let (runner, repo) = (parts.runner(reading.sources.inputs, supply), try parts.repo(opened, supply))
         let here = NodeArrival(
             id: BuildMachine.ownNode, name: "", capacity: .init(run: limit ?? Self.slots, transfer: Self.transfersMax),
             worker: Worker(runner: runner), platforms: HostPlatforms.detect())
@@ -66,17 +66,17 @@ extension BuildSession {
         _ client: MeshClient, _ reading: Reading, _ mode: BuildRequest.Mode,
         _ body: @escaping @Sendable (Backend) async throws -> BuildOutcome
     ) async throws -> BuildOutcome {
-        let (mesh, table) = (MeshBuild(client, parts, parts.logger), reading.table)
+        let (mesh, inputs) = (MeshBuild(client, parts, parts.logger), reading.sources.inputs)
         let supply = try parts.supply(opened.project, elsewhere: mesh.layers, uploads: mesh.uploads)
-        let runner = parts.runner(table, supply)
+        let runner = parts.runner(inputs, supply)
         let nodes = try await mesh.join(
             Worker(runner: runner), slots: limit ?? Self.slots,
             transfers: parts.isLocal ? Self.transfersMax : Self.meshTransfersMax,
-            supply, table, hasStapel: reading.images.contains { $0.image.stapel != nil }, isDryRun: mode.isPlan)
+            supply, inputs, hasStapel: reading.sources.hasStapel, isDryRun: mode.isPlan)
         // An agent that happens to be there must not fail a step that older nodes run without one.
         let workers = nodes.first.map(\.capacity).filter(\.sharesWork)
         if !workers.isEmpty, workers.allSatisfy({ $0.versions.upperBound < ProtocolVersion.sshAgents }) {
-            for warning in table.withholdSSHAgents() { parts.report(.warning(warning)) }
+            for warning in reading.sources.dockerfiles.withholdSSHAgents() { parts.report(.warning(warning)) }
         }
         let ledger = parts.isLocal || mode.isPlan ? nil : try await mesh.ledger(of: parts.repository())
         let patience = try flags.publishPatience()
@@ -85,8 +85,8 @@ extension BuildSession {
                 opened, supply, ledger: ledger.map { mesh.patient($0, limit: patience) },
                 clockOffsets: mesh.clockOffsets, lockServers: mesh.lockServers),
             note: mesh.note, summaries: try ledger.map(mesh.summaries))
-        let hashing = mesh.askingNodes(supply, table) { try await $0.checksum(of: $1, in: $2, providing: $3) }
-        let checking = mesh.askingNodes(supply, table, mayProvide: mode == .build) {
+        let hashing = mesh.askingNodes(supply, inputs) { try await $0.checksum(of: $1, in: $2, providing: $3) }
+        let checking = mesh.askingNodes(supply, inputs, mayProvide: mode == .build) {
             try await $0.firstConflict(of: $1, in: $2, providing: $3)
         }
         let backend = Backend(

@@ -9,6 +9,7 @@ import ImageSpecFrontend
 import Images
 import Projects
 import Reports
+import SSH
 import Solver
 import Stages
 import StapelFrontend
@@ -18,11 +19,12 @@ import Tasks
 extension BuildSession {
     func frontend(_ reading: Reading, _ mode: BuildRequest.Mode, on backend: Backend) throws -> any Frontend {
         let platforms = reading.images.platforms(builtOn: backend.buildPlatform)
-        let source = try parts.source(opened, reading.table, platforms: platforms, isDryRun: mode.isPlan)
+        let source = try reading.sources.dockerfileFrontend(platforms: platforms, isDryRun: mode.isPlan)
         var stapel: [Int: StapelImage] = [:]
-        for number in reading.images.indices { stapel[number] = reading.table[number].stapel }
+        for number in reading.images.indices { stapel[number] = reading.sources.images[number].stapel }
         let world = HostStapelWorld(
-            table: reading.table, bases: source.bases, supply: backend.supply, imports: backend.importChecksums,
+            git: reading.sources.mappings, sshAgents: opened.sshAgents, bases: source.bases, supply: backend.supply,
+            imports: backend.importChecksums,
             patchChecker: backend.patchChecker,
             warnings: DistinctWarnings { [report = parts.report] in report(.warning($0)) })
         let both = ProjectFrontend(
@@ -50,7 +52,7 @@ extension BuildSession {
         settings.homeDirectory = environment["HOME"] ?? "/root"
         settings.cachePaths = backend.cachePaths
         settings.isDryRun = mode != .build
-        settings.gitResults = reading.table.gitResults
+        settings.gitResults = reading.sources.gitResults
         settings.lastBuildLabels = { [root = parts.store.root, project = opened.project.name] in
             (try? BuildMemory(root: root, project: project))?.read(reading.images[$0].memoryName)?.commitLabels ?? [:]
         }
@@ -59,15 +61,16 @@ extension BuildSession {
 }
 
 private struct HostStapelWorld: StapelWorld {
-    let table: ImageTable
+    let git: any GitSources
+    let sshAgents: SSHAgents?
     let bases: BaseImages
     let supply: LayerSupply
     let imports: any ImportChecksums
     let patchChecker: PatchChecker
     let warnings: DistinctWarnings
 
-    var git: any GitSources { table.git }
-    var sshAgent: String? { table.sshAgent }
+    /// No agent is started for it.
+    var sshAgent: String? { sshAgents?.id(at: []) }
 
     func image(named name: String, for platform: Platform) async throws -> BaseImage {
         try await bases.image(named: name, for: platform)

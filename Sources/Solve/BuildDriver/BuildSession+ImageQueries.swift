@@ -1,8 +1,8 @@
 // Connects import checksums and checks of git patches to the store, the repo, this host's executor and the mesh.
 import BlobExchange
 import BlobStore
+import BuildInputs
 import Digests
-import DockerfileFrontend
 import Executor
 import Fetching
 import FileTrees
@@ -53,7 +53,7 @@ extension BuildSession {
 extension MeshBuild {
     /// Nodes are asked even for layers that this host has. A thin client cannot mount them, so it gives them to a node.
     func askingNodes<Question, Answer>(
-        _ supply: LayerSupply, _ table: ImageTable, mayProvide: Bool = true,
+        _ supply: LayerSupply, _ inputs: InputTable, mayProvide: Bool = true,
         _ ask:
             @escaping @Sendable (RemoteImageQueries, Question, [BlobDigest], RemoteImageQueries.Provider?) async throws
             -> Answer?
@@ -61,7 +61,7 @@ extension MeshBuild {
         let nodes = RemoteImageQueries(
             links: client.links, build: name, buildClass: client.settings.buildClass,
             candidates: { await layers.holders(of: $0) }, report: parts.report)
-        let (build, report, isThin) = (remoteBuild(supply, table), parts.report, parts.obstacle != nil)
+        let (build, report, isThin) = (remoteBuild(supply, inputs), parts.report, parts.obstacle != nil)
         return { image, question in
             let diffIDs = image.config.diffIDs
             if let answer = try await ask(nodes, question, diffIDs, nil) { return answer }

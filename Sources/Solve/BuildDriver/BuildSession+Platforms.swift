@@ -36,11 +36,11 @@ extension BuildSession {
         guard !hosts.isEmpty else { return }
         func lacksHost(_ platform: Platform) -> Bool { hosts.allSatisfy { $0.mode(for: platform) == nil } }
         let candidates = reading.images.enumerated().filter { number, request in
-            lacksHost(request.target.platform) || reading.table.namesPlatforms(image: number)
+            lacksHost(request.target.platform) || reading.sources.dockerfiles.namesPlatforms(image: number)
         }
         guard !candidates.isEmpty else { return }
         let platforms = reading.images.platforms(builtOn: backend.buildPlatform)
-        let source = try parts.source(opened, reading.table, platforms: platforms)
+        let source = try reading.sources.dockerfileFrontend(platforms: platforms)
         var suspects: [(number: Int, program: Program)] = []
         for (number, request) in candidates {
             // What is wrong with a Dockerfile is for the build to report.

@@ -32,7 +32,7 @@ package struct BuildSession {
     /// What a build was asked for, read and not yet acted on.
     struct Reading: Sendable {
         let images: [ImageRequest]
-        let table: ImageTable
+        let sources: ImageSources
         let specs: ImageSpecs
         fileprivate let sets: [[PlannedImage]]
     }
@@ -52,14 +52,15 @@ package struct BuildSession {
     func build(_ patterns: [String], delivering deliver: @escaping Delivery) async throws -> BuildOutcome {
         let reading = try read(patterns)
         try refuseDigestsOfLocalImages(reading.images.map(\.image))
-        try reading.table.checkSecrets()
-        try reading.table.checkNoCache()
+        try reading.sources.check()
         try flags.introspection.check(reading.images.map(\.image))
         if !parts.isLocal { try waitOutOutages(of: parts.repository()) }
         if let meta = parts.others.meta { try waitOutOutages(of: meta) }
-        let sshWarnings = flags.checkBuiltImages ? [] : reading.table.prepareSSH()
+        let sshWarnings = flags.checkBuiltImages ? [] : reading.sources.prepareSSH()
         parts.report(.planned(sets: reading.sets, limit: limit))
-        for warning in reading.table.warnings + sshWarnings + reading.specs.warnings { parts.report(.warning(warning)) }
+        for warning in reading.sources.dockerfiles.warnings + sshWarnings + reading.specs.warnings {
+            parts.report(.warning(warning))
+        }
         for name in patterns where flags.finalImagesOnly && opened.project.image(named: name)?.final == false {
             guard !reading.images.contains(where: { $0.image.name == name }) else { continue }
             parts.report(
@@ -73,10 +74,10 @@ package struct BuildSession {
 
     /// `SOURCE_DATE_EPOCH` of those of the named images that have one.
     package func sourceDates(of names: [String]) throws -> [String: Int64] {
-        try opened.changes.reading {
+        try opened.reading {
             let images = try opened.requests(opened.project.select(names, finalOnly: false).needed, only: onlyPlatform)
-            let table = try parts.table(opened, images.map(\.image))
-            let source = try parts.source(opened, table, platforms: images.platforms(builtOn: NodeParts.platform))
+            let sources = try ImageSources(images.map(\.image), of: opened, parts)
+            let source = try sources.dockerfileFrontend(platforms: images.platforms(builtOn: NodeParts.platform))
             var dates: [String: Int64] = [:]
             for (number, image) in images.map(\.image).enumerated() where image.dockerfile != nil {
                 if names.contains(image.name) { dates[image.name] = try source.sourceDate(image: number) }
@@ -113,22 +114,22 @@ package struct BuildSession {
     }
 
     private func read(_ patterns: [String]) throws -> Reading {
-        let reading = try opened.changes.reading {
+        let reading = try opened.reading {
             let selection = try opened.project.select(patterns, finalOnly: flags.finalImagesOnly)
             let images = try opened.requests(selection.needed, only: onlyPlatform)
-            let table = try parts.table(opened, images.map(\.image), noCache: flags.noCache)
-            let source = try parts.source(opened, table, platforms: images.platforms(builtOn: NodeParts.platform))
+            let sources = try ImageSources(images.map(\.image), of: opened, parts, noCache: flags.noCache)
+            let source = try sources.dockerfileFrontend(platforms: images.platforms(builtOn: NodeParts.platform))
             let sets = BuildPlan(opened.project, images, source).sets(selection.needed)
             // git needs one of the processors only: the other would be idle.
             for (number, request) in images.enumerated() where request.target.configType == .dockerfile {
                 guard request.target.needs.isEmpty else { continue }
-                guard opened.changes.isLooking else { break }
+                guard opened.git?.changes.isLooking == true else { break }
                 source.nameAhead(image: number)
             }
             let specs = try ImageSpecs(of: images.map(\.image), project: opened.project.name)
-            return Reading(images: images, table: table, specs: specs, sets: sets)
+            return Reading(images: images, sources: sources, specs: specs, sets: sets)
         }
-        try opened.changes.settle()
+        try opened.git?.changes.settle()
         return reading
     }
 
@@ -149,7 +150,7 @@ package struct BuildSession {
             terminal?.hangUp()
         }
         var outcome = await coordinator.run()
-        outcome.addIgnoredSourceHint(reading.table)
+        outcome.addIgnoredSourceHint(reading.sources.inputs)
         if backend.isVerified, outcome.failure == nil {
             outcome.verification = await verify(coordinator, backend.supply, backend.note)
         }

@@ -109,7 +109,10 @@ package struct CleanupSession {
 
     private func history() throws -> GitHistory {
         let fetches = meta.allowFetchOriginBranchesAndTags
-        guard let origin = try opened.repository.originHistory(fetches: fetches, unshallows: meta.allowUnshallow) else {
+        guard let repository = opened.git?.repository else {
+            throw CleanupError("cleanup needs the project's git history: run it in the repository")
+        }
+        guard let origin = try repository.originHistory(fetches: fetches, unshallows: meta.allowUnshallow) else {
             throw CleanupError(
                 "the repository is a shallow clone, and cleanup needs the whole history: run `git fetch --unshallow`, or "
                     + "allow the fetch with gitWorktree.allowFetchOriginBranchesAndTags and gitWorktree.allowUnshallow")

@@ -12,7 +12,7 @@ extension ImagesInUse {
     init(scanning clusters: [ClusterScan], _ configuration: RegistryConfiguration) async throws {
         self.init()
         let uses = try await mapBounded(clusters, atOnce: Self.clustersAtOnce) {
-            try await $0.uses(retrying: configuration)
+            try await $0.uses(retrying: configuration.retryPolicy)
         }
         for use in uses.joined() { insert(use.image, user: use.object) }
     }

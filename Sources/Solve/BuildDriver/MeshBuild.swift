@@ -1,9 +1,9 @@
 // The mesh's part in one build: its nodes as workers, their layers at hand, what they were given remembered.
 import BlobExchange
 import BlobStore
+import BuildInputs
 import CommandSupport
 import Digests
-import DockerfileFrontend
 import Executor
 import Fetching
 import FoundationEssentials
@@ -61,11 +61,11 @@ struct MeshBuild {
     /// The nodes of a build: this process, which publishes and, where the config says so or nobody else is there, builds
     /// too; and those of the mesh that answer.
     func join(
-        _ own: any WorkerLink, slots: Int, transfers: Int, _ supply: LayerSupply, _ table: ImageTable,
+        _ own: any WorkerLink, slots: Int, transfers: Int, _ supply: LayerSupply, _ inputs: InputTable,
         hasStapel: Bool, isDryRun: Bool
     ) async throws -> Coordinator.Nodes {
         let nodes = nodes
-        let build = remoteBuild(supply, table)
+        let build = remoteBuild(supply, inputs)
         let (work, ownSlots) =
             parts.obstacle == nil ? (workHere, min(slots, client.settings.slots)) : (.never, 0)
         let capabilities = hasStapel ? Capabilities.ofHost.union(.client) : .client
@@ -95,13 +95,13 @@ struct MeshBuild {
         return all
     }
 
-    func remoteBuild(_ supply: LayerSupply, _ table: ImageTable) -> RemoteWorker.Build {
+    func remoteBuild(_ supply: LayerSupply, _ inputs: InputTable) -> RemoteWorker.Build {
         RemoteWorker.Build(
-            name: name, links: client.links, supply: supply, shipment: { try await table.shipment(for: $0) },
+            name: name, links: client.links, supply: supply, shipment: { try await inputs.shipment(for: $0) },
             store: parts.store, threads: parts.threads,
             nodeName: { [nodes] in nodes.name(of: $0) }, newName: { UUID().uuidString.lowercased() },
             buildClass: client.settings.buildClass, verdicts: client.verdicts,
-            sshExchange: { try table.sshExchange($0) })
+            sshExchange: { try inputs.sshExchange($0) })
     }
 
     /// What this host remembers of the mesh's ledger.

@@ -3,13 +3,9 @@ import BlobExchange
 package import BlobStore
 package import CommandSupport
 import Digests
-package import DockerfileFrontend
-package import DockerfileStages
 package import Executor
 package import Fetching
-import FileTrees
 import FoundationEssentials
-import Git
 import Images
 import Layers
 import Ledgers
@@ -29,28 +25,25 @@ import SystemPackage
 package struct NodeParts {
     package let store: Store
     package let client: RegistryClient
-    private let remotes: RemoteFiles
+    let remotes: RemoteFiles
     package let flags: RepoOptions
     package let threads: BlockingThreads
     package let signals: StopSignals
     package let logger: Logger
     /// Why this host cannot run steps; nil when it can.
     let obstacle: String?
-    private let hasFromStage: Bool
+    let hasFromStage: Bool
     let others: OtherRepos
     let lockPlace: LockPlace
     private let networks: BuildNetworks
     private let watchdog: StepWatchdog
     package let runtimes: RuntimeChoice
     /// Nil: each image's own.
-    private let backendNetwork: BackendNetwork?
+    let backendNetwork: BackendNetwork?
     private let compression: CompressionSetting?
     let recordTap = RecordTap()
     /// Shared by everything that reports.
     package let report: @Sendable (BuildEvent) -> Void
-
-    /// Threads that may block on disks at the same time.
-    package static let blockingThreads = 16
 
     static let platform = OpenedProject.hostPlatform
 
@@ -103,7 +96,7 @@ package struct NodeParts {
             for repository in others.caches?.answering ?? [] { others.caches?.client.expectPush(to: repository) }
         }
         remotes = RemoteFiles(store: store, sharing: client)
-        threads = BlockingThreads(count: Self.blockingThreads)
+        threads = BlockingThreads()
     }
 
     package var ownStateRoot: String { RuntimeState.root(of: store.work.path) }
@@ -208,55 +201,24 @@ package struct NodeParts {
             report: report)
     }
 
-    /// Everything that reads the project for a build of `images`.
-    func source(_ opened: OpenedProject, _ table: ImageTable, platforms: [ImagePlatforms], isDryRun: Bool = false)
-        throws -> ProjectSource
-    {
-        var own: any OwnStages = try ownStages(opened.project)
+    /// Base images. A dry run also finds the stages that a build would copy from secondary repos.
+    func bases(of project: Project, isDryRun: Bool) throws -> BaseImages {
+        var own: any OwnStages = try ownStages(project)
         if isDryRun {
-            let local = LocalImages(store: store, project: opened.project.name)
+            let local = LocalImages(store: store, project: project.name)
             own = PlannedStages(
-                own, named: repoName(opened.project), in: try isLocal ? local.repository() : repository(),
-                others.secondaries(of: opened.project.name, self))
+                own, named: repoName(project), in: try isLocal ? local.repository() : repository(),
+                others.secondaries(of: project.name, self))
         }
-        let bases = BaseImages(registry: client, own: own)
-        let publisher = PublisherInfo(
-            project: opened.project.name, builder: "weft-" + Program.version, commit: opened.commit,
-            repo: repoName(opened.project))
-        let recordless = RecordlessCheck(
-            images: opened.project.images, history: opened.history,
-            stored: StoredKeys(path: Self.hashesFolder(store.root).appending("current-stages")),
-            network: backendNetwork?.rawValue)
-        return ProjectSource(
-            images: table, bases: bases, platforms: platforms, hasFromStage: hasFromStage, publisher: publisher,
-            recordless: recordless)
+        return BaseImages(registry: client, own: own)
     }
 
     /// Where names of contents that were computed before are kept.
     static func hashesFolder(_ store: FilePath) -> FilePath { store.appending("hashes") }
 
-    package func table(_ opened: OpenedProject, _ images: [ProjectImage], noCache: NoCache = .nothing) throws
-        -> ImageTable
-    {
-        let folder = Self.hashesFolder(store.root)
-        try FileManager.default.createDirectory(atPath: folder.string, withIntermediateDirectories: true)
-        let hashes = try BlobHashes(cacheDirectory: folder)
-        let hasher = TreeHasher(
-            threadCount: ProcessInfo.processInfo.activeProcessorCount, index: FileIndex(cacheDirectory: folder))
-        let environment = ProcessInfo.processInfo.environment
-        let results = StoredTexts(path: folder.appending("mappings"))
-        let mappings = try opened.mappingSources(on: threads, environment: environment, results: results) { [report] in
-            report(.warning($0))
-        }
-        return ImageTable(
-            images: images.map { backendNetwork?.given(to: $0) ?? $0 }, tree: opened.tree, files: opened.files,
-            hashes: hashes, hasher: hasher, environment: environment, remotes: remotes, mappings: mappings,
-            noCache: noCache, sshAgents: opened.repository.sshAgents)
-    }
-
-    package func runner(_ table: ImageTable, _ supply: LayerSupply) -> NodeRunner {
+    func runner(_ inputs: any StageInputs, _ supply: LayerSupply) -> NodeRunner {
         NodeRunner(
-            store: store, supply: supply, runtimes: runtimes, inputs: table, threads: threads,
+            store: store, supply: supply, runtimes: runtimes, inputs: inputs, threads: threads,
             stateRoot: ownStateRoot,
             policy: StepPolicy(network: .ownOrHost(networks), limits: StepLimits()))
     }

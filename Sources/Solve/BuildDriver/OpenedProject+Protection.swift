@@ -10,8 +10,8 @@ import Stages
 extension OpenedProject {
     /// Nil with `cleanup.disable`.
     func cleanupTags() throws -> CleanupTags? {
-        let commits = [commit, try mappingCommit().merge?.from].compactMap { $0 }
-        let keepsCommits = !isDevelopment && !project.meta.gitHistoryBasedCleanupDisabled && !commit.isEmpty
+        let commits = [commit, try git?.mappingCommit().merge?.from].compactMap { $0 }
+        let keepsCommits = git?.isDevelopment == false && !project.meta.gitHistoryBasedCleanupDisabled
         return project.meta.cleanupDisabled ? nil : CleanupTags(commits: keepsCommits ? commits : [])
     }
 

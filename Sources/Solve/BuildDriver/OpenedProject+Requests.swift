@@ -48,7 +48,8 @@ extension OpenedProject {
             var target = BuildTarget(
                 name: image.name, platform: platform, needs: image.needs.compactMap { places[platform]?[$0] },
                 isFinal: image.final,
-                configType: image.stapel != nil ? .stapel : image.isStaged ? .staged : .dockerfile)
+                configType: image.stapel != nil ? .stapel : image.isStaged ? .staged : .dockerfile,
+                hasEarlySteps: image.stapel == nil && !image.isStaged)
             target.isPlatformExplicit = image.platforms != [NodeParts.platform]
             target.showsPlatform = places.count > 1
             return ImageRequest(image: image, target: target)

@@ -1,5 +1,5 @@
 // What `weft includes` does: it needs the project's files, and no werf.yaml.
-import DockerfileFrontend
+import BuildInputs
 import FoundationEssentials
 import Git
 import Includes
@@ -19,8 +19,8 @@ package struct ProjectIncludes {
 
     package init(_ flags: ProjectOpening) throws {
         self.flags = flags
-        repository = try OpenedProject.repository(flags)
-        options = try OpenedProject.options(flags, repository, environment)
+        repository = try ProjectRepository.repository(flags)
+        options = try ProjectRepository.options(flags, repository, environment)
         let outputs = OutputFiles([], in: repository)
         let commit =
             try flags.dev
@@ -84,6 +84,6 @@ package struct ProjectIncludes {
     }
 
     private func files() throws -> ProjectFileSet {
-        try OpenedProject.files(flags, options, repository, committed, SeenChanges(repository), environment)
+        try ProjectRepository.files(flags, options, repository, committed, SeenChanges(repository), environment)
     }
 }

@@ -1,11 +1,8 @@
-// How a command and a node reach registries on this host.
-import BlobExchange
-import CommandSupport
+// How a command reaches registries on this host.
 import FoundationEssentials
-import Logging
 import MeshAccess
 package import Registry
-package import Settings
+import Settings
 import SystemPackage
 import TLS
 
@@ -17,7 +14,7 @@ extension RegistryConfiguration {
         dockerConfig: String?, allowsPlainHTTP: Bool, skipsTLSVerification: Bool,
         warn: @escaping @Sendable (String) -> Void
     ) -> RegistryConfiguration {
-        var configuration = base
+        var configuration = standard
         let environment = ProcessInfo.processInfo.environment
         configuration.credentials = DockerCredentials(directory: dockerConfig, environment: environment, warn: warn)
         configuration.mirrors = RegistryMirrors(environment: environment, warn: warn)
@@ -40,25 +37,4 @@ extension RegistryConfiguration {
         return configuration
     }
 
-    /// Of a node: it may speak plain HTTP with the upstreams that its config names so.
-    ///
-    /// It serves what it fetches to all its clients, so it gets no credentials of a user who started it with sudo. It gets
-    /// no mirrors of its host either: they may be the node itself.
-    package static func ofNode(_ settings: NodeSettings) throws -> RegistryConfiguration {
-        var configuration = base
-        let home = ProcessInfo.processInfo.environment["HOME"] ?? "/root"
-        configuration.credentials = DockerCredentials(directory: FilePath(home + "/.docker"))
-        configuration.plainHTTPHosts = try UpstreamRegistries.plainHTTPHosts(of: settings.registry.upstreams)
-        return configuration
-    }
-
-    private static var base: RegistryConfiguration {
-        var logger = Logger(label: "registry")
-        logger.logLevel = .error
-        var configuration = RegistryConfiguration(
-            now: Clock.milliseconds, jitter: { Double.random(in: 0..<1) }, logger: logger,
-            environment: ProcessInfo.processInfo.environment)
-        configuration.userAgent = "weft/" + Program.version
-        return configuration
-    }
 }

@@ -1,8 +1,9 @@
 // The secrets of a project's images, for hiding them.
-import DockerfileFrontend
+import BuildInputs
 import Linux
 package import Projects
 package import Reports
+import Stages
 
 extension SecretMask {
     /// - Parameter environment: with it, secrets in variables and files count, too.

@@ -44,15 +44,15 @@ package struct ContextFolder: Hashable, Sendable {
     }
 }
 
-/// What the patterns of one instruction take from its context.
+/// The files of one `ContextKey`.
 package struct ShippedContext: Hashable, Sendable {
-    package let patterns: [String]
+    package let key: ContextKey
     package let entries: [ContextEntry]
     /// Those whose times are known.
     package let folders: [ContextFolder]
 
-    package init(patterns: [String], entries: [ContextEntry], folders: [ContextFolder] = []) {
-        self.patterns = patterns
+    package init(key: ContextKey, entries: [ContextEntry], folders: [ContextFolder] = []) {
+        self.key = key
         self.entries = entries
         self.folders = folders
     }

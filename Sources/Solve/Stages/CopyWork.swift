@@ -66,9 +66,6 @@ package struct CopyWork: Sendable {
         return groups.flatMap { repeatElement($0, count: $1) }
     }
 
-    /// The context of each repository, which is copied whole.
-    package var repositoryContexts: [[String]] { repositories.map(GitContextKey.of) }
-
     /// A linked copy is made on nothing, unless a name of its owner has to be looked up below.
     package var needsNothingBelow: Bool {
         isLinked

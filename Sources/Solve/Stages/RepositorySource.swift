@@ -1,4 +1,4 @@
-// A git repository as a source of ADD, and the key under which its files are a context.
+// A git repository as a source of ADD.
 package import Digests
 
 package struct RepositorySource: Hashable, Sendable {
@@ -36,9 +36,4 @@ package struct RepositoryUse: Hashable, Sendable {
         self.source = source
         self.place = place
     }
-}
-
-package enum GitContextKey {
-    /// Stands in place of patterns for the files of a commit. No pattern of a Dockerfile is empty and followed by `git`.
-    package static func of(_ id: BlobDigest) -> [String] { ["", "git", id.hex] }
 }

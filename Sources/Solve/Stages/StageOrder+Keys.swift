@@ -22,7 +22,7 @@ extension StageOrder {
     /// Nil when `origins` have words that are not filled in.
     ///
     /// - Parameter files: names what patterns take of the context.
-    package func key(by origins: StepOrigins, files: @escaping ([String]) throws -> String) throws -> StageDigest? {
+    package func key(by origins: StepOrigins, files: @escaping (ContextKey) throws -> String) throws -> StageDigest? {
         let rule = try StepNames.rule(of: work, origins, files: files)
         var namer = Namer()
         guard case .named(_, let digest)? = namer.step(.added(stage, rule)).first else { return nil }

@@ -24,8 +24,8 @@ package struct StapelWork: Sendable {
 
 /// The archive or the patch of one git mapping: paths are removed first, then files are written.
 package struct GitFiles: Hashable, Sendable {
-    /// Names the files to write, as the patterns of a build context do; empty when there are none.
-    package var context: [String]
+    /// The files to write; nil when there are none.
+    package var context: ContextKey?
     /// The directory that the context's paths and `removed` are relative to: `to`, or its parent for a single file.
     package var directory: String
     /// `add` is a file, so `directory` keeps its owner.
@@ -40,7 +40,8 @@ package struct GitFiles: Hashable, Sendable {
     package var group: String
 
     package init(
-        context: [String], directory: String, isSingleFile: Bool = false, removed: [[UInt8]] = [], owner: String = "",
+        context: ContextKey?, directory: String, isSingleFile: Bool = false, removed: [[UInt8]] = [],
+        owner: String = "",
         group: String = ""
     ) {
         self.context = context

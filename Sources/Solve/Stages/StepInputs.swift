@@ -3,7 +3,7 @@ import Digests
 
 struct StepInputs {
     let origins: StepOrigins
-    let files: ([String]) throws -> String
+    let files: (ContextKey) throws -> String
 
     func inputs(of work: StageWork) throws -> [NameInput] {
         switch work {
@@ -25,7 +25,7 @@ struct StepInputs {
             if !git.edited.isEmpty {
                 inputs.append(.measured("edited", BlobDigest(of: git.edited.flatMap { $0 + [0] }).description))
             }
-            if !git.context.isEmpty { inputs += try content(of: .context, git.context) }
+            if let key = git.context { inputs.append(.measured("files", try files(key))) }
         }
         for files in work.imports {
             inputs += [
@@ -83,7 +83,7 @@ struct StepInputs {
         if work.source != .context || !work.patterns.isEmpty {
             inputs += try content(of: work.source, work.patterns)
         }
-        for context in work.repositoryContexts { inputs.append(.measured("repository", try files(context))) }
+        for id in work.repositories { inputs.append(.measured("repository", try files(.git(id)))) }
         for remote in work.remoteFiles {
             inputs.append(.measured("url", remote.url, remote.content?.description ?? ""))
         }
@@ -106,7 +106,7 @@ struct StepInputs {
 
     private func content(of source: ContentSource, _ patterns: [String]) throws -> [NameInput] {
         switch source {
-        case .context: [.measured("files", try files(patterns))]
+        case .context: [.measured("files", try files(.sources(patterns)))]
         case .scratch: [.measured("from", "scratch")]
         case .stage(let stage): [.counted("from", origins.sources[stage] ?? [])]
         }

@@ -43,9 +43,9 @@ package enum StepNames {
     /// needs a new `ProtocolVersion`, and the old formula stays for the requests of older clients.
     static let version = "3"
 
-    /// - Parameter files: names what patterns take of the context (`ContextNames.contentName`).
+    /// - Parameter files: gives the `ContextName` of the files of a key.
     package static func rule(
-        of work: StageWork, _ origins: StepOrigins, files: @escaping ([String]) throws -> String
+        of work: StageWork, _ origins: StepOrigins, files: @escaping (ContextKey) throws -> String
     ) throws -> NameRule {
         let inputs = StepInputs(origins: origins, files: files)
         let below: NameInput =

@@ -2,6 +2,7 @@
 import Images
 import Projects
 import Reports
+import Stages
 import StapelStages
 
 extension ConfigExplanation {

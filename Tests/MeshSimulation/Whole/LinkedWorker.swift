@@ -120,7 +120,7 @@ extension StageOrder {
     /// What a copy takes of the project.
     fileprivate var contexts: [ShippedContext] {
         guard case .copy(let copy) = work, case .context = copy.source else { return [] }
-        return [DrawnImage.context(copy.patterns)]
+        return [DrawnImage.context(.sources(copy.patterns))]
     }
 }
 

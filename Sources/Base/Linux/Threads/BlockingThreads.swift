@@ -9,7 +9,7 @@ package final class BlockingThreads: TaskExecutor, @unchecked Sendable {
     private var jobs: [UnownedJob] = []
 
     /// Starts `count` threads, which live as long as the process.
-    package init(count: Int) {
+    package init(count: Int = 16) {
         for number in 0..<count {
             WorkerThread.detach(stackBytes: Self.stackBytes) { [self] in
                 Self.nameThisThread("weft-disk-\(number)")

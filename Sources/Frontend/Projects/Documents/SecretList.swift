@@ -1,4 +1,5 @@
 // `secrets` of an image: each has exactly one source, which giterminism must allow.
+import Stages
 
 struct SecretList {
     let secrets: [Secret]

@@ -1,5 +1,6 @@
 // werf-includes.yaml: files of other repositories that count as part of the project's configuration.
 import GoCompat
+import Stages
 
 package struct Include: Sendable, Hashable {
     package static let configPath = "werf-includes.yaml"

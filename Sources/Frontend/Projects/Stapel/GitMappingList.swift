@@ -1,5 +1,6 @@
 // `git` of a Stapel image: mappings of the project's repository and of remote ones.
 import GoCompat
+import Stages
 
 enum GitMappingList {
     /// The keys of `stageDependencies`.

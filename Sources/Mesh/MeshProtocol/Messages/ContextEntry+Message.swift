@@ -44,19 +44,19 @@ extension ContextFolder: Message {
 
 extension ShippedContext: Message {
     package func write(to fields: inout FieldWriter) {
-        fields.texts(1, patterns)
+        fields.texts(1, key.encoded)
         fields.messages(2, entries)
         fields.messages(3, folders)
     }
 
     package init(from fields: inout FieldReader) throws(MessageError) {
-        let patterns = try fields.texts(1, "patterns")
+        let key = ContextKey(encoded: try fields.texts(1, "patterns"))
         let entries: [ContextEntry] = try fields.messages(2, "entries", max: MessageLimits.entriesMax)
         let folders: [ContextFolder] = try fields.messages(3, "folders", max: MessageLimits.entriesMax)
         // A file below a link would be written where the link points to.
         if let path = ContextPath.conflict(in: entries.map(\.path)) {
             throw MessageError("entries", .invalid("have a file or link at or above another: \(path)"))
         }
-        self.init(patterns: patterns, entries: entries, folders: folders)
+        self.init(key: key, entries: entries, folders: folders)
     }
 }

@@ -20,7 +20,7 @@ extension StapelWork: Message {
 
 extension GitFiles: Message {
     package func write(to fields: inout FieldWriter) {
-        fields.texts(1, context)
+        fields.texts(1, context?.encoded ?? [])
         fields.text(2, directory)
         fields.flag(3, isSingleFile)
         // One field with a NUL after each path: a patch may remove more files than a list can have elements.
@@ -32,8 +32,9 @@ extension GitFiles: Message {
     }
 
     package init(from fields: inout FieldReader) throws(MessageError) {
+        let key = try fields.texts(1, "context")
         self.init(
-            context: try fields.texts(1, "context"), directory: try fields.imagePath(2, "directory"),
+            context: key.isEmpty ? nil : ContextKey(encoded: key), directory: try fields.imagePath(2, "directory"),
             isSingleFile: try fields.flag(3, "isSingleFile"), removed: try Self.paths(4, "removed", &fields),
             owner: try fields.text(5, "owner"), group: try fields.text(6, "group"))
         isPatch = try fields.flag(7, "isPatch")

@@ -4,6 +4,7 @@ import Glibc
 import Linux
 import Reports
 import Solver
+import Stages
 import Synchronization
 import SystemPackage
 

@@ -4,7 +4,7 @@ import GoCompat
 
 extension ContextTree {
     /// What to do about the first of `sources` that only the disk has; nil when git ignores none. Runs git.
-    func ignoredSourceHint(_ sources: [String]) -> String? {
+    package func ignoredSourceHint(_ sources: [String]) -> String? {
         for source in sources {
             let path = PathBytes(GoPath.clean("/" + source).utf8.dropFirst())
             guard !path.isEmpty, let file = tree.firstIgnoredFile(fromTop(path)) else { continue }
@@ -15,12 +15,5 @@ extension ContextTree {
                 + "werf-giterminism.yaml, or commit it with `git add -f`."
         }
         return nil
-    }
-}
-
-extension ImageTable {
-    /// What to do about `sources`, which the context of `image` lacks, when git ignores one of them.
-    package func ignoredSourceHint(_ sources: [String], image: Int) -> String? {
-        sources.isEmpty ? nil : try? context(of: image).context.ignoredSourceHint(sources)
     }
 }

@@ -1,4 +1,4 @@
-// The files that a build takes its contexts from: those of a commit, in the loose mode too.
+// The files that a build takes its contexts from: those of a commit, in the loose mode too, or of a directory.
 package import FileTrees
 package import Git
 import GoCompat
@@ -13,17 +13,17 @@ package struct ProjectTree: Sendable {
     /// The top of the work tree.
     let workTree: FilePath
     /// Files of the tree as a checkout brings them.
-    let checkedOut: @Sendable ([TreeFile]) throws -> [TreeFile]
+    package let checkedOut: @Sendable ([TreeFile]) throws -> [TreeFile]
     /// False when no configuration of git makes a checkout change any of the files.
     let mayFilter: @Sendable ([TreeFile]) throws -> Bool
     /// The files below a directory that a checkout changes.
-    let conversions: @Sendable (PathBytes) throws -> CheckoutConversions
+    package let conversions: @Sendable (PathBytes) throws -> CheckoutConversions
     /// A file that only the disk has because git ignores it, by a pattern from the top of the work tree.
     let firstIgnoredFile: @Sendable (PathBytes) -> PathBytes?
     /// Changes that are not in the commit; empty where they don't matter.
     private let changes: @Sendable () throws -> [WorkTreeChange]
 
-    package init(
+    private init(
         tree: FileTree, contents: any FileContents, projectPath: String, projectDirectory: FilePath,
         workTree: FilePath,
         checkedOut: @escaping @Sendable ([TreeFile]) throws -> [TreeFile],
@@ -55,6 +55,16 @@ package struct ProjectTree: Sendable {
             mayFilter: files.mayFilter,
             conversions: files.conversions, firstIgnoredFile: repository.firstIgnoredFile,
             changes: { try changes?.all() ?? [] })
+    }
+
+    /// The files of `root` that `matcher` matches, as they are now.
+    static func directory(_ root: FilePath, matching matcher: any PathMatcher, hasher: TreeHasher) throws -> ProjectTree
+    {
+        let files = try DirectoryTree(root, matching: matcher, hasher: hasher)
+        return ProjectTree(
+            tree: files.tree, contents: files, projectPath: "", projectDirectory: root, workTree: root,
+            checkedOut: { $0 }, mayFilter: { _ in false }, conversions: { _ in CheckoutConversions() },
+            firstIgnoredFile: { _ in nil }, changes: { [] })
     }
 
     /// The folder of a context from the top of the work tree.

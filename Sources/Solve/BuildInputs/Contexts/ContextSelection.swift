@@ -1,9 +1,9 @@
 // Which files of a context an instruction can read: those that its sources take, and those that symlinks on the way lead to.
-import FileTrees
+package import FileTrees
 import GoCompat
 
 /// What a selection asks of a context. Paths are relative to it, and a directory exists only where it holds a file.
-protocol ContextListing {
+package protocol ContextListing {
     /// Nil where no symlink is.
     func linkTarget(at path: PathBytes) throws -> PathBytes?
     /// The files and symlinks at or below `path` that `matcher` matches, always in the same order.
@@ -13,7 +13,7 @@ protocol ContextListing {
 /// The instruction gets these files and no others, and its name is their hash. They are enough for COPY, ADD and bind
 /// mounts, with `--parents` or without, to do what they would with the whole context, and to fail where they would. A
 /// file too many costs a rebuild; a file too few makes a wrong image. Symlinks in a taken directory are not followed.
-struct ContextSelection: PathMatcher {
+package struct ContextSelection: PathMatcher {
     /// Part of the key of cached names: raise it when the same sources select other files, or files get other names.
     static let version = "1"
     /// Symlinks that wildcards may find; beyond them the whole context is taken.
@@ -27,7 +27,7 @@ struct ContextSelection: PathMatcher {
     private var needed: Set<PathBytes> = []
     private var foundLinks = 0
 
-    init(_ patterns: [String], in context: some ContextListing) throws {
+    package init(_ patterns: [String], in context: some ContextListing) throws {
         // A source is read in each of the three ways. Where it is malformed for one, the instruction fails by itself.
         for pattern in patterns {
             if let end = try follow(LinkWalk.parts(of: pattern.utf8), in: context) { take(end) }
@@ -43,13 +43,13 @@ struct ContextSelection: PathMatcher {
         }
     }
 
-    func isMatched(_ path: PathBytes) -> Bool {
+    package func isMatched(_ path: PathBytes) -> Bool {
         if taken.contains([]) { return true }
         for index in path.indices where path[index] == GoPath.slash && taken.contains(path[..<index]) { return true }
         return taken.contains(path[...])
     }
 
-    func shouldGoThrough(_ path: PathBytes) -> Bool { above.contains(path[...]) }
+    package func shouldGoThrough(_ path: PathBytes) -> Bool { above.contains(path[...]) }
 
     private mutating func take(_ path: PathBytes) {
         taken.insert(path[...])
@@ -137,7 +137,7 @@ extension ContextSelection {
         func shouldGoThrough(_ path: PathBytes) -> Bool { false }
     }
 
-    static func folders(of path: PathBytes) -> [PathBytes] {
+    package static func folders(of path: PathBytes) -> [PathBytes] {
         path.indices.filter { path[$0] == GoPath.slash }.map { PathBytes(path[..<$0]) }
     }
 

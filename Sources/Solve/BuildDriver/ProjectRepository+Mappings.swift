@@ -1,6 +1,6 @@
 // The project's repository as git mappings see it.
+import BuildInputs
 import CommandSupport
-import DockerfileFrontend
 import FileTrees
 import Git
 import GitMappings
@@ -8,7 +8,7 @@ import Linux
 import Projects
 import Stages
 
-extension OpenedProject {
+extension ProjectRepository {
     /// With `--virtual-merge`, HEAD merges its second parent into its first. What `--dev` adds to it is no merge.
     func mappingCommit() throws -> MappingCommit {
         let commit = committed.commit
@@ -23,16 +23,17 @@ extension OpenedProject {
     }
 
     func mappingSources(
-        on threads: BlockingThreads, environment: [String: String], results: StoredTexts,
+        _ meta: ProjectMeta, contexts: GitContexts, on threads: BlockingThreads, environment: [String: String],
+        results: StoredTexts,
         warn: @escaping @Sendable (String) -> Void
     ) throws -> MappingSources {
         let policy = ShallowClonePolicy(
-            forceShallowClone: project.meta.forceShallowClone, allowUnshallow: project.meta.allowUnshallow)
+            forceShallowClone: meta.forceShallowClone, allowUnshallow: meta.allowUnshallow)
         let local = MappingSources.Local(
-            repository, files: committed, commit: try mappingCommit(), changes: isChecked ? changes : nil,
+            repository, files: committed, commit: try mappingCommit(), changes: forbiddenChanges,
             shallowClone: policy)
         return MappingSources(
-            local, threads: threads, environment: environment, results: results,
+            local, contexts: contexts, threads: threads, environment: environment, results: results,
             secret: { try $0.bytes(environment: environment) },
             warn: warn)
     }

@@ -1,13 +1,14 @@
 // Values that are computed once for each key.
 import Synchronization
-import Tasks
 
 /// A failure is kept like a value, so that a silent remote is waited for once.
-final class Memo<Key: Hashable & Sendable, Value: Sendable>: Sendable {
+package final class Memo<Key: Hashable & Sendable, Value: Sendable>: Sendable {
     private let cells = Mutex<[Key: OnceValue<Result<Value, any Error>>]>([:])
 
+    package init() {}
+
     /// Callers of the same key wait for the first; others don't.
-    func value(for key: Key, _ make: () throws -> Value) throws -> Value {
+    package func value(for key: Key, _ make: () throws -> Value) throws -> Value {
         let cell = cells.withLock { cells in
             let cell = cells[key] ?? OnceValue()
             cells[key] = cell

@@ -1,13 +1,13 @@
-// The files of a build context: the commit's, less the ignored ones, with those of contextAddFiles laid over them.
+// The files of a build context: those of a commit or a directory, less the ignored ones, with those of contextAddFiles laid over them.
 import Digests
-import FileTrees
+package import FileTrees
 import Git
-import GoCompat
+package import GoCompat
 import Stages
 import Tasks
 
 /// Looks only into the directories that a question leads to: the cost follows the sources, not the context.
-final class ContextTree: ContextListing, Sendable {
+package final class ContextTree: ContextListing, Sendable {
     struct Files {
         /// By their paths from the top of the work tree.
         var committed: [TreeFile]
@@ -21,26 +21,37 @@ final class ContextTree: ContextListing, Sendable {
     }
 
     /// What builders leave out.
-    let ignore: IgnoreFile
+    package let ignore: IgnoreFile
     let ignoreDepth: IgnoreDepth
-    private let ignorePatterns: IgnorePatterns
-    let tree: ProjectTree
-    let scope: PathBytes
-    let added: AddedFiles?
-    private let hashes: BlobHashes
+    package let ignorePatterns: IgnorePatterns
+    package let tree: ProjectTree
+    package let scope: PathBytes
+    package let added: AddedFiles?
+    package let hashes: BlobHashes
+    private let addedPaths: [String]
     private let index: FileIndex?
     private let listedAdded = OnceValue<AddedListing>()
 
-    init(
-        _ tree: ProjectTree, scope: PathBytes, ignore: IgnorePatterns, added: AddedFiles?, hashes: BlobHashes,
-        index: FileIndex?
-    ) {
-        (self.tree, self.scope, self.added, self.hashes, self.index) = (tree, scope, added, hashes, index)
+    /// - Parameter spec: its directory is one of `tree`'s project.
+    init(_ spec: ContextSpec, in tree: ProjectTree, hashes: BlobHashes, hasher: TreeHasher) {
+        let ignore = spec.ignore
+        (self.tree, self.hashes, index) = (tree, hashes, hasher.index)
+        (scope, addedPaths) = (tree.contextPath(spec.directory), spec.addedPaths)
+        added =
+            addedPaths.isEmpty
+            ? nil
+            : AddedFiles(project: tree.projectDirectory, context: spec.directory, paths: addedPaths, hasher: hasher)
         ignorePatterns = ignore
         ignoreDepth = IgnoreDepth(ignore)
-        self.ignore = IgnoreFile(
-            isIgnored: { ignore.matches($0) },
-            shouldGoThrough: { ignore.shouldGoThrough(directory: $0) || ignore.mayKeepSomething(below: $0) })
+        self.ignore = IgnoreFile(ignore)
+    }
+
+    /// Throws when a file that `patterns` may take differs from the commit.
+    package func checkCommitted(_ patterns: @autoclosure () -> [String]) throws {
+        try tree.checkCommitted {
+            let included: any PathMatcher = try SourceGlobs.including(patterns()) ?? AllPaths()
+            return BasePath(scope, AllOf([ignore, included, try ExcludeGlobs(addedPaths)]))
+        }
     }
 
     /// The files that `patterns` can read, as a checkout brings them.
@@ -52,7 +63,9 @@ final class ContextTree: ContextListing, Sendable {
     // MARK: Names
 
     /// The `ContextName` of the selected files. It holds no time, no commit and nothing of this host.
-    func name(of patterns: [String]) throws -> String {
+    /// Throws when one of them is not committed.
+    package func name(of patterns: [String]) throws -> String {
+        try checkCommitted(patterns)
         let key = try cacheKey(patterns)
         if let key, let known = index?.name(for: key) { return known }
         let files = try selected(patterns)
@@ -63,7 +76,7 @@ final class ContextTree: ContextListing, Sendable {
     }
 
     /// The name that completes werf's checksum of `patterns`.
-    func digestSupplement(of patterns: [String]) throws -> String {
+    package func digestSupplement(of patterns: [String]) throws -> String {
         let listing = try tree.tree.listing(scope: scope, matcher: BasePath(scope, ignore), entering: tree.tree.isOpen)
         var files = try overlaid(listing.files, below: [], matching: AllPaths())
         let paths = files.committed.map { GoPath.relative($0.path, to: scope) } + files.added.map(\.path)
@@ -107,14 +120,9 @@ final class ContextTree: ContextListing, Sendable {
     }
 
     private func name(of files: Files) throws -> String {
-        var filtered = try hashes.digests(of: files.committed.filter(\.isFiltered), from: tree.contents).makeIterator()
         var name = ContextName()
-        for file in files.committed {
-            let digest = file.isFiltered ? filtered.next() : nil
-            name.add(
-                path: GoPath.relative(file.path, to: scope), kind: file.kind.shipped,
-                content: digest?.blob.rawBytes ?? file.id.bytes, isGit: digest == nil)
-        }
+        let paths = files.committed.lazy.map { [scope] in GoPath.relative($0.path, to: scope) }
+        try name.add(files.committed, at: paths, from: tree.contents, hashes)
         if let added, !files.added.isEmpty {
             for (file, content) in zip(files.added, try added.contents(of: files.added)) {
                 guard let digest = content.digest else { continue }
@@ -126,7 +134,7 @@ final class ContextTree: ContextListing, Sendable {
 
     // MARK: Listing
 
-    func linkTarget(at path: PathBytes) throws -> PathBytes? {
+    package func linkTarget(at path: PathBytes) throws -> PathBytes? {
         let listing = try addedListing()
         if let file = listing.byPath[path] { return file.kind == .link ? try added?.linkTarget(of: file) : nil }
         guard ignore.isMatched(path), !isReplaced(path, by: listing),
@@ -136,7 +144,7 @@ final class ContextTree: ContextListing, Sendable {
         return try tree.contents.linkTargets(of: [link]).first
     }
 
-    func paths(below path: PathBytes, matching matcher: any PathMatcher) throws -> [PathBytes] {
+    package func paths(below path: PathBytes, matching matcher: any PathMatcher) throws -> [PathBytes] {
         let files = try files(below: path, matching: matcher)
         return files.committed.map { GoPath.relative($0.path, to: scope) } + files.added.map(\.path)
     }
@@ -179,5 +187,14 @@ final class ContextTree: ContextListing, Sendable {
     private func isReplaced(_ path: PathBytes, by added: AddedListing) -> Bool {
         added.directories.contains(path)
             || (ContextSelection.folders(of: path) + [path]).contains { added.byPath[$0] != nil }
+    }
+}
+
+extension IgnoreFile {
+    /// Matches what builders send of a context.
+    init(_ patterns: IgnorePatterns) {
+        self.init(
+            isIgnored: { patterns.matches($0) },
+            shouldGoThrough: { patterns.shouldGoThrough(directory: $0) || patterns.mayKeepSomething(below: $0) })
     }
 }

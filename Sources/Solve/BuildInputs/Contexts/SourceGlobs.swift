@@ -1,10 +1,10 @@
 // Sources of COPY as werf's include globs: for its checksums and for the check for uncommitted files.
-import FileTrees
+package import FileTrees
 
 /// What is copied is decided by `ContextSelection`, not here.
-enum SourceGlobs {
+package enum SourceGlobs {
     /// Nil when only the whole context is sure to hold what the patterns take.
-    static func including(_ patterns: [String]) throws -> IncludeGlobs? {
+    package static func including(_ patterns: [String]) throws -> IncludeGlobs? {
         var globs: [String] = []
         for pattern in patterns {
             let path = glob(pattern)

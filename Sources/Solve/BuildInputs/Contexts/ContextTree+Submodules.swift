@@ -1,12 +1,14 @@
 // Lists of a whole context that leave out the submodules that nothing has needed.
-import FileTrees
+package import FileTrees
 import Synchronization
 
 /// A value made of a context's files and of the submodules that are open; made again after another one was opened.
-final class ListingCache<Value: Sendable>: Sendable {
+package final class ListingCache<Value: Sendable>: Sendable {
     private let stored = Mutex<(value: Value, skipped: [PathBytes])?>(nil)
 
-    func value(
+    package init() {}
+
+    package func value(
         of tree: FileTree, scope: PathBytes, matcher: any PathMatcher, _ make: (FileTree.Listing) throws -> Value
     ) throws -> Value {
         try stored.withLock { stored in
@@ -21,7 +23,7 @@ final class ListingCache<Value: Sendable>: Sendable {
 
 extension ContextTree {
     /// Opens the submodules that are not ignored and in which `matcher`, which sees paths in the context, may match.
-    func openSubmodules(matching matcher: any PathMatcher) throws {
+    package func openSubmodules(matching matcher: any PathMatcher) throws {
         try tree.tree.openSubmodules(scope: scope, matcher: BasePath(scope, AllOf([matcher, ignore])))
     }
 }

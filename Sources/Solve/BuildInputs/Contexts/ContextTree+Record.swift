@@ -3,11 +3,11 @@ import Digests
 import FileTrees
 import Git
 import GoCompat
-import Stages
+package import Stages
 
 extension ContextTree {
     /// Paths in the context, kinds and contents of what the patterns take. Nothing of git is read but trees and links.
-    func addFiles(_ patterns: [String], to hasher: inout InputHasher) throws {
+    package func addFiles(_ patterns: [String], to hasher: inout InputHasher) throws {
         for pattern in patterns where try !add(literal: pattern, to: &hasher) {
             let selection = try files(below: [], matching: ContextSelection([pattern], in: self))
             if selection.committed.isEmpty, selection.added.isEmpty {

@@ -1,8 +1,7 @@
 // Runs a synchronous function on the threads that may block.
-import Linux
 
 extension BlockingThreads {
-    func run<Value: Sendable>(_ work: @Sendable () throws -> Value) async throws -> Value {
+    package func run<Value: Sendable>(_ work: @Sendable () throws -> Value) async throws -> Value {
         try await withTaskExecutorPreference(self) { try await Self.leavingActor(work) }
     }
 

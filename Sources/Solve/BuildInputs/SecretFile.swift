@@ -1,6 +1,6 @@
 // Reads the file behind a secret.
 import Fetching
-package import Projects
+package import Stages
 import SystemPackage
 
 enum SecretFile {
@@ -39,15 +39,27 @@ enum SecretFile {
 }
 
 extension Secret {
+    /// Throws when its value can't be had. Reads nothing: a pipe can be read only once.
+    func check(environment: [String: String]) throws(BuildingError) {
+        switch source {
+        case .value: return
+        case .environment(let name): _ = try variable(name, in: environment)
+        case .file(let path): try SecretFile.check(path, id: id)
+        }
+    }
+
     package func bytes(environment: [String: String]) throws -> [UInt8] {
         switch source {
         case .value(let value): return Array(value.utf8)
-        case .environment(let name):
-            guard let value = environment[name] else {
-                throw BuildingError("secret \(id): the environment variable \(name) is not set")
-            }
-            return Array(value.utf8)
+        case .environment(let name): return Array(try variable(name, in: environment).utf8)
         case .file(let path): return try SecretFile.read(path, id: id)
         }
+    }
+
+    private func variable(_ name: String, in environment: [String: String]) throws(BuildingError) -> String {
+        guard let value = environment[name] else {
+            throw BuildingError("secret \(id): the environment variable \(name) is not set")
+        }
+        return value
     }
 }

@@ -1,6 +1,6 @@
 // The OCI runtimes' state on this host: where it is, and the removal of what a killed weft left.
 package import BlobStore
-import FoundationEssentials
+import Fetching
 import Linux
 package import Reports
 import Sandbox
@@ -13,10 +13,8 @@ package enum RuntimeState {
     /// Only root can list it, and what is in it is private to root. Steps with users of their own begin below it.
     package static func makeDirectory() throws {
         if let rootless = Rootless.current { return try rootless.makeStateDirectory() }
-        let mode: [FileAttributeKey: Any] = [.posixPermissions: 0o711]
-        try FileManager.default.createDirectory(
-            atPath: directory, withIntermediateDirectories: true, attributes: mode)
-        try FileManager.default.setAttributes(mode, ofItemAtPath: directory)
+        try Kernel.ensureDirectoryAndParents(FilePath(directory), mode: 0o711)
+        try HostFolder.setMode(FilePath(directory), 0o711)
     }
 
     package static func root(of area: FilePath) -> String {

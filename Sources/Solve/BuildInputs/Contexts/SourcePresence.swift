@@ -1,8 +1,7 @@
 // Finds, without writing a file, the sources that COPY, ADD and bind mounts would not find in the build context.
 import FileTrees
 import GoCompat
-import Projects
-package import Stages
+import Stages
 
 /// Follows `FileCopier` on the names of a context. A wildcard may match nothing; the directory before it must exist, and
 /// so must the target of each symlink that it matches. A malformed pattern is left to the step.
@@ -68,11 +67,10 @@ struct SourcePresence<Context: ContextListing> {
     }
 }
 
-extension ImageTable {
+extension ContextTree {
     /// The sources for which `work` fails when it runs.
-    package func missingSources(of work: StageWork, image: Int) throws -> [String] {
-        guard self[image].dockerfile != nil else { return [] }
-        let presence = SourcePresence(context: try context(of: image).context)
+    func missingSources(of work: StageWork) throws -> [String] {
+        let presence = SourcePresence(context: self)
         switch work {
         case .copy(let copy) where copy.source == .context:
             return try copy.patterns.filter {

@@ -1,16 +1,16 @@
-// Files of any commit as the context of a step, under a key that stands in place of patterns.
+// Files of any commit as the context of a step.
 package import Digests
 import Fetching
 package import FileTrees
 package import Git
 import GoCompat
-import Stages
+package import Stages
 import Synchronization
 package import SystemPackage
 
 /// Calls that give a context block.
 package final class GitContexts: Sendable {
-    private let makers = Mutex<[[String]: @Sendable () throws -> GitContext]>([:])
+    private let makers = Mutex<[BlobDigest: @Sendable () throws -> GitContext]>([:])
 
     package init() {}
 
@@ -18,14 +18,17 @@ package final class GitContexts: Sendable {
     ///
     /// - Parameter id: equal only for equal contexts.
     @discardableResult
-    package func register(_ id: BlobDigest, _ make: @escaping @Sendable () throws -> GitContext) -> [String] {
-        let key = GitContextKey.of(id)
-        makers.withLock { $0[key] = make }
-        return key
+    package func register(_ id: BlobDigest, _ make: @escaping @Sendable () throws -> GitContext) -> ContextKey {
+        makers.withLock { $0[id] = make }
+        return .git(id)
     }
 
-    /// Nil for patterns that are no key.
-    package func context(_ patterns: [String]) throws -> GitContext? { try makers.withLock { $0[patterns] }?() }
+    package func context(_ id: BlobDigest) throws -> GitContext {
+        guard let make = makers.withLock({ $0[id] }) else {
+            throw BuildingError("the git files \(id) are not known to this build")
+        }
+        return try make()
+    }
 }
 
 /// A class, because Swift 6.3 miscompiles `GitContexts.context` for a large value (Testing.md#the-release-binary).

@@ -2,20 +2,13 @@
 import Digests
 import FileTrees
 import Git
-import GitMappings
 import Stages
 
 extension GitContext {
     /// The `ContextName`. Only files that a filter makes are read.
     func name(_ hashes: BlobHashes) throws -> String {
-        var filtered = try hashes.digests(of: files.filter(\.isFiltered), from: contents).makeIterator()
         var name = ContextName()
-        for (file, path) in zip(files, paths) {
-            let digest = file.isFiltered ? filtered.next() : nil
-            name.add(
-                path: path, kind: file.kind.shipped, content: digest?.blob.rawBytes ?? file.id.bytes,
-                isGit: digest == nil)
-        }
+        try name.add(files, at: paths, from: contents, hashes)
         for entry in try generatedFiles().map(\.entry) {
             name.add(path: entry.path, kind: entry.kind, content: entry.digest.rawBytes, isGit: false)
         }

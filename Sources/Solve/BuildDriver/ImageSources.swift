@@ -1,0 +1,100 @@
+// Everything that reads the project for the images of one build.
+import BlobStore
+import BuildInputs
+import CommandSupport
+import DockerfileFrontend
+import Fetching
+import FileTrees
+import FoundationEssentials
+import Git
+import GitMappings
+import Linux
+import Projects
+import Reports
+import SSH
+import Stages
+import StapelStages
+import SystemPackage
+
+struct ImageSources {
+    /// With `--backend-network`.
+    let images: [ProjectImage]
+    let inputs: InputTable
+    let dockerfiles: ImageTable
+    let mappings: any GitSources
+    /// What earlier builds learned from git.
+    let gitResults: StoredTexts
+    private let opened: OpenedProject
+    private let parts: NodeParts
+
+    init(_ images: [ProjectImage], of opened: OpenedProject, _ parts: NodeParts, noCache: NoCache = .nothing) throws {
+        let directory = NodeParts.hashesFolder(parts.store.root)
+        try FileManager.default.createDirectory(atPath: directory.string, withIntermediateDirectories: true)
+        let environment = ProcessInfo.processInfo.environment
+        let warn: @Sendable (String) -> Void = { [report = parts.report] in report(.warning($0)) }
+        let hasher = TreeHasher(
+            threadCount: ProcessInfo.processInfo.activeProcessorCount, index: FileIndex(cacheDirectory: directory))
+        (self.opened, self.parts) = (opened, parts)
+        self.images = images.map { parts.backendNetwork?.given(to: $0) ?? $0 }
+        inputs = InputTable(
+            images.map { InputTable.Image($0, opened.files) },
+            source: ContextSource(opened.contexts, hashes: try BlobHashes(cacheDirectory: directory), hasher: hasher),
+            downloads: parts.remotes,
+            repositories: AddedRepositories(
+                opened.remotes(store: parts.store.root), threads: parts.threads, scratch: parts.remotes.makeDirectory,
+                warn: warn),
+            sshAgents: opened.sshAgents, environment: environment)
+        gitResults = StoredTexts(path: directory.appending("mappings"))
+        mappings =
+            try opened.git?.mappingSources(
+                opened.project.meta, contexts: inputs.gitContexts, on: parts.threads, environment: environment,
+                results: gitResults, warn: warn) ?? NoRepository()
+        dockerfiles = ImageTable(images: self.images, files: opened.files, inputs: inputs, noCache: noCache)
+    }
+
+    var hasStapel: Bool { images.contains { $0.stapel != nil } }
+
+    /// Throws for a secret that can't be had, and for a stage of `--no-cache-filter` that no image has.
+    func check() throws {
+        try inputs.checkSecrets()
+        try dockerfiles.checkNoCache(others: hasStapel ? StageKind.allCases.map(\.rawValue) : [])
+    }
+
+    /// Asks for the passphrases that steps may need, before any step prints; gives warnings.
+    func prepareSSH() -> [String] {
+        if hasStapel { inputs.sshAgents?.standard?.askForPassphrases() }
+        return dockerfiles.prepareSSH()
+    }
+
+    func dockerfileFrontend(platforms: [ImagePlatforms], isDryRun: Bool = false) throws -> ProjectSource {
+        let project = opened.project
+        let publisher = PublisherInfo(
+            project: project.name, builder: "weft-" + Program.version, commit: opened.commit,
+            repo: parts.repoName(project))
+        let recordless = opened.git.map { git in
+            RecordlessCheck(
+                images: project.images, history: git.history,
+                stored: StoredKeys(path: NodeParts.hashesFolder(parts.store.root).appending("current-stages")),
+                network: parts.backendNetwork?.rawValue)
+        }
+        return ProjectSource(
+            images: dockerfiles, bases: try parts.bases(of: project, isDryRun: isDryRun), platforms: platforms,
+            hasFromStage: parts.hasFromStage, publisher: publisher, recordless: recordless)
+    }
+}
+
+extension InputTable.Image {
+    fileprivate init(_ image: ProjectImage, _ files: ProjectFileSet) {
+        self.init(
+            name: image.name, place: image.location.description, secrets: image.secrets,
+            context: image.dockerfile.map { image in { @Sendable in try ContextSpec(of: image, files) } })
+    }
+}
+
+private struct NoRepository: GitSources {
+    func open(_ mapping: GitMapping) throws -> any MappedFiles {
+        throw BuildingError("\(mapping.location): `git` needs a project that is in a git repository")
+    }
+
+    func isAncestor(_ question: AncestryQuestion) -> Bool { false }
+}

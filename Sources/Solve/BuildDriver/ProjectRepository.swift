@@ -1,0 +1,151 @@
+// The git part of a project: the commit that is built, its history, and what the work tree has beside it.
+import BlobStore
+import BuildInputs
+import CommandSupport
+import Digests
+import DockerfileFrontend
+import FileTrees
+import FoundationEssentials
+import Git
+import Includes
+import Projects
+import Reports
+import SSH
+import SystemPackage
+import Tasks
+import TemplateRuntime
+
+struct ProjectRepository {
+    let repository: Repository
+    let committed: CommitFiles
+    /// What is not in the commit.
+    let changes: SeenChanges
+    let history: ProjectHistory
+    let outputs: OutputFiles
+    let isVirtualMerge: Bool
+    let isDevelopment: Bool
+    /// `changes`, where those in what images take are errors.
+    let forbiddenChanges: SeenChanges?
+
+    var tree: ProjectTree { .commit(committed, in: repository, changes: forbiddenChanges) }
+
+    /// Reads werf.yaml, while git may still be looking for what is not committed.
+    static func read(
+        _ flags: ProjectOpening, store: RepoOptions?
+    ) throws -> (git: ProjectRepository, files: ProjectFileSet, project: Project) {
+        let environment = ProcessInfo.processInfo.environment
+        let repository = try repository(flags, store: store)
+        let current = FilePath(FileManager.default.currentDirectoryPath)
+        // werf or an older weft may have left the report, and recorded nothing.
+        let written = flags.outputs + [flags.configRenderPath ?? "", BuildReportPath.standard]
+        let outputs = OutputFiles(written.filter { !$0.isEmpty }.map { current.pushing(FilePath($0)) }, in: repository)
+        // The loose mode reads configuration from the disk; contexts come from the commit all the same, as in werf.
+        let isChecked = !flags.dev && !flags.looseGiterminism
+        // Before git looks for changes: the store may be in the project. Opening the store reports a failure.
+        if let store { try? Store.makeRootIgnoredByGit(FilePath(store.backendStoragePath)) }
+        let changes = SeenChanges(repository, outputs: outputs)
+        if isChecked { try changes.ask() }
+        let commit =
+            try flags.dev
+            ? repository.devCommit(ignore: flags.devIgnore, outputs: outputs, branch: flags.devBranch)
+            : repository.commit(repository.head)
+        let cache = store.map { TreeCache(folder: NodeParts.hashesFolder(FilePath($0.backendStoragePath))) }
+        let committed = try repository.files(of: commit.id, cache: cache) { Failure.note("Warning: \($0)") }
+        let options = try options(flags, repository, environment)
+        let facts = CommitFacts(commit)
+        let (files, project) = try changes.reading { () throws -> (ProjectFileSet, Project) in
+            let files = try Self.files(flags, options, repository, committed, changes, environment)
+            let project = try ProjectReader.read(options, files: files, environment: environment, commit: facts)
+            return (files, project)
+        }
+        let history = ProjectHistory(
+            repository, head: committed, files: files, changes: changes, configPath: project.configPath,
+            options: options, environment: environment, cache: cache)
+        let git = ProjectRepository(
+            repository: repository, committed: committed, changes: changes, history: history, outputs: outputs,
+            isVirtualMerge: flags.virtualMerge, isDevelopment: flags.dev, forbiddenChanges: isChecked ? changes : nil)
+        return (git, files, project)
+    }
+
+    static func repository(_ flags: ProjectOpening, store: RepoOptions? = nil) throws -> Repository {
+        let directory = FilePath(flags.dir ?? FileManager.default.currentDirectoryPath)
+        let sshAgents = SSHAgents(ofCommand: flags.sshKeys, in: directory, store: store)
+        return try Repository.discover(
+            from: directory, workTree: flags.gitWorkTree.map { FilePath($0) }, git: GitProgram(sshAgents: sshAgents))
+    }
+
+    static func options(
+        _ flags: ProjectOpening, _ repository: Repository, _ environment: [String: String]
+    ) throws -> ProjectOptions {
+        var options = ProjectOptions(hostPlatform: OpenedProject.hostPlatform)
+        let path = ProjectPath(
+            currentDirectory: FileManager.default.currentDirectoryPath, workTree: repository.workTree.string,
+            project: repository.projectPath)
+        options.configPath = try flags.config.map { try path.fromProject($0, flag: "--config") }
+        if let folder = flags.configTemplatesDir {
+            options.templatesDirectory = try path.fromProject(folder, flag: "--config-templates-dir")
+        }
+        options.giterminismPath = flags.giterminismConfig
+        options.looseGiterminism = flags.looseGiterminism
+        options.usesLatestIncludes = flags.allowIncludesUpdate
+        options.projectName = flags.projectName
+        options.environmentName = flags.env
+        options.platforms = flags.platform
+        options.skipsImageSpec = flags.skipImageSpecStage
+        options.forceStaged = ["1", "true", "yes"].contains(environment["WERF_FORCE_STAGED_DOCKERFILE"] ?? "")
+        options.homeDirectory = environment["HOME"]
+        options.sha256 = { Digests.BlobDigest(of: $0).hex }
+        options.templateHost = SystemTemplateHost()
+        options.projectDirectory = repository.projectDirectory.string
+        options.pathInRepository = repository.projectPath
+        options.limits = flags.configLimits
+        options.werfVersion = flags.werfVersion
+        // A file is read more than once.
+        options.warn = DistinctWarnings { Failure.note("Warning: \($0)") }.warn
+        if flags.debugTemplates { options.debug = { Failure.note($0) } }
+        return options
+    }
+
+    /// The project's files and those of its includes.
+    static func files(
+        _ flags: ProjectOpening, _ options: ProjectOptions, _ repository: Repository, _ committed: CommitFiles,
+        _ changes: SeenChanges, _ environment: [String: String]
+    ) throws -> ProjectFileSet {
+        let files = try ownFiles(flags, options, repository, committed, changes)
+        guard
+            let resolver = try IncludeResolver(
+                files.others, options: options, remotes: repository.remotes,
+                secret: { [environment] in try $0.bytes(environment: environment) })
+        else { return files }
+        let lock = try IncludesLock.required(in: files.others, options: options)
+        // No remote is asked for a file that is not committed.
+        try changes.settle()
+        return files.including(try resolver.files(at: lock ?? resolver.latest()))
+    }
+
+    /// What giterminism allows is itself read from the commit.
+    private static func ownFiles(
+        _ flags: ProjectOpening, _ options: ProjectOptions, _ repository: Repository, _ committed: CommitFiles,
+        _ changes: SeenChanges
+    ) throws -> ProjectFileSet {
+        if flags.looseGiterminism {
+            return ProjectFileSet(all: GitProjectFiles(committed, in: repository, giterminism: .loose))
+        }
+        func files(allowing allows: (@Sendable (String) -> Bool)?, below roots: [String]? = nil) -> GitProjectFiles {
+            GitProjectFiles(
+                committed, in: repository, giterminism: .strict(allowsUncommitted: allows, isDevelopment: flags.dev),
+                changes: changes, uncommittedRoots: roots)
+        }
+        let rules = try ProjectReader.readGiterminism(options, files(allowing: nil))
+        return ProjectFileSet(under: rules) { files(allowing: $0, below: rules.uncommittedRoots) }
+    }
+}
+
+/// The same questions under the same rules: nothing to translate.
+extension GitProjectFiles: ProjectFiles {}
+
+extension CommitFacts {
+    init(_ commit: Commit) {
+        self.init(hash: commit.id.hex, humanDate: commit.time.human, unixDate: Int(commit.time.seconds))
+    }
+}

@@ -1,0 +1,56 @@
+// What one instruction takes of a context, on its way to a directory of this host or to another node.
+import Fetching
+import FileTrees
+import Git
+import GoCompat
+import Stages
+import SystemPackage
+
+struct SelectedFiles {
+    private let context: ContextTree
+    private let files: ContextTree.Files
+    /// Unix seconds, as `CheckoutTimes` gives them. `directories` has all that the files lie in, by their paths in the
+    /// context.
+    private let times: (files: [Int64], added: [Int64], directories: [PathBytes: Int64])
+
+    init(_ patterns: [String], of context: ContextTree) throws {
+        let (files, scope) = (try context.selected(patterns), context.scope)
+        let checkout = CheckoutTimes(workTree: context.tree.workTree)
+        let paths = files.committed.map { GoPath.relative($0.path, to: scope) } + files.added.map(\.path)
+        let directories = Array(ContextSelection.folders(holding: paths))
+        (self.context, self.files) = (context, files)
+        times = (
+            checkout.times(of: files.committed.map(\.path)),
+            checkout.times(of: files.added.map { context.fromTop($0.path) }),
+            Dictionary(uniqueKeysWithValues: zip(directories, checkout.times(of: directories.map(context.fromTop))))
+        )
+    }
+
+    /// `directory` is created.
+    func write(into directory: FilePath) throws {
+        try Materialiser.write(
+            files.committed, below: context.scope, from: context.tree.contents, into: directory, times: times.files,
+            folders: times.directories)
+        guard let added = context.added, !files.added.isEmpty else { return }
+        try Materialiser.write(files.added, of: added, into: directory, times: times.added, folders: times.directories)
+    }
+
+    /// The files by the digests of their bytes, and the directories that hold them.
+    func shipped() throws -> (files: [ShippedFile], folders: [ContextFolder]) {
+        let contents = context.tree.contents
+        let digests = try context.hashes.digests(of: files.committed, from: contents)
+        var shipped: [ShippedFile] = []
+        for ((file, digest), time) in zip(zip(files.committed, digests), times.files) {
+            let path = GoPath.relative(file.path, to: context.scope)
+            shipped.append(ShippedFile(file, at: path, digest: digest, time: time, in: contents))
+        }
+        if let added = context.added {
+            for ((file, content), time) in zip(zip(files.added, try added.contents(of: files.added)), times.added) {
+                guard let digest = content.digest else { continue }
+                let entry = ContextEntry(path: file.path, kind: file.kind.shipped, digest: digest.blob, modified: time)
+                shipped.append(ShippedFile(entry: entry, source: .onDisk(file, added)))
+            }
+        }
+        return (shipped, ContextFolder.sorted(times.directories))
+    }
+}

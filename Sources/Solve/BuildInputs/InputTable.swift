@@ -1,0 +1,166 @@
+// What the steps of a build read beside layers, whichever frontend made them: files, secrets and SSH agents.
+import Digests
+package import Fetching
+import FileTrees
+package import SSH
+package import Stages
+package import SystemPackage
+import Tasks
+
+/// Images go by their number in the build; an image stands there once for each of its platforms. Calls block.
+package final class InputTable: Sendable {
+    package struct Image: Sendable {
+        let name: String
+        /// Where it is defined, for messages.
+        let place: String
+        let secrets: [Secret]
+        let context: (@Sendable () throws -> ContextSpec)?
+
+        /// - Parameter context: called at the first use; nil for an image without a build context.
+        package init(name: String, place: String, secrets: [Secret], context: (@Sendable () throws -> ContextSpec)?) {
+            (self.name, self.place, self.secrets, self.context) = (name, place, secrets, context)
+        }
+    }
+
+    package let source: ContextSource
+    package let gitContexts = GitContexts()
+    package let downloads: RemoteFiles
+    package let sshAgents: SSHAgents?
+    private let images: [Image]
+    private let repositories: AddedRepositories
+    private let environment: [String: String]
+    /// By name: the platforms of an image share its context.
+    private let contexts: [String: OnceValue<ContextTree>]
+
+    package init(
+        _ images: [Image], source: ContextSource, downloads: RemoteFiles, repositories: AddedRepositories,
+        sshAgents: SSHAgents?, environment: [String: String]
+    ) {
+        (self.images, self.source, self.downloads, self.repositories) = (images, source, downloads, repositories)
+        (self.sshAgents, self.environment) = (sshAgents, environment)
+        contexts = Dictionary(images.map { ($0.name, OnceValue()) }) { first, _ in first }
+    }
+
+    package func context(of number: Int) throws -> ContextTree {
+        let image = images[number]
+        guard let spec = image.context, let context = contexts[image.name] else {
+            throw BuildingError("\(image.place): the image has no build context")
+        }
+        return try context.value {
+            let spec = try spec()
+            do {
+                return try source.open(spec)
+            } catch let error as FileTreeError {
+                throw BuildingError("\(image.place): \(error)")
+            }
+        }
+    }
+
+    /// Makes a repository of ADD the files of `ContextKey.git(use.source.id)`.
+    ///
+    /// - Parameter isNeeded: fetches it now; otherwise that is done when a step asks for it.
+    package func add(_ use: RepositoryUse, of image: Int, isNeeded: Bool) async throws {
+        let token = images[image].secrets.first { $0.id == use.source.tokenSecret }
+        try await repositories.add(use, to: gitContexts, isNeeded: isNeeded) { [environment] in
+            try token?.bytes(environment: environment)
+        }
+    }
+
+    /// Throws when a secret of an image can't be had: asked before anything is built, as werf does.
+    package func checkSecrets() throws {
+        for image in images {
+            for secret in image.secrets {
+                do {
+                    try secret.check(environment: environment)
+                } catch { throw BuildingError("\(image.place): \(error)") }
+            }
+        }
+    }
+
+    /// The sources for which `work` fails when it runs.
+    package func missingSources(of work: StageWork, image: Int) throws -> [String] {
+        try images[image].context == nil ? [] : context(of: image).missingSources(of: work)
+    }
+
+    /// What to do about `sources`, which the context of `image` lacks, when git ignores one of them.
+    package func ignoredSourceHint(_ sources: [String], image: Int) -> String? {
+        sources.isEmpty ? nil : try? context(of: image).ignoredSourceHint(sources)
+    }
+
+    /// Everything that the stage of `order` reads, for a node that can't.
+    package func shipment(for order: StageOrder) async throws -> OrderShipment {
+        var shipment = OrderShipment()
+        for key in order.work.contextKeys {
+            let (files, folders) =
+                switch key {
+                case .sources(let patterns): try SelectedFiles(patterns, of: context(of: order.stage.image)).shipped()
+                case .git(let id): try gitContexts.context(id).shipped(source.hashes)
+                case .download: throw Self.notAContext(key)
+                }
+            shipment.add(files, in: folders, as: key)
+        }
+        for remote in order.work.remoteFiles {
+            shipment.add(try await shipped(remote, for: order.title), in: [], as: .download(url: remote.url))
+        }
+        for id in order.work.secretIDs {
+            guard let bytes = try secret(id, of: order.stage) else { continue }
+            shipment.secrets.append(ShippedSecret(id: id, bytes: bytes))
+        }
+        return shipment
+    }
+
+    private func shipped(_ remote: RemoteFile, for title: StageTitle) async throws -> [ShippedFile] {
+        let fetched: FetchedFile
+        do {
+            fetched = try await downloads.file(remote.url, checksum: remote.checksum)
+        } catch  where !(error is CancellationError) {
+            throw BuildingError("\(title.place): \(error)")
+        }
+        let folder = AddedFiles(project: fetched.folder, context: "", paths: [""])
+        return try folder.files().map { file in
+            let entry = ContextEntry(path: file.path, kind: .file, digest: fetched.digest, modified: fetched.modified)
+            return ShippedFile(entry: entry, source: .onDisk(file, folder))
+        }
+    }
+
+    /// On this host a download is read through `file(_:of:into:)`.
+    private static func notAContext(_ key: ContextKey) -> BuildingError {
+        BuildingError("\(key) is not a build context")
+    }
+}
+
+extension InputTable: StageInputs {
+    package func writeContext(of stage: StageIndex, _ key: ContextKey, into directory: FilePath) throws {
+        switch key {
+        case .sources(let patterns): try SelectedFiles(patterns, of: context(of: stage.image)).write(into: directory)
+        case .git(let id): try gitContexts.context(id).write(into: directory)
+        case .download: throw Self.notAContext(key)
+        }
+    }
+
+    package func contextName(of stage: StageIndex, _ key: ContextKey) throws -> String {
+        switch key {
+        case .sources(let patterns): try context(of: stage.image).name(of: patterns)
+        case .git(let id): try gitContexts.context(id).name(source.hashes)
+        case .download: throw Self.notAContext(key)
+        }
+    }
+
+    package func file(_ remote: RemoteFile, of stage: StageIndex, into directory: FilePath) async throws -> FetchedFile
+    {
+        try await downloads.file(remote.url, checksum: remote.checksum)
+    }
+
+    package func secret(_ id: String, of stage: StageIndex) throws -> [UInt8]? {
+        try images[stage.image].secrets.first { $0.id == id }?.bytes(environment: environment)
+    }
+
+    package func sshExchange(_ id: String) throws -> SSHExchange {
+        guard let agent = sshAgents?.agent(id: id) else {
+            throw BuildingError(
+                "RUN --mount=type=ssh is required, and there is no SSH agent with its id: set SSH_AUTH_SOCK or use "
+                    + "--ssh-key; an id other than `default` needs `ssh: ID` in werf.yaml")
+        }
+        return { try await agent.exchange($0) }
+    }
+}

@@ -1,0 +1,38 @@
+// The git repositories that ADD copies in one build.
+package import Git
+package import Linux
+import Stages
+package import SystemPackage
+import Tasks
+
+package final class AddedRepositories: Sendable {
+    private let remotes: RemoteCache
+    private let threads: BlockingThreads
+    private let scratch: @Sendable () throws -> FilePath
+    private let warn: @Sendable (String) -> Void
+    private let opened = Memo<RepositorySource, GitContext>()
+
+    /// - Parameter scratch: makes a directory that lasts as long as the build.
+    package init(
+        _ remotes: RemoteCache, threads: BlockingThreads, scratch: @escaping @Sendable () throws -> FilePath,
+        warn: @escaping @Sendable (String) -> Void
+    ) {
+        (self.remotes, self.threads, self.scratch, self.warn) = (remotes, threads, scratch, warn)
+    }
+
+    /// Registers the repository under the id of its source.
+    ///
+    /// - Parameter isNeeded: fetches it now; otherwise that is done when a step asks for it.
+    func add(
+        _ use: RepositoryUse, to contexts: GitContexts, isNeeded: Bool, token: @escaping @Sendable () throws -> [UInt8]?
+    ) async throws {
+        let make: @Sendable () throws -> GitContext = { [opened, remotes, scratch, warn] in
+            try opened.value(for: use.source) {
+                try AddedRepository(use.source, in: remotes, token: token()).context(scratch: scratch, warn: warn)
+            }
+        }
+        contexts.register(use.source.id, make)
+        guard isNeeded else { return }
+        _ = try await placed(use.place) { try await threads.run(make) }
+    }
+}
