@@ -1,9 +1,9 @@
 // swift-tools-version: 6.2
 import PackageDescription
 
-// Read from top to bottom: a module may use only the modules above it.
+// By group, from the bottom up: a module may use only the modules that are listed before it.
 let modules: [Target] = [
-    // C: headers of Debian's libraries, shims over system calls, and hashing in vector registers.
+    // Base: the system, Go's formats, hash functions and concurrency.
     library("COpenSSL", pkgConfig: "openssl", apt: "libssl-dev"),
     library("CNghttp2", pkgConfig: "libnghttp2", apt: "libnghttp2-dev"),
     library("CISAL", pkgConfig: "libisal", apt: "libisal-dev"),
@@ -14,40 +14,127 @@ let modules: [Target] = [
     .target(name: "CCurl", path: "Sources/Base/CCurl"),
     .target(name: "CArchive", path: "Sources/Base/CArchive"),
     .target(name: "CAnsible", path: "Sources/Base/CAnsible", exclude: ["runner"]),
-    .target(name: "CDashboard", path: "Sources/Mesh/CDashboard", exclude: ["page"]),
-
-    // Values: what a build is. No clock, disk, network, actor or lock.
+    .plugin(name: "CommitPlugin", capability: .buildTool(), path: "cluster-config/commit-plugin"),
+    .target(name: "Commit", path: "Sources/Base/Commit", swiftSettings: .house, plugins: [.commit]),
     module("GoCompat", in: .base),
-    module("Digests", in: .content, uses: ["CKeccak", "COpenSSL"]),
-    module("BatchHashing", in: .content, uses: ["COpenSSL", "CSHA256", "Digests"]),
-    module("Images", in: .content, uses: ["Digests"]),
-    module("Dockerfiles", in: .frontend, uses: ["GoCompat"]),
-    module("Templates", in: .frontend, uses: ["GoCompat"]),
+    module("Digests", in: .base, uses: ["CKeccak", "COpenSSL"]),
     module("YAML", in: .base, uses: ["CYAML"]),
     module("Wire", in: .base),
-    module("Projects", in: .frontend, uses: ["GoCompat", "Images", "Templates", "YAML"]),
-    module("Stages", in: .solve, uses: ["Digests", "GoCompat", "Images"]),
+    module("Tasks", in: .base),
+    module("Linux", in: .base, uses: ["CLinux", .system]),
+    module("CommandSupport", in: .base, uses: [.system]),
+    module("SSH", in: .base, uses: ["CLinux", "Digests", "Linux", .system]),
+
+    // Content: images, layers and file trees.
+    module("BatchHashing", in: .content, uses: ["COpenSSL", "CSHA256", "Digests"]),
+    module("Images", in: .content, uses: ["Digests"]),
+    module("FileTrees", in: .content, uses: ["BatchHashing", "CLinux", "Digests", "GoCompat", "Linux", .system]),
+    module("Git", in: .content, uses: ["Digests", "FileTrees", "GoCompat", "Linux", "SSH", .system]),
+    module("Layers", in: .content, uses: ["CArchive", "CISAL", "CLinux", "Digests", "GoCompat", "Linux", .system]),
+    module("BlobStore", in: .content, uses: ["CLinux", "Digests", "Layers", "Linux", .system]),
+
+    // Network: TLS, HTTP, RPC and the registry client.
+    module("HTTPMessages", in: .network, uses: ["GoCompat", .httpTypes]),
+    module("RPC", in: .network, uses: ["Tasks", "Wire"]),
+    module("TLS", in: .network, uses: ["COpenSSL"]),
+    module(
+        "HTTPClient", in: .network,
+        uses: ["CCurl", "GoCompat", "HTTPMessages", "Linux", "TLS", .httpTypes, .logging, .system]),
+    module(
+        "Registry", in: .network,
+        uses: [
+            "Digests", "GoCompat", "HTTPClient", "HTTPMessages", "Images", "Linux", "TLS", "Tasks", .httpTypes,
+            .logging, .system,
+        ]),
+    module("HTTP2", in: .network, uses: ["CNghttp2", .httpTypes]),
+    module("PKI", in: .network, uses: ["COpenSSL", "Digests", "Linux", .system]),
+    module(
+        "Transport", in: .network,
+        uses: ["HTTP2", "HTTPMessages", "RPC", "TLS", .httpTypes, .logging, .nioCore, .nioHTTP1, .nioPosix]),
+
+    // Solve: stages, their inputs, and the machines that plan and schedule them.
+    module("Scheduling", in: .solve),
+    module("Stages", in: .solve, uses: ["Digests", "GoCompat", "Images", "Scheduling"]),
     module("Reports", in: .solve, uses: ["Digests", "GoCompat", "Stages"]),
+    module("Solver", in: .solve, uses: ["Digests", "Images", "Reports", "Scheduling", "Stages", "Tasks"]),
+    module(
+        "Fetching", in: .solve,
+        uses: [
+            "BlobStore", "Digests", "FileTrees", "Images", "Layers", "Linux", "Registry", "Reports", "Stages", "Tasks",
+            .system,
+        ]),
+    module(
+        "BuildInputs", in: .solve,
+        uses: ["Digests", "Fetching", "FileTrees", "Git", "GoCompat", "Linux", "SSH", "Stages", "Tasks", .system]),
+
+    // Frontend: configurations and Dockerfiles, turned into stages.
+    module("Dockerfiles", in: .frontend, uses: ["GoCompat", "Images"]),
+    module("Templates", in: .frontend, uses: ["GoCompat"]),
+    module(
+        "Projects", in: .frontend, uses: ["Digests", "GoCompat", "Images", "Reports", "Stages", "Templates", "YAML"]),
     module(
         "DockerfileStages", in: .frontend,
-        uses: ["Digests", "Dockerfiles", "GoCompat", "Images", "Projects", "Reports", "Stages"]),
+        uses: ["Digests", "Dockerfiles", "GoCompat", "Images", "Projects", "Stages"]),
     module(
-        "StapelStages", in: .frontend,
-        uses: ["Digests", "DockerfileStages", "Dockerfiles", "GoCompat", "Images", "Projects", "Stages"]),
+        "StapelStages", in: .frontend, uses: ["Digests", "Dockerfiles", "GoCompat", "Images", "Projects", "Stages"]),
+    module(
+        "StapelFrontend", in: .frontend,
+        uses: [
+            "Digests", "FileTrees", "GoCompat", "Images", "Projects", "Reports", "Solver", "Stages", "StapelStages",
+            "Tasks",
+        ]),
+    module(
+        "GitMappings", in: .frontend,
+        uses: [
+            "BuildInputs", "Digests", "Fetching", "FileTrees", "Git", "GoCompat", "Linux", "Projects", "Stages",
+            "StapelStages", "Tasks", .system,
+        ]),
+    module(
+        "ImageSpecFrontend", in: .frontend,
+        uses: ["Digests", "Dockerfiles", "GoCompat", "Images", "Projects", "Reports", "Solver", "Stages"]),
+    module("Includes", in: .frontend, uses: ["FileTrees", "Git", "GitMappings", "GoCompat", "Projects", "Stages"]),
+    module(
+        "DockerfileFrontend", in: .frontend,
+        uses: [
+            "BuildInputs", "Digests", "DockerfileStages", "Dockerfiles", "Fetching", "FileTrees", "Git", "GoCompat",
+            "Images", "Includes", "Projects", "Reports", "SSH", "Solver", "Stages", "Tasks", .system,
+        ]),
+    module("TemplateRuntime", in: .frontend, uses: ["COpenSSL", "Digests", "PKI", "Templates"]),
+
+    // Execute: running a stage on this host.
+    module(
+        "Sandbox", in: .execute,
+        uses: ["CLinux", "Digests", "FileTrees", "GoCompat", "Images", "Linux", "Stages", .system]),
+    module(
+        "Executor", in: .execute,
+        uses: [
+            "BlobStore", "CAnsible", "Digests", "Fetching", "GoCompat", "Images", "Layers", "Linux", "Registry",
+            "Reports", "SSH", "Sandbox", "Stages", "Tasks", .system,
+        ]),
+
+    // Publish: repos, ledgers and locks.
+    module("Etcd", in: .publish, uses: ["HTTP2", "Linux", "TLS", "Wire", .httpTypes, .nioCore, .nioPosix, .system]),
+    module("Ledgers", in: .publish, uses: ["Digests", "Etcd", "Images", "Linux", .system]),
+    module(
+        "Kubernetes", in: .publish,
+        uses: ["GoCompat", "HTTPClient", "Images", "Linux", "TLS", "Tasks", "YAML", .httpTypes]),
+    module("Locks", in: .publish, uses: ["Digests", "HTTPClient", "Kubernetes", "Linux", "TLS", .httpTypes, .system]),
+    module(
+        "Publishing", in: .publish,
+        uses: [
+            "BlobStore", "Digests", "Fetching", "FileTrees", "GoCompat", "Images", "Layers", "Ledgers", "Linux",
+            "Locks", "Registry", "Reports", "Solver", "Stages", "Tasks", .system,
+        ]),
+    module(
+        "LockServer", in: .publish, uses: ["Digests", "Etcd", "HTTPMessages", "Linux", "Locks", .httpTypes, .system]),
+
+    // Mesh: nodes, and what they say to each other.
+    .target(name: "CDashboard", path: "Sources/Mesh/CDashboard", exclude: ["page"]),
     module("Settings", in: .mesh, uses: ["GoCompat", "Images", "YAML"]),
-    module("HTTPMessages", in: .network, uses: [.httpTypes]),
-
-    // Machines: decisions, as `step(event) -> [effect]`.
-    module("Scheduling", in: .solve),
-    module("Gossip", in: .mesh, uses: ["Wire"]),
-
-    // Actors: the machines, running. They ask for the world through protocols.
-    module("Tasks", in: .base),
-    module("Solver", in: .solve, uses: ["Digests", "Gossip", "Images", "Reports", "Scheduling", "Stages", "Tasks"]),
-    module("RPC", in: .network, uses: ["Stages", "Tasks", "Wire"]),
+    module("Gossip", in: .mesh, uses: ["Digests", "Wire"]),
     module(
         "MeshProtocol", in: .mesh,
-        uses: ["Digests", "Gossip", "Images", "RPC", "Reports", "Scheduling", "Solver", "Stages", "Tasks"]),
+        uses: ["Digests", "Gossip", "Images", "RPC", "Reports", "Scheduling", "Stages", "Tasks"]),
     module("Claims", in: .mesh, uses: ["Digests", "Gossip", "MeshProtocol", "RPC", "Solver", "Stages"]),
     module(
         "NodeState", in: .mesh,
@@ -55,95 +142,12 @@ let modules: [Target] = [
             "Claims", "Digests", "Gossip", "Images", "MeshProtocol", "RPC", "Reports", "Scheduling", "Solver", "Stages",
             "Tasks",
         ]),
-
-    // World: disks, processes and sockets.
-    module("Linux", in: .base, uses: ["CLinux", .system]),
-    module("CommandSupport", in: .base, uses: [.system]),
-    module("SSH", in: .base, uses: ["CLinux", "Digests", "Linux", .system]),
-    module("FileTrees", in: .content, uses: ["BatchHashing", "CLinux", "Digests", "GoCompat", "Linux", .system]),
-    module("Git", in: .content, uses: ["Digests", "FileTrees", "GoCompat", "Linux", "SSH", .system]),
-    module("Layers", in: .content, uses: ["CArchive", "CISAL", "CLinux", "Digests", "GoCompat", "Linux", .system]),
-    module("BlobStore", in: .content, uses: ["CLinux", "Digests", "Layers", "Linux", .system]),
-    module(
-        "Sandbox", in: .execute,
-        uses: ["CLinux", "Digests", "FileTrees", "GoCompat", "Images", "Linux", "Stages", .system]),
-    module("TLS", in: .network, uses: ["COpenSSL"]),
-    module("HTTPClient", in: .network, uses: ["CCurl", "HTTPMessages", "Linux", "TLS", .httpTypes]),
-    module(
-        "Registry", in: .publish,
-        uses: [
-            "Digests", "GoCompat", "HTTPClient", "HTTPMessages", "Images", "Linux", "TLS", "Tasks", .httpTypes,
-            .logging, .system,
-        ]),
-    module("HTTP2", in: .network, uses: ["CNghttp2", .httpTypes]),
-    // Before whoever keeps agreed records: it knows of etcd, and nothing of stages.
-    module("Etcd", in: .publish, uses: ["HTTP2", "Linux", "TLS", "Wire", .httpTypes, .nioCore, .nioPosix, .system]),
-    // Before Publishing: voters keep the records of repos that they publish nothing to.
-    module("Ledgers", in: .publish, uses: ["Digests", "Etcd", "Linux", "Settings", .system]),
-    module("Kubernetes", in: .publish, uses: ["Images", "Linux", "Registry", "TLS", "Tasks", "YAML", .httpTypes]),
-    module(
-        "Locks", in: .publish,
-        uses: ["Digests", "Kubernetes", "Linux", "Registry", "TLS", .httpTypes, .system]),
-    module(
-        "Fetching", in: .content,
-        uses: [
-            "BlobStore", "Digests", "FileTrees", "Images", "Layers", "Linux", "Registry", "Reports", "Solver", "Stages",
-            "Tasks", .system,
-        ]),
-    module(
-        "StapelFrontend", in: .frontend,
-        uses: [
-            "Digests", "DockerfileStages", "FileTrees", "GoCompat", "Images", "Projects", "Reports", "Solver", "Stages",
-            "StapelStages", "Tasks",
-        ]),
-    module(
-        "GitMappings", in: .frontend,
-        uses: [
-            "Digests", "DockerfileStages", "Fetching", "FileTrees", "Git", "GoCompat", "Linux", "Projects", "Stages",
-            "StapelStages", "Tasks", .system,
-        ]),
-    module(
-        "ImageSpecFrontend", in: .frontend,
-        uses: [
-            "Digests", "DockerfileStages", "Dockerfiles", "GoCompat", "Images", "Projects", "Reports", "Solver",
-            "Stages",
-        ]),
-    module("Includes", in: .frontend, uses: ["FileTrees", "Git", "GitMappings", "GoCompat", "Projects"]),
-    module(
-        "DockerfileFrontend", in: .frontend,
-        uses: [
-            "Digests", "DockerfileStages", "Dockerfiles", "Fetching", "FileTrees", "Git", "GitMappings", "GoCompat",
-            "Images", "Includes", "Projects", "Reports", "SSH", "Solver", "Stages", "StapelStages", "Tasks", .system,
-        ]),
-    module(
-        "Executor", in: .execute,
-        uses: [
-            "BlobStore", "CAnsible", "Digests", "Fetching", "GoCompat", "Images", "Layers", "Linux", "Registry",
-            "Reports", "SSH", "Sandbox", "Solver", "Stages", "Tasks", .system,
-        ]),
-    module(
-        "Publishing", in: .publish,
-        uses: [
-            "BlobStore", "Digests", "Fetching", "FileTrees", "Images", "Layers", "Ledgers", "Linux", "Locks",
-            "Registry", "Reports", "Solver", "Stages", "Tasks", .system,
-        ]),
-    module(
-        "RegistryCleanup", in: .publish,
-        uses: [
-            "Digests", "GoCompat", "Images", "Linux", "Projects", "Publishing", "Registry", "Solver", "Stages", "Tasks",
-            "Templates", .httpTypes, .system,
-        ]),
-
     module(
         "RegistryServer", in: .mesh,
-        uses: ["BlobStore", "Digests", "HTTPMessages", "Images", "Layers", "Linux", "Settings", .httpTypes, .system]),
-    module(
-        "LockServer", in: .publish, uses: ["Digests", "Etcd", "HTTPMessages", "Linux", "Locks", .httpTypes, .system]),
-    module("PKI", in: .mesh, uses: ["COpenSSL", "Digests", "Linux", .system]),
-    module("TemplateRuntime", in: .frontend, uses: ["COpenSSL", "PKI", "Templates"]),
-    module(
-        "Transport", in: .network,
-        uses: ["HTTP2", "HTTPMessages", "RPC", "TLS", .httpTypes, .logging, .nioCore, .nioHTTP1, .nioPosix]),
+        uses: [
+            "BlobStore", "Digests", "GoCompat", "HTTPMessages", "Images", "Layers", "Linux", "Settings", "Tasks",
+            .httpTypes, .system,
+        ]),
     module(
         "PeerConnections", in: .mesh,
         uses: [
@@ -154,9 +158,8 @@ let modules: [Target] = [
         "BlobExchange", in: .mesh,
         uses: [
             "BlobStore", "CommandSupport", "Digests", "Fetching", "FileTrees", "Gossip", "HTTPMessages", "Images",
-            "Layers", "Linux",
-            "MeshProtocol", "NodeState", "PeerConnections", "RPC", "Registry", "RegistryServer", "Reports", "Settings",
-            "Stages", "Tasks", "Transport", .httpTypes, .logging, .system,
+            "Layers", "Linux", "MeshProtocol", "NodeState", "PeerConnections", "RPC", "Registry", "RegistryServer",
+            "Reports", "Settings", "Stages", "Tasks", "Transport", .httpTypes, .logging, .system,
         ]),
     module(
         "LedgerRPC", in: .mesh,
@@ -170,52 +173,24 @@ let modules: [Target] = [
     module(
         "RemoteExecution", in: .mesh,
         uses: [
-            "BlobExchange", "BlobStore", "BuildRecords", "Claims", "Digests", "DockerfileFrontend", "Executor",
-            "Fetching", "FileTrees",
-            "Git", "GoCompat", "Gossip", "HTTPMessages", "Images", "Layers", "LedgerRPC", "Linux", "MeshProtocol",
-            "NodeState", "PKI", "PeerConnections", "RPC", "Reports", "Sandbox", "Scheduling", "Solver", "Stages",
-            "Tasks",
-            "Transport",
-            .httpTypes, .logging, .system,
-        ]),
-
-    // The commit that `weft --version` prints.
-    .plugin(name: "CommitPlugin", capability: .buildTool(), path: "cluster-config/commit-plugin"),
-    .target(name: "Commit", path: "Sources/Base/Commit", swiftSettings: .house, plugins: [.commit]),
-
-    // What commands do.
-    module("CIEnvironment", in: .publish, uses: ["CommandSupport", "Linux", "Registry", .system]),
-    module(
-        "HelmValues", in: .publish,
-        uses: [
-            "CommandSupport", "Digests", "Images", "Linux", "Projects", "Publishing", "Registry", "Reports", "Solver",
-            "Tasks", "TemplateRuntime", "Templates", "YAML", .system,
+            "BlobExchange", "BlobStore", "BuildInputs", "BuildRecords", "Claims", "Digests", "Executor", "Fetching",
+            "FileTrees", "Git", "GoCompat", "Gossip", "HTTPMessages", "Images", "Layers", "LedgerRPC", "Linux",
+            "MeshProtocol", "NodeState", "PKI", "PeerConnections", "RPC", "Reports", "Sandbox", "Scheduling", "Solver",
+            "Stages", "Tasks", "Transport", .httpTypes, .logging, .system,
         ]),
     module(
         "MeshAccess", in: .mesh,
         uses: [
             "CommandSupport", "Images", "Ledgers", "Linux", "MeshProtocol", "NodeState", "PKI", "PeerConnections",
-            "RPC",
-            "RemoteExecution", "Sandbox", "Settings", "Stages", "TLS", "Tasks", "YAML", .logging, .system,
+            "RPC", "Registry", "RemoteExecution", "Sandbox", "Settings", "Stages", "TLS", "Tasks", "YAML", .logging,
+            .system,
         ]),
     module(
         "Dashboard", in: .mesh,
         uses: [
-            "BuildRecords", "CDashboard", "CommandSupport", "Digests", "HTTPMessages", "Linux", "MeshAccess",
-            "MeshProtocol", "NodeState", "PKI", "PeerConnections", "RPC", "Settings", "Tasks", "Transport", .httpTypes,
-            .logging,
-        ]),
-    module(
-        "BuildDriver", in: .solve,
-        uses: [
-            "BlobExchange", "BlobStore", "BuildRecords", "CommandSupport", "Digests", "DockerfileFrontend",
-            "DockerfileStages", "Dockerfiles",
-            "Executor", "Fetching", "FileTrees", "Git", "GitMappings", "GoCompat", "ImageSpecFrontend", "Images",
-            "Includes", "Kubernetes", "Layers", "LedgerRPC", "Ledgers", "Linux", "Locks", "MeshAccess", "MeshProtocol",
-            "NodeState", "PeerConnections", "Projects", "Publishing", "Registry", "RegistryCleanup", "RemoteExecution",
-            "RPC", "Reports", "SSH",
-            "Sandbox", "Scheduling", "Settings", "Solver", "Stages", "StapelFrontend", "StapelStages", "TLS", "Tasks",
-            "TemplateRuntime", .logging, .system,
+            "BuildRecords", "CDashboard", "CommandSupport", "Digests", "GoCompat", "HTTPMessages", "Linux",
+            "MeshAccess", "MeshProtocol", "NodeState", "PKI", "PeerConnections", "RPC", "Settings", "Tasks",
+            "Transport", .httpTypes, .logging,
         ]),
     module(
         "MeshAdmin", in: .mesh,
@@ -226,38 +201,60 @@ let modules: [Target] = [
     module(
         "VoterSupervisor", in: .mesh,
         uses: [
-            "CommandSupport", "Etcd", "Gossip", "LedgerRPC", "Ledgers", "Linux", "MeshAccess", "MeshProtocol",
+            "CommandSupport", "Etcd", "Gossip", "Images", "LedgerRPC", "Ledgers", "Linux", "MeshAccess", "MeshProtocol",
             "NodeState", "PKI", "PeerConnections", "Settings", "Transport", .logging, .system,
         ]),
     module(
         "Enrollment", in: .mesh,
         uses: [
-            "CommandSupport", "Digests", "Gossip", "HTTPMessages", "LedgerRPC", "Linux", "MeshAccess", "MeshAdmin",
-            "MeshProtocol", "NodeState", "PKI", "PeerConnections", "Settings", "TLS", "Transport", .httpTypes, .logging,
-            .system,
+            "CommandSupport", "Digests", "Gossip", "HTTPMessages", "Images", "LedgerRPC", "Linux", "MeshAccess",
+            "MeshAdmin", "MeshProtocol", "NodeState", "PKI", "PeerConnections", "Settings", "TLS", "Transport",
+            .httpTypes, .logging, .system,
         ]),
     module(
         "NodeDaemon", in: .mesh,
         uses: [
-            "BlobExchange", "BlobStore", "BuildDriver", "BuildRecords", "Claims", "CommandSupport", "Dashboard",
-            "Digests",
-            "Enrollment",
-            "Etcd", "Executor",
-            "Fetching", "Gossip", "HTTPMessages", "Images", "LedgerRPC", "Ledgers", "Linux", "LockServer", "MeshAccess",
-            "MeshProtocol", "NodeState", "PKI", "PeerConnections", "Publishing", "RPC", "Registry", "RegistryServer",
-            "RemoteExecution", "Reports", "Sandbox", "Settings", "Stages", "TLS", "Tasks", "Transport",
-            "VoterSupervisor", .httpTypes, .logging, .system,
+            "BlobExchange", "BlobStore", "BuildRecords", "Claims", "CommandSupport", "Dashboard", "Digests",
+            "Enrollment", "Etcd", "Executor", "Fetching", "Gossip", "HTTPMessages", "Images", "LedgerRPC", "Ledgers",
+            "Linux", "LockServer", "MeshAccess", "MeshProtocol", "NodeState", "PKI", "PeerConnections", "Publishing",
+            "RPC", "Registry", "RegistryServer", "RemoteExecution", "Reports", "Sandbox", "Settings", "Stages", "TLS",
+            "Tasks", "Transport", "VoterSupervisor", .httpTypes, .logging, .system,
         ]),
     module(
         "MeshSetup", in: .mesh,
         uses: [
             "CommandSupport", "Enrollment", "Kubernetes", "LedgerRPC", "Ledgers", "Linux", "MeshAccess", "MeshAdmin",
             "MeshProtocol", "NodeDaemon", "NodeState", "PKI", "PeerConnections", "Sandbox", "Settings", "TLS",
-            "Transport",
-            "VoterSupervisor", .logging, .system,
+            "Transport", "VoterSupervisor", .logging, .system,
+        ]),
+
+    // Commands: what the executable's commands do.
+    module(
+        "RegistryCleanup", in: .commands,
+        uses: [
+            "Digests", "GoCompat", "HTTPClient", "Images", "Linux", "Projects", "Publishing", "Registry", "Solver",
+            "Stages", "Tasks", .httpTypes, .system,
+        ]),
+    module("CIEnvironment", in: .commands, uses: ["CommandSupport", "Linux", "Registry", .system]),
+    module(
+        "HelmValues", in: .commands,
+        uses: [
+            "CommandSupport", "Digests", "GoCompat", "Images", "Linux", "Projects", "Publishing", "Registry", "Reports",
+            "Solver", "Tasks", "TemplateRuntime", "Templates", "YAML", .system,
         ]),
     module(
-        "HostChecks", in: .execute,
+        "BuildDriver", in: .commands,
+        uses: [
+            "BlobExchange", "BlobStore", "BuildInputs", "BuildRecords", "CommandSupport", "Digests",
+            "DockerfileFrontend", "DockerfileStages", "Dockerfiles", "Executor", "Fetching", "FileTrees", "Git",
+            "GitMappings", "GoCompat", "ImageSpecFrontend", "Images", "Includes", "Kubernetes", "Layers", "LedgerRPC",
+            "Ledgers", "Linux", "Locks", "MeshAccess", "MeshProtocol", "NodeState", "PeerConnections", "Projects",
+            "Publishing", "RPC", "Registry", "RegistryCleanup", "RemoteExecution", "Reports", "SSH", "Sandbox",
+            "Scheduling", "Settings", "Solver", "Stages", "StapelFrontend", "StapelStages", "TLS", "Tasks",
+            "TemplateRuntime", .logging, .system,
+        ]),
+    module(
+        "HostChecks", in: .commands,
         uses: [
             "BlobStore", "BuildDriver", "Etcd", "Executor", "Git", "Gossip", "HTTPClient", "Images", "Linux",
             "MeshAccess", "NodeDaemon", "Registry", "Reports", "Sandbox", "Settings", "Stages", .system,
@@ -291,14 +288,14 @@ let modules: [Target] = [
     tests(of: "Templates", inputs: true),
     tests(of: "YAML"),
     tests(of: "Wire"),
-    tests(of: "Projects", with: ["GoCompat", "Images"], inputs: true),
+    tests(of: "Projects", with: ["GoCompat", "Images", "Stages"], inputs: true),
     tests(of: "Reports", with: ["Digests", "Stages"], inputs: true),
     tests(of: "DockerfileStages", with: ["Digests", "Dockerfiles", "Images", "Projects", "Stages"]),
-    tests(of: "StapelStages", with: ["Digests", "Images", "Projects", "Solver", "Stages"]),
+    tests(of: "StapelStages", with: ["Digests", "Images", "Projects", "Stages"]),
     tests(of: "Stages", with: ["Digests"]),
     tests(of: "Scheduling"),
     .target(
-        name: "MembershipSimulation", dependencies: ["Gossip"], path: "Tests/MembershipSimulation",
+        name: "MembershipSimulation", dependencies: ["Digests", "Gossip"], path: "Tests/MembershipSimulation",
         swiftSettings: .house),
     .target(
         name: "MeshSimulation",
@@ -313,7 +310,7 @@ let modules: [Target] = [
         dependencies: [
             "BuildDriver", "CommandSupport", "Fetching", "FileTrees", "Images", "Ledgers", "MeshAccess", "MeshAdmin",
             "MeshProtocol", "NodeState", "PKI", "PeerConnections", "Projects", "RPC", "Registry", "Reports", "Settings",
-            "TLS", "TestSupport", "weft", .arguments, .logging, .system,
+            "Stages", "TLS", "TestSupport", "weft", .arguments, .logging, .system,
         ],
         swiftSettings: .house),
     tests(of: "Tasks", with: ["MeshSimulation"]),
@@ -329,7 +326,8 @@ let modules: [Target] = [
     tests(
         of: "Git",
         with: [
-            "Digests", "FileTrees", "GitMappings", "GoCompat", "Linux", "Projects", "Stages", "StapelStages", .system,
+            "BuildInputs", "Digests", "FileTrees", "GitMappings", "GoCompat", "Linux", "Projects", "Stages",
+            "StapelStages", .system,
         ]),
     tests(of: "Layers", with: ["CISAL", "CLinux", "Digests", "Linux", .system], inputs: true),
     tests(of: "BlobStore", with: ["CLinux", "Digests", "Layers", "Linux", .system]),
@@ -354,17 +352,21 @@ let modules: [Target] = [
         path: "Tests/LedgerProposers", swiftSettings: .house),
     tests(
         of: "Ledgers",
-        with: ["Digests", "Etcd", "EtcdTesting", "LedgerTesting", "MeshSimulation", "Settings", .system]),
+        with: ["Digests", "Etcd", "EtcdTesting", "Images", "LedgerTesting", "MeshSimulation", .system]),
     tests(
         of: "DockerfileFrontend",
-        with: ["Digests", "FileTrees", "Git", "GoCompat", "Linux", "Projects", "Sandbox", "Stages", .system]),
+        with: [
+            "BuildInputs", "Digests", "FileTrees", "Git", "GoCompat", "Linux", "Projects", "Sandbox", "Stages", .system,
+        ]),
     tests(of: "SSH", with: ["Linux", .system]),
     tests(of: "Executor", with: ["BlobStore", "Fetching", "Linux", "Reports", "Sandbox", "Stages", .system]),
     tests(
         of: "Locks",
         with: ["Digests", "HTTPMessages", "Kubernetes", "LinkTesting", "TLS", "Transport", .httpTypes, .logging]),
     tests(of: "LockServer", with: ["Etcd", "EtcdTesting", "HTTPMessages", "Locks", .httpTypes, .system]),
-    tests(of: "RegistryCleanup", with: ["Digests", "Images", "Projects", "Registry", "Solver", "Stages", .httpTypes]),
+    tests(
+        of: "RegistryCleanup",
+        with: ["Digests", "HTTPClient", "Images", "Projects", "Registry", "Solver", "Stages", .httpTypes]),
     tests(
         of: "Publishing",
         with: [
@@ -373,12 +375,14 @@ let modules: [Target] = [
         ], except: ["Simulation/StoryTeller.swift"]),
     tests(
         of: "LedgerRPC",
-        with: ["Digests", "Etcd", "EtcdTesting", "Ledgers", "MeshProtocol", "RPC", "Settings", "Transport", .logging]),
+        with: [
+            "Digests", "Etcd", "EtcdTesting", "Images", "Ledgers", "MeshProtocol", "RPC", "Transport", .logging,
+        ]),
     tests(
         of: "BuildDriver",
         with: [
-            "CommandSupport", "Digests", "Images", "Ledgers", "MeshProtocol", "Projects", "Reports", "Scheduling",
-            "Solver", .system,
+            "BlobStore", "CommandSupport", "Digests", "Fetching", "Images", "Ledgers", "MeshProtocol", "Projects",
+            "Reports", "Scheduling", "Solver", .system,
         ]),
     tests(of: "BuildRecords", with: ["MeshProtocol", "NodeState", "RPC", "Reports", "Stages", .system]),
     tests(of: "Dashboard", with: ["BuildRecords", "PKI", "RPC"]),
@@ -388,7 +392,7 @@ let modules: [Target] = [
     .testTarget(
         name: "PeeringTests",
         dependencies: [
-            "BlobExchange", "BlobStore", "Claims", "Digests", "DockerfileFrontend", "Executor", "Fetching", "Gossip",
+            "BlobExchange", "BlobStore", "BuildInputs", "Claims", "Digests", "Executor", "Fetching", "Gossip",
             "HTTPMessages", "Images", "Layers", "Linux", "MeshProtocol", "NodeState", "PKI", "PeerConnections", "RPC",
             "Registry", "RegistryServer", "RemoteExecution", "Reports", "Settings", "Solver", "Stages", "TLS", "Tasks",
             "TestSupport", "Transport", .httpTypes, .logging, .system,
@@ -428,10 +432,9 @@ let modules: [Target] = [
         name: "FuzzTargets",
         dependencies: [
             "BlobStore", "BuildRecords", "Digests", "DockerfileStages", "Dockerfiles", "Etcd", "FileTrees", "Git",
-            "GoCompat", "Gossip",
-            "HTTP2", "HTTPMessages", "Images", "Layers", "LinkTesting", "Linux", "LockServer", "Locks", "MeshProtocol",
-            "MeshSimulation", "Projects", "RPC", "Registry", "RegistryServer", "Reports", "Settings", "Solver",
-            "Stages", "TLS", "Templates", .httpTypes, .system,
+            "GoCompat", "Gossip", "HTTP2", "HTTPMessages", "Images", "Layers", "LinkTesting", "Linux", "LockServer",
+            "Locks", "MeshProtocol", "MeshSimulation", "Projects", "RPC", "Registry", "RegistryServer", "Reports",
+            "Settings", "Stages", "TLS", "Templates", .httpTypes, .system,
         ],
         path: "Tests/FuzzTargets", swiftSettings: .house),
     tests(of: "FuzzTargets"),
@@ -624,14 +627,15 @@ extension [SwiftSetting] {
 
 /// The directories of Sources, beside the executable's.
 enum Group: String {
-    case frontend = "Frontend"
-    case solve = "Solve"
-    case execute = "Execute"
+    case base = "Base"
     case content = "Content"
+    case network = "Network"
+    case solve = "Solve"
+    case frontend = "Frontend"
+    case execute = "Execute"
     case publish = "Publish"
     case mesh = "Mesh"
-    case network = "Network"
-    case base = "Base"
+    case commands = "Commands"
 }
 
 func module(_ name: String, in group: Group, uses modules: [Target.Dependency] = []) -> Target {

@@ -1,4 +1,4 @@
-// Which module may use what: the direction values ← machines ← actors ← world ← weft, and the borders to the outside.
+// Which module may use what: the direction between groups, what stays pure, and the borders to the outside.
 import Foundation
 import Testing
 
@@ -7,6 +7,19 @@ import Testing
     static let toolchain: Set = [
         "Dispatch", "Distributed", "Foundation", "FoundationEssentials", "Glibc", "Synchronization", "Testing",
     ]
+
+    /// The directories of Sources from the bottom up, each with those that it may import from.
+    static let groups: [(name: String, below: Set<String>)] = {
+        let shared: Set = ["Base", "Content", "Network", "Solve"]
+        return [
+            ("Base", []), ("Content", ["Base"]), ("Network", ["Base", "Content"]),
+            ("Solve", ["Base", "Content", "Network"]), ("Frontend", shared), ("Execute", shared), ("Publish", shared),
+            ("Mesh", shared.union(["Execute", "Publish"])),
+            ("Commands", shared.union(["Frontend", "Execute", "Publish", "Mesh"])),
+        ]
+    }()
+
+    static let groupsOfModules = Dictionary(SourceTree.sources.map { ($0.module, $0.group) }) { first, _ in first }
 
     static let values: Set = [
         "GoCompat",
@@ -58,13 +71,41 @@ import Testing
         #expect(missing == [])
     }
 
-    @Test func `lie in eight groups beside the executable`() throws {
+    @Test func `lie in the groups, beside the executable`() throws {
         let entries = try FileManager.default.contentsOfDirectory(
             atPath: SourceTree.root.appending(path: "Sources").path)
-        #expect(
-            entries.sorted() == [
-                "Base", "Content", "Execute", "Frontend", "Mesh", "Network", "Publish", "Solve", "weft",
-            ])
+        #expect(entries.sorted() == (Self.groups.map(\.name) + ["weft"]).sorted())
+    }
+
+    @Test func `import only from their own group and from those below it`() {
+        let groups = Self.groupsOfModules
+        #expect(groups.count > 50, "the repository was not found")
+        for (group, below) in Self.groups {
+            for file in SourceTree.sources where file.group == group {
+                let above = file.imports.filter { name in
+                    groups[name].map { $0 != group && !below.contains($0) } ?? false
+                }
+                #expect(above == [], "\(file)")
+            }
+        }
+    }
+
+    @Test func `are listed group by group`() {
+        let listed = ModuleTable.rows.compactMap { [groups = Self.groupsOfModules] in groups[$0.name] }
+        let order = Self.groups.map(\.name) + ["weft"]
+        #expect(listed == order.flatMap { group in listed.filter { $0 == group } })
+    }
+
+    /// Imports that the groups would allow, and that would tie a module to much more than it uses.
+    @Test(arguments: [
+        (["StapelStages", "StapelFrontend", "GitMappings", "ImageSpecFrontend"], "DockerfileStages"),
+        (["Kubernetes", "Locks"], "Registry"), (["Fetching", "BuildInputs", "Executor"], "Solver"),
+        (["RegistryCleanup"], "Templates"),
+    ])
+    func `keep apart`(modules: [String], from other: String) {
+        let files = `Code`.files(of: Set(modules))
+        #expect(Set(files.map(\.module)) == Set(modules))
+        #expect(files.filter { $0.imports.contains(other) }.map(\.path) == [])
     }
 
     @Test func `leave only flags and printing to the executable`() {

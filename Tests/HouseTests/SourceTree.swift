@@ -21,6 +21,8 @@ struct SourceFile: CustomStringConvertible {
     var name: String { path.split(separator: "/").last.map(String.init) ?? path }
     /// `Git` of `Sources/Content/Git/Commit.swift`, `GitTests` of `Tests/GitTests/Clones.swift`.
     var module: String { pathInGroup.split(separator: "/").first.map(String.init) ?? "" }
+    /// `Content` of `Sources/Content/Git/Commit.swift`; `weft` for the executable.
+    var group: String { path.split(separator: "/").dropFirst().first.map(String.init) ?? "" }
     /// The path from the module's directory on. The executable and the tests belong to no group.
     var pathInGroup: String {
         let isGrouped = path.hasPrefix("Sources/") && !path.hasPrefix("Sources/weft/")
