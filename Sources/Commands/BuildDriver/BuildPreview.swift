@@ -1,5 +1,5 @@
-import BuildInputs
 // What a build that starts now would find and do, by a dry run of the solver.
+import BuildInputs
 import CommandSupport
 package import Digests
 import Images

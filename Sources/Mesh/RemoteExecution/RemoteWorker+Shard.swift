@@ -1,5 +1,5 @@
-import BuildInputs
 // How a remote worker gets a shard made: as many of its stages as can go together in one order, then the next ones.
+import BuildInputs
 import Distributed
 import HTTPMessages
 import MeshProtocol
