@@ -19,7 +19,7 @@ extension MessageDrawing {
                 digest: drawing.object(), modified: drawing.optional { Int64($0.random.below(1 << 33)) })
         }
         let folders = list { ContextFolder(path: Array($0.text().utf8), modified: Int64($0.random.below(1 << 33))) }
-        return ShippedContext(key: .sources(list { $0.text() }), entries: entries, folders: folders)
+        return ShippedContext(key: ContextKey(encoded: list { $0.text() }), entries: entries, folders: folders)
     }
 
     mutating func shippedLayer() -> ShippedLayer {
