@@ -1,0 +1,50 @@
+// What `weft docker build` is asked to build, after its flags were checked; where the result goes is not part of it.
+package import Images
+package import Projects
+package import Stages
+
+/// Where the files of a build context come from.
+package enum ContextAddress: Sendable, Equatable {
+    /// Absolute.
+    case directory(String)
+    /// An archive or a Dockerfile.
+    case standardInput
+    /// As written, with `#ref:subdir`.
+    case git(String)
+    /// An archive or a Dockerfile, over HTTP or HTTPS.
+    case url(String)
+}
+
+/// What `--build-context` puts in the place of a name.
+package enum NamedContextAddress: Sendable, Equatable {
+    /// Never `standardInput`.
+    case files(ContextAddress)
+    /// The reference behind `docker-image://`.
+    case image(String)
+}
+
+package struct DockerBuildRequest: Sendable, Equatable {
+    package var context: ContextAddress
+    /// `-f` as written; `-` is standard input.
+    package var dockerfile: String?
+    /// Sorted by name, each name once.
+    package var arguments: [BuildArgument] = []
+    package var target: String?
+    /// Each once, in the order given. Empty means the host's.
+    package var platforms: [Platform] = []
+    /// Paths are absolute.
+    package var secrets: [Secret] = []
+    /// Paths are absolute.
+    package var ssh: [SSHSource] = []
+    /// Texts that `HostEntry` accepts, like `addHost` of werf.yaml.
+    package var addHost: [String] = []
+    /// `none`, `host`, or nil for the default.
+    package var network: String?
+    /// Keyed by the familiar form of the name, without `:latest`, as in buildx.
+    package var namedContexts: [String: NamedContextAddress] = [:]
+    package var noCache = false
+    /// Names of stages that are built without the cache.
+    package var noCacheFilter: [String] = []
+
+    package init(context: ContextAddress) { self.context = context }
+}
