@@ -174,9 +174,9 @@ let modules: [Target] = [
         "RemoteExecution", in: .mesh,
         uses: [
             "BlobExchange", "BlobStore", "BuildInputs", "BuildRecords", "Claims", "Digests", "Executor", "Fetching",
-            "FileTrees", "Git", "GoCompat", "Gossip", "HTTPMessages", "Images", "Layers", "LedgerRPC", "Linux",
-            "MeshProtocol", "NodeState", "PKI", "PeerConnections", "RPC", "Reports", "Sandbox", "Scheduling", "Solver",
-            "Stages", "Tasks", "Transport", .httpTypes, .logging, .system,
+            "FileTrees", "GoCompat", "Gossip", "HTTPMessages", "Images", "Layers", "LedgerRPC", "Linux", "MeshProtocol",
+            "NodeState", "PKI", "PeerConnections", "RPC", "Reports", "Sandbox", "Scheduling", "Solver", "Stages",
+            "Tasks", "Transport", .httpTypes, .logging, .system,
         ]),
     module(
         "MeshAccess", in: .mesh,
@@ -245,13 +245,13 @@ let modules: [Target] = [
     module(
         "BuildDriver", in: .commands,
         uses: [
-            "BlobExchange", "BlobStore", "BuildInputs", "BuildRecords", "CommandSupport", "Digests",
-            "DockerfileFrontend", "DockerfileStages", "Dockerfiles", "Executor", "Fetching", "FileTrees", "Git",
-            "GitMappings", "GoCompat", "ImageSpecFrontend", "Images", "Includes", "Kubernetes", "Layers", "LedgerRPC",
-            "Ledgers", "Linux", "Locks", "MeshAccess", "MeshProtocol", "NodeState", "PeerConnections", "Projects",
-            "Publishing", "RPC", "Registry", "RegistryCleanup", "RemoteExecution", "Reports", "SSH", "Sandbox",
-            "Scheduling", "Settings", "Solver", "Stages", "StapelFrontend", "StapelStages", "TLS", "Tasks",
-            "TemplateRuntime", .logging, .system,
+            "BlobExchange", "BlobStore", "BuildInputs", "BuildRecords", "CommandSupport", "Digests", "DockerFlags",
+            "DockerOutputs", "DockerfileFrontend", "DockerfileStages", "Dockerfiles", "Executor", "Fetching",
+            "FileTrees", "Git", "GitMappings", "GoCompat", "ImageSpecFrontend", "Images", "Includes", "Kubernetes",
+            "Layers", "LedgerRPC", "Ledgers", "Linux", "Locks", "MeshAccess", "MeshProtocol", "NodeState",
+            "PeerConnections", "Projects", "Publishing", "RPC", "Registry", "RegistryCleanup", "RemoteExecution",
+            "Reports", "SSH", "Sandbox", "Scheduling", "Settings", "Solver", "Stages", "StapelFrontend", "StapelStages",
+            "TLS", "Tasks", "TemplateRuntime", .logging, .system,
         ]),
     module(
         "HostChecks", in: .commands,
@@ -381,8 +381,8 @@ let modules: [Target] = [
     tests(
         of: "BuildDriver",
         with: [
-            "BlobStore", "CommandSupport", "Digests", "Fetching", "Images", "Ledgers", "MeshProtocol", "Projects",
-            "Reports", "Scheduling", "Solver", .system,
+            "CommandSupport", "Digests", "Images", "Ledgers", "MeshProtocol", "Projects", "Reports", "Scheduling",
+            "Solver", .system,
         ]),
     tests(of: "BuildRecords", with: ["MeshProtocol", "NodeState", "RPC", "Reports", "Stages", .system]),
     tests(of: "Dashboard", with: ["BuildRecords", "PKI", "RPC"]),

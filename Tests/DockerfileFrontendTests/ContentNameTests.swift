@@ -10,17 +10,17 @@ import Testing
 @testable import DockerfileFrontend
 
 @Suite(.tags(.io), .enabled(if: geteuid() == 0, "needs root")) struct `The content name of sources` {
-    @Test(.tags(.slow), arguments: [true, false]) func `differs whenever the copied files differ`(hasGit: Bool) {
+    @Test(.tags(.slow)) func `differs whenever the copied files differ`() {
         var differences = 0
         let seeds = Seeds.first(30)
         Seeds.check(seeds) { seed in
-            do { return try violation(seed, hasGit: hasGit, &differences) } catch { return "\(error)" }
+            do { return try violation(seed, &differences) } catch { return "\(error)" }
         }
         #expect(seeds.count < 10 || differences > seeds.count, "too few edits changed a result")
     }
 
     /// Follows one context through single edits. The expected results come from the whole context.
-    private func violation(_ seed: UInt64, hasGit: Bool, _ differences: inout Int) throws -> String? {
+    private func violation(_ seed: UInt64, _ differences: inout Int) throws -> String? {
         var random = RandomContext(numbers: SeededNumbers(seed: seed))
         var state = random.state()
         let sources = (0..<8).map { _ in random.sources(in: state) }
@@ -32,11 +32,11 @@ import Testing
                 + [Use.copy.outcome(patterns, of: directory, in: project.scratch.path, excludes: excludes)]
         }
         var known: [[String]: (name: String, results: [[String]])] = [:]
-        var context = try hasGit ? project.context(state) : project.plainContext(state)
+        var context = try project.context(state)
         for step in 0..<6 {
             if step > 0 {
                 state = random.edited(state)
-                context = try hasGit ? project.context(state) : project.plainContext(state)
+                context = try project.context(state)
             }
             try state.visible().write(into: whole)
             for patterns in sources {
@@ -59,7 +59,7 @@ import Testing
         }
         let other = try ContextProject(context: "other")
         defer { withExtendedLifetime(other) {} }
-        let elsewhere = try hasGit ? other.context(state, isDev: false) : other.plainContext(state)
+        let elsewhere = try other.context(state, isDev: false)
         return try sources.first { try elsewhere.contentName(patterns: $0) != known[$0]?.name }
             .map { "another name in another project: \($0) in \(state)" }
     }

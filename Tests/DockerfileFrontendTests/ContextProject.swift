@@ -90,20 +90,14 @@ final class ContextProject {
     func context(ignored: [String] = [], added: [String] = [], isDev: Bool = false) throws -> ImageContext {
         let repository = try Repository.discover(from: FilePath(workTree), git: program)
         let files = try repository.files(of: isDev ? repository.devCommit().id : repository.head)
-        return try open(.commit(.commit(files, in: repository, changes: nil)), ignored: ignored, added: added)
+        return try open(.commit(files, in: repository, changes: nil), ignored: ignored, added: added)
     }
 
-    /// The context after `state` was written, read without git.
-    func plainContext(_ state: ContextState) throws -> ImageContext {
-        try state.write(into: workTree + "/" + directory)
-        return try open(.directory(FilePath(workTree)), ignored: state.ignored, added: state.added)
-    }
-
-    private func open(_ origin: ContextSource.Origin, ignored: [String], added: [String]) throws -> ImageContext {
+    private func open(_ tree: ProjectTree, ignored: [String], added: [String]) throws -> ImageContext {
         let image = DockerfileImage(
             name: "app", dockerfile: "../Dockerfile", location: ConfigLocation(file: "w", line: 1))
         let source = ContextSource(
-            origin, hashes: try BlobHashes(cacheDirectory: cache),
+            tree, hashes: try BlobHashes(cacheDirectory: cache),
             hasher: TreeHasher(index: FileIndex(cacheDirectory: cache)))
         let spec = ContextSpec(directory: directory, ignore: try IgnorePatterns(ignored), addedPaths: added)
         return try ImageContext(image, source.open(spec))

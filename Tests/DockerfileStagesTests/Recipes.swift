@@ -10,11 +10,12 @@ func recipe(
     _ text: String, staged: Bool = false, args: [String: String] = [:], target: String? = nil,
     platform: Images.Platform = Images.Platform(os: "linux", architecture: "amd64"), fromStage: Bool = false,
     dependencyArguments: [String: String] = [:], cacheVersion: String = "", addHost: [String] = [],
-    network: String? = nil, secrets: [String] = [], sshAgent: String? = nil
+    network: String? = nil, secrets: [String] = [], sshAgent: String? = nil, docker: DockerInputs? = nil
 ) throws -> ImageRecipe {
     var image = DockerfileImage(
         name: "app", dockerfile: "Dockerfile", location: ConfigLocation(file: "werf.yaml", line: 1))
     image.staged = staged
+    image.docker = docker
     image.target = target
     image.cacheVersion = cacheVersion
     image.addHost = addHost
@@ -24,7 +25,7 @@ func recipe(
     return ImageRecipe(
         image: image, dockerfile: try Dockerfile.parse(text, name: "Dockerfile"),
         platforms: ImagePlatforms(host: platform),
-        dependencyArguments: dependencyArguments, hasFromStage: fromStage, sshAgent: { sshAgent })
+        dependencyArguments: dependencyArguments, hasFromStage: fromStage, sshAgent: { _ in sshAgent })
 }
 
 /// Answers every question about files with one fixed text, so that digests can be computed by hand.
@@ -35,6 +36,7 @@ struct FixedNames: ContextNames {
     func stagedChecksum(globs: [String]) -> String { checksum }
     func stagedChecksum(paths: [String]) -> String { checksum }
     func contentName(patterns: [String]) -> String { patterns.joined(separator: ",") }
+    func contentName(directory: String, patterns: [String]) -> String { checksum }
 }
 
 func base(_ name: String, _ edit: (inout ImageConfig) -> Void = { _ in }) throws -> BaseImage {

@@ -113,8 +113,9 @@ struct MessageDrawing {
     // MARK: Work
 
     mutating func source() -> ContentSource {
-        switch random.below(3) {
+        switch random.below(4) {
         case 0: .context
+        case 2: .directory(text())
         case 1: .stage(stage())
         default: .scratch
         }

@@ -15,7 +15,7 @@ import Testing
 
     @Test(arguments: [
         ContextKey.git(id), .download(url: "git"), .sources(["a", "git", id.hex]), .sources(["", "git", "no digest"]),
-        .sources([]),
+        .sources([]), .directory("", patterns: ["a"]), .directory("git", patterns: []), .download(url: "directory"),
     ])
     func `is decoded to its own case`(key: ContextKey) {
         #expect(Self.kind(of: ContextKey(encoded: key.encoded)) == Self.kind(of: key))
@@ -31,6 +31,7 @@ import Testing
     private static func kind(of key: ContextKey) -> String {
         switch key {
         case .sources: "sources"
+        case .directory: "directory"
         case .git: "git"
         case .download: "download"
         }

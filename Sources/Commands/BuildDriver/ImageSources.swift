@@ -38,8 +38,8 @@ struct ImageSources {
         self.images = images.map { parts.backendNetwork?.given(to: $0) ?? $0 }
         inputs = InputTable(
             images.map { InputTable.Image($0, opened.files) },
-            source: ContextSource(opened.contexts, hashes: try BlobHashes(cacheDirectory: directory), hasher: hasher),
-            downloads: parts.remotes,
+            commit: opened.git?.tree, directories: opened.directories,
+            hashes: try BlobHashes(cacheDirectory: directory), hasher: hasher, downloads: parts.remotes,
             repositories: AddedRepositories(
                 opened.remotes(store: parts.store.root), threads: parts.threads, scratch: parts.remotes.makeDirectory,
                 warn: warn),
@@ -87,7 +87,10 @@ extension InputTable.Image {
     fileprivate init(_ image: ProjectImage, _ files: ProjectFileSet) {
         self.init(
             name: image.name, place: image.location.description, secrets: image.secrets,
-            context: image.dockerfile.map { image in { @Sendable in try ContextSpec(of: image, files) } })
+            context: image.dockerfile.flatMap { image in
+                guard image.docker == nil else { return nil }
+                return { @Sendable in try ContextSpec(of: image, files) }
+            })
     }
 }
 

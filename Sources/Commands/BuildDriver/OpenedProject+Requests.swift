@@ -49,7 +49,7 @@ extension OpenedProject {
                 name: image.name, platform: platform, needs: image.needs.compactMap { places[platform]?[$0] },
                 isFinal: image.final,
                 configType: image.stapel != nil ? .stapel : image.isStaged ? .staged : .dockerfile,
-                hasEarlySteps: image.stapel == nil && !image.isStaged)
+                hasEarlySteps: image.stapel == nil && !image.isStaged && image.dockerfile?.docker == nil)
             target.isPlatformExplicit = image.platforms != [NodeParts.platform]
             target.showsPlatform = places.count > 1
             return ImageRequest(image: image, target: target)

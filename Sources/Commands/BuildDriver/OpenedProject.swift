@@ -8,17 +8,17 @@ import Images
 package import Projects
 import SSH
 import Sandbox
-package import SystemPackage
+import SystemPackage
 
 package struct OpenedProject {
     package let project: Project
     /// Configuration, Dockerfiles and ignore files.
     let files: ProjectFileSet
-    /// Where build contexts come from.
-    let contexts: ContextSource.Origin
+    /// The build contexts of `weft docker build`, by the names of `ContentSource.directory`.
+    let directories: [String: DirectorySpec]
     private let directory: FilePath
     let sshAgents: SSHAgents?
-    /// Nil for a plain directory.
+    /// Nil for `weft docker build`.
     let git: ProjectRepository?
 
     static let hostPlatform = HostPlatforms.host
@@ -30,16 +30,16 @@ package struct OpenedProject {
         git.map { CommitFacts($0.committed.commit) } ?? CommitFacts(hash: "", humanDate: "", unixDate: 0)
     }
 
-    /// The images of `project`, built from the files that are in `directory` now. No git is run.
-    package init(_ project: Project, in directory: FilePath, sshKeys: [String] = [], store: RepoOptions) {
-        (self.project, self.directory, contexts, git) = (project, directory, .directory(directory), nil)
-        files = ProjectFileSet(all: GitProjectFiles(directory: directory))
-        sshAgents = SSHAgents(ofCommand: sshKeys, in: directory, store: store)
+    /// One image, without git and without werf.yaml.
+    init(_ image: DockerfileImage, _ sources: DockerSources, sshAgents: SSHAgents, in directory: FilePath) {
+        project = Project(name: DockerBuild.project, images: [.dockerfile(image)])
+        files = ProjectFileSet(all: OneFile(path: image.dockerfilePath, bytes: sources.dockerfile.bytes))
+        (directories, self.directory, self.sshAgents, git) = (sources.directories, directory, sshAgents, nil)
     }
 
     private init(_ project: Project, _ files: ProjectFileSet, _ git: ProjectRepository) {
         (self.project, self.files, self.git, directory) = (project, files, git, git.repository.projectDirectory)
-        (contexts, sshAgents) = (.commit(git.tree), git.repository.sshAgents)
+        (directories, sshAgents) = ([:], git.repository.sshAgents)
     }
 
     /// The werf.yaml of a repository.
@@ -72,6 +72,18 @@ package struct OpenedProject {
         guard let git else { return try body() }
         return try git.changes.reading(body)
     }
+}
+
+private struct OneFile: ProjectFiles {
+    let path: String
+    let bytes: [UInt8]
+
+    func read(_ path: String) -> [UInt8]? { exists(path) ? bytes : nil }
+    func exists(_ path: String) -> Bool { path == self.path }
+    func isAnywhere(_ path: String) -> Bool { exists(path) }
+    func isDirectory(_ path: String) -> Bool { false }
+    func glob(_ pattern: String) -> [String] { [] }
+    func list(under folder: String, suffix: String) -> [String] { [] }
 }
 
 extension SSHAgents {

@@ -22,8 +22,6 @@ package final class BlobHashes: Sendable {
 
     /// SHA-256 of each file's content (a link's content is its target), read from `contents` where unknown.
     package func digests(of files: [TreeFile], from contents: some FileContents) throws -> [ContentDigest] {
-        let hashed = files.compactMap(DirectoryTree.digest)
-        if hashed.count == files.count { return hashed }
         var wanted: Set<ObjectID> = []
         let missing = known.withLock { known in
             files.filter { Self.digest(of: $0.id, in: known) == nil && wanted.insert($0.id).inserted }

@@ -15,11 +15,15 @@ package struct DiskStatus: Sendable {
     }
 
     package let kind: Kind
-    package let isExecutable: Bool
+    /// The lowest 12 bits of the mode.
+    let permissions: UInt32
     package let byteCount: Int
     package let inode: UInt64
     /// Unix seconds of the last change of the contents, rounded up: what was made of them before it stays older.
     package let modified: Int64
+
+    /// As git does: the owner's bit decides.
+    package var isExecutable: Bool { permissions & S_IXUSR != 0 }
 }
 
 package struct DiskFolder: ~Copyable, Sendable {
@@ -146,8 +150,7 @@ extension DiskStatus.Kind {
 extension DiskStatus {
     init(_ status: FileStatus) {
         kind = Kind(status.kind)
-        // As git does: the owner's bit decides.
-        isExecutable = status.permissions & S_IXUSR != 0
+        permissions = status.permissions
         byteCount = Int(status.size)
         inode = status.identity.inode
         modified = status.modified.seconds + (status.modified.nanoseconds > 0 ? 1 : 0)

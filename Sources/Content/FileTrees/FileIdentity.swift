@@ -74,6 +74,9 @@ extension FileIdentity {
         return nanoseconds(time)
     }
 
+    /// As `DiskStatus.modified`.
+    var modifiedSeconds: Int64 { modified / 1_000_000_000 + (modified % 1_000_000_000 > 0 ? 1 : 0) }
+
     var isFile: Bool { mode & S_IFMT == S_IFREG }
     /// As git does: the owner's bit decides.
     var isExecutable: Bool { mode & S_IXUSR != 0 }

@@ -24,7 +24,7 @@ package struct TreeFile: Sendable, Equatable {
         self.source = source
     }
 
-    /// False for a file that a checkout filter makes, and for one of a `DirectoryTree`: other hosts can't verify its `id`.
+    /// False for a file that a checkout filter makes: other hosts can't verify its `id`.
     package var isGitBlob: Bool { source >= 0 }
 }
 

@@ -9,6 +9,8 @@ struct FolderListing {
     private(set) var entries: [WalkedEntry] = []
     private(set) var folders: [PathBytes] = []
     private(set) var targets: [PathBytes] = []
+    /// Sockets, fifos and devices that the filter accepts.
+    private(set) var specialFiles: [PathBytes] = []
     private let handle: Handle
     /// The folder's path, for messages.
     private let path: String
@@ -26,7 +28,7 @@ struct FolderListing {
         self.filter = filter
     }
 
-    /// Throws `specialFile` at a socket, fifo or device that the filter accepts.
+    /// Throws `specialFile` at a socket, fifo or device, unless there is a filter.
     mutating func read(_ reader: DirectoryReader) throws(FileTreeError) {
         while true {
             let next: [DirectoryEntry]?
@@ -61,8 +63,8 @@ struct FolderListing {
         )
     }
 
-    /// Nil for an entry that the filter rejects.
-    private func kind(_ told: FileStatus.Kind?, _ name: PathBytes) throws(FileTreeError) -> WalkedEntry.Kind? {
+    /// Nil for an entry that the filter rejects, and for one of `specialFiles`.
+    private mutating func kind(_ told: FileStatus.Kind?, _ name: PathBytes) throws(FileTreeError) -> WalkedEntry.Kind? {
         var kind = told
         if kind == nil {
             do { kind = try Kernel.status(FileName(bytes: name), at: handle)?.kind } catch {
@@ -75,7 +77,10 @@ struct FolderListing {
         case .file: return .file
         case .directory: return .folder
         case .link: return .link
-        case .special(let kind): throw .specialFile(path: full(name), kind: kind)
+        case .special(let kind):
+            guard filter != nil else { throw .specialFile(path: full(name), kind: kind) }
+            specialFiles.append(name)
+            return nil
         }
     }
 

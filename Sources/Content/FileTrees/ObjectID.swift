@@ -6,9 +6,6 @@ package struct ObjectID: Hashable, Sendable, CustomStringConvertible {
     /// 20 or 32.
     package let byteCount: UInt8
 
-    /// Of 32 bytes.
-    init(words: SIMD4<UInt64>) { (self.words, byteCount) = (words, 32) }
-
     /// Nil unless there are 20 or 32 bytes.
     package init?(bytes: some Collection<UInt8>) {
         guard bytes.count == 20 || bytes.count == 32 else { return nil }

@@ -147,6 +147,8 @@ final class TreeWalk: Sendable {
             return WalkedFolder(path: path, depth: folder.depth + 1)
         }
         folder.fill(names: listing.names, entries: listing.entries, children: children, targets: listing.targets)
+        folder.specialFiles = listing.specialFiles
+        if matcher != nil { folder.status = (try? Kernel.status(of: handle)).map(DiskStatus.init) }
         let opened = OpenedFolder(handle, folder)
         try hashFiles(of: opened, &worker)
         folder.sort(order, filesByInode: opened.files)

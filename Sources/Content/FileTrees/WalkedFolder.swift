@@ -30,6 +30,9 @@ struct WalkedEntry {
     private var entries = unsafe UnsafeMutableBufferPointer<WalkedEntry>(start: nil, count: 0)
     private(set) var children: [WalkedFolder] = []
     private(set) var targets: [PathBytes] = []
+    /// Only from a walk with a matcher: the folder's own status, and the names of its sockets, fifos and devices.
+    var status: DiskStatus?
+    var specialFiles: [PathBytes] = []
     /// Entries as they are to be gone through.
     private var order: [UInt32] = []
 

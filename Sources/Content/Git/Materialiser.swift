@@ -1,4 +1,4 @@
-// Writes files of a tree to disk as a Dockerfile's build context: only inside the given folder, always the same modes.
+// Writes files of a tree to disk as a Dockerfile's build context: only inside the given folder, whatever the umask.
 package import FileTrees
 import Glibc
 import GoCompat
@@ -8,6 +8,22 @@ package import SystemPackage
 // Safety: C strings live only for the call; descriptors are owned by the open folders below and closed once.
 
 package enum Materialiser {
+    /// What is written for one file.
+    package struct Entry {
+        package enum Kind { case file, link, fifo }
+
+        /// Below the directory.
+        let path: PathBytes
+        package var kind: Kind
+        package var mode: UInt32
+        let seconds: Int64
+
+        package init(path: PathBytes, kind: FileKind, seconds: Int64) {
+            (self.path, self.seconds) = (path, seconds)
+            (self.kind, mode) = (kind == .link ? .link : .file, kind == .executable ? 0o755 : 0o644)
+        }
+    }
+
     /// Writes `files`, whose paths lose `prefix`, below `directory`, which is made when it is missing. Files get mode
     /// 0644 or 0755, folders 0755, whatever the umask; links are written as they are and never followed. `times` are those
     /// of the files in Unix seconds, one for each, and `folders` those of folders by their paths below `directory`, which
@@ -32,10 +48,16 @@ package enum Materialiser {
         _ files: [TreeFile], at paths: [PathBytes], from contents: some FileContents, into directory: FilePath,
         times: [Int64], folders: [PathBytes: Int64] = [:]
     ) throws {
-        let entries = zip(zip(files, paths), times).map {
-            MaterialiserSink.Entry(path: $0.1, kind: $0.0.kind, seconds: $1)
-        }
-        var sink = try MaterialiserSink(entries, folders, directory)
+        let entries = zip(zip(files, paths), times).map { Entry(path: $0.1, kind: $0.0.kind, seconds: $1) }
+        try write(files, as: entries, from: contents, into: directory, folders: folders, folderModes: [:])
+    }
+
+    /// The same, with an entry for each file. The folders of `folderModes` are made even if they hold nothing.
+    package static func write(
+        _ files: [TreeFile], as entries: [Entry], from contents: some FileContents, into directory: FilePath,
+        folders: [PathBytes: Int64], folderModes: [PathBytes: UInt32]
+    ) throws {
+        var sink = try MaterialiserSink(entries, folders, directory, folderModes: folderModes)
         try contents.read(files, into: &sink)
         try sink.finish()
     }
@@ -46,7 +68,7 @@ package enum Materialiser {
         _ files: [AddedFiles.File], of added: AddedFiles, into directory: FilePath, times: [Int64],
         folders: [PathBytes: Int64] = [:]
     ) throws {
-        let entries = zip(files, times).map { MaterialiserSink.Entry(path: $0.path, kind: $0.kind, seconds: $1) }
+        let entries = zip(files, times).map { Entry(path: $0.path, kind: $0.kind, seconds: $1) }
         var sink = try MaterialiserSink(entries, folders, directory)
         try added.read(files, into: &sink)
         try sink.finish()
@@ -54,35 +76,32 @@ package enum Materialiser {
 }
 
 private struct MaterialiserSink: FileSink {
-    /// A file or link by its path below the directory.
-    struct Entry {
-        let path: PathBytes
-        let kind: FileKind
-        let seconds: Int64
-    }
-
-    private let files: [Entry]
+    private let files: [Materialiser.Entry]
     private let folderTimes: [PathBytes: Int64]
-    /// The folders from the root to the last file, open. They get their times when they are left: whatever is written into
-    /// them moves those.
+    private let folderModes: [PathBytes: UInt32]
+    /// Those of `folderModes` that were not entered yet.
+    private var missingFolders: Set<PathBytes>
+    /// The folders from the root to the last file, open. They get their times and modes when they are left: whatever is
+    /// written into them moves the former, and the latter may forbid it.
     private var open: [TargetFolder]
     private var current = 0
     private var file: Handle?
     private var link: PathBytes = []
 
-    init(_ files: [Entry], _ folderTimes: [PathBytes: Int64], _ root: FilePath) throws {
-        self.files = files
-        self.folderTimes = folderTimes
+    init(
+        _ files: [Materialiser.Entry], _ folderTimes: [PathBytes: Int64], _ root: FilePath,
+        folderModes: [PathBytes: UInt32] = [:]
+    ) throws {
+        (self.files, self.folderTimes, self.folderModes) = (files, folderTimes, folderModes)
+        missingFolders = Set(folderModes.keys)
         open = [try TargetFolder(root)]
     }
 
     mutating func begin(_ index: Int, byteCount: Int) throws {
         current = index
-        let elements = path.split(separator: UInt8(ascii: "/"), omittingEmptySubsequences: false)
-        try TargetFolder.check(elements, of: path)
-        try enter(elements.dropLast().map { PathBytes($0) })
+        try enter(Self.elements(of: path).dropLast())
         link = []
-        guard files[index].kind == .link else {
+        guard files[index].kind != .file else {
             file = try last.makeFile(name)
             return
         }
@@ -95,20 +114,33 @@ private struct MaterialiserSink: FileSink {
 
     private var name: PathBytes { PathBytes(path.split(separator: UInt8(ascii: "/")).last ?? []) }
 
-    private mutating func enter(_ folders: [PathBytes]) throws {
-        let shared = zip(open.dropFirst().map(\.name), folders).prefix { $0 == $1 }.count
+    private static func elements(of path: PathBytes) throws -> [ArraySlice<UInt8>] {
+        let elements = path.split(separator: UInt8(ascii: "/"), omittingEmptySubsequences: false)
+        try TargetFolder.check(elements, of: path)
+        return elements
+    }
+
+    private mutating func enter(_ folders: some Collection<ArraySlice<UInt8>>) throws {
+        let shared = zip(open.dropFirst(), folders).prefix { $0.name[...] == $1 }.count
         while open.count > shared + 1 { try leave() }
-        for folder in folders.dropFirst(shared) { open.append(try last.makeFolder(folder)) }
+        for folder in folders.dropFirst(shared) { open.append(try last.makeFolder(PathBytes(folder))) }
     }
 
     private mutating func leave() throws {
         let path = PathBytes(open.dropFirst().map(\.name).joined(separator: [UInt8(ascii: "/")]))
-        guard let left = open.popLast(), let seconds = folderTimes[path] else { return }
-        try left.setTime(seconds)
+        guard let left = open.popLast() else { return }
+        missingFolders.remove(path)
+        if let mode = folderModes[path] { try left.setMode(mode) }
+        if let seconds = folderTimes[path] { try left.setTime(seconds) }
     }
 
     /// After the last file.
-    mutating func finish() throws { while !open.isEmpty { try leave() } }
+    mutating func finish() throws {
+        for path in missingFolders.sorted(by: { $0.lexicographicallyPrecedes($1) }) {
+            try enter(Self.elements(of: path))
+        }
+        while !open.isEmpty { try leave() }
+    }
 
     mutating func take(_ bytes: RawSpan) throws {
         guard let file else {
@@ -123,87 +155,18 @@ private struct MaterialiserSink: FileSink {
     }
 
     mutating func end() throws {
-        let (kind, seconds) = (files[current].kind, files[current].seconds)
+        let (mode, seconds) = (files[current].mode, files[current].seconds)
         if let file {
             self.file = nil
             do throws(SystemError) {
-                try Kernel.changeMode(of: file, kind == .executable ? 0o755 : 0o644)
+                try Kernel.changeMode(of: file, mode)
                 try Kernel.setTimes(
                     of: file, accessed: FileTime(seconds: seconds), modified: FileTime(seconds: seconds))
             } catch { throw last.failure("setting mode and time", name, error.reason) }
+        } else if files[current].kind == .fifo {
+            try last.makeFifo(name, mode: mode, seconds)
         } else {
             try last.makeLink(name, to: link, seconds)
-        }
-    }
-}
-
-/// A folder that is being filled.
-private final class TargetFolder {
-    let name: PathBytes
-    /// The whole path, for messages.
-    private let path: FilePath
-    private let handle: Handle
-
-    init(_ root: FilePath) throws(FileTreeError) {
-        (name, path) = ([], root)
-        do {
-            try Kernel.ensureDirectory(root.string, mode: 0o755)
-            handle = try Kernel.open(FileName(root.string), flags: O_RDONLY | O_DIRECTORY)
-        } catch { throw .system(operation: "creating the directory", path: root.string, code: error.reason) }
-        try? Kernel.changeMode(of: handle, 0o755)
-    }
-
-    private init(name: PathBytes, path: FilePath, handle: Handle) {
-        self.name = name
-        self.path = path
-        self.handle = handle
-    }
-
-    func failure(_ operation: String, _ name: PathBytes, _ code: Errno) -> FileTreeError {
-        .system(operation: operation, path: path.string + "/" + GoPath.text(name), code: code)
-    }
-
-    /// git refuses such names; a damaged or hostile store may hold them all the same.
-    static func check(_ elements: [ArraySlice<UInt8>], of path: PathBytes) throws {
-        for element in elements
-        where element.isEmpty || element.contains(0) || element.elementsEqual(".".utf8)
-            || element.elementsEqual("..".utf8)
-        {
-            throw FileTreeError.badName(GoPath.text(element), folder: GoPath.text(path))
-        }
-    }
-
-    /// Makes or enters a folder; a link in its place is refused.
-    func makeFolder(_ name: PathBytes) throws(FileTreeError) -> TargetFolder {
-        do {
-            let entry = try FileName(bytes: name)
-            try Kernel.makeDirectoryIfAbsent(entry, at: handle, mode: 0o755)
-            let inner = try Kernel.openDirectory(entry, at: handle)
-            try? Kernel.changeMode(of: inner, 0o755)
-            return TargetFolder(name: name, path: path.appending(GoPath.text(name)), handle: inner)
-        } catch { throw failure("creating the directory", name, error.reason) }
-    }
-
-    func makeFile(_ name: PathBytes) throws(FileTreeError) -> Handle {
-        do { return try Kernel.makeFile(FileName(bytes: name), at: handle) } catch {
-            throw failure("creating the file", name, error.reason)
-        }
-    }
-
-    /// As git's checkout, it ends the target at a NUL.
-    func makeLink(_ name: PathBytes, to target: PathBytes, _ seconds: Int64) throws(FileTreeError) {
-        do {
-            let (entry, time) = (try FileName(bytes: name), FileTime(seconds: seconds))
-            let target = target.firstIndex(of: 0).map { PathBytes(target[..<$0]) } ?? target
-            try Kernel.makeSymbolicLink(entry, at: handle, to: FileName(bytes: target))
-            try Kernel.setTimes(entry, at: handle, accessed: time, modified: time)
-        } catch { throw failure("creating the symlink", name, error.reason) }
-    }
-
-    func setTime(_ seconds: Int64) throws(FileTreeError) {
-        let time = FileTime(seconds: seconds)
-        do { try Kernel.setTimes(of: handle, accessed: time, modified: time) } catch {
-            throw failure("setting the modification time", [], error.reason)
         }
     }
 }

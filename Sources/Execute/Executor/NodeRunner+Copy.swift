@@ -45,9 +45,9 @@ extension NodeRunner {
                 if let mounted { mounted } else {
                     try await root(of: work.source, patterns: work.patterns, order, place, report: report)
                 }
-            let origin: CopySource.Origin = if case .context = work.source { .context } else { .image }
+            let origin: CopySource.Origin = work.source.isContext ? .context : .image
             sources.append(CopySource(root: root, origin: origin, patterns: work.patterns))
-            sources[0].isDisposable = work.source == .context
+            sources[0].isDisposable = work.source.isContext
         }
         guard !sources.isEmpty || !work.inlineFiles.isEmpty else { return nil }
         var request = try self.request(work, sources)

@@ -169,6 +169,7 @@ package struct NodeRunner: StageRunner {
         switch source {
         case .scratch: return try RootDirectory(path: place.makeFolder("empty").string)
         case .context: return try root(of: .sources(patterns), order, place)
+        case .directory(let name): return try root(of: .directory(name, patterns: patterns), order, place)
         case .stage(let index): return try await mount(index, order, place, for: users, report: report).root
         }
     }

@@ -160,13 +160,21 @@ struct StepMountMaker {
         return request
     }
 
-    /// A cache `from` a stage begins with that stage's directory; another content of the stage is another cache.
+    /// A cache `from` a stage or a context begins with that one's directory; another content of it is another cache.
     private func seed(_ request: inout CacheMounts.Request, _ from: ContentSource, _ source: String) async throws {
-        guard case .stage(let index) = from, let content = order.sources[index] else { return }
-        let layers = try await runner.supply.layers(of: content, report: report).diffIDs
-        request.id = ([request.id, source] + layers.map(\.description)).joined(separator: "\n")
+        let patterns = [PathText.relative(source)]
+        let names: [String]
+        if let key = from.key(of: patterns) {
+            names = [try runner.inputs.contextName(of: order.stage, key)]
+        } else if case .stage(let index) = from, let content = order.sources[index] {
+            names = try await runner.supply.layers(of: content, report: report).diffIDs.map(\.description)
+        } else {
+            return
+        }
+        request.id = ([request.id, source] + names).joined(separator: "\n")
         request.source = ""
-        request.seed = try await runner.root(of: from, patterns: [], order, place, report: report).directory(source)
+        request.seed = try await runner.root(of: from, patterns: patterns, order, place, report: report).directory(
+            source)
     }
 
     private func addSecret(_ mount: RunMount, to set: inout StepMountSet) throws {

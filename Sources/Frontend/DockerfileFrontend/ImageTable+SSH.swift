@@ -6,13 +6,15 @@ import SSH
 import Synchronization
 
 extension ImageTable {
-    func sshAgent(of image: DockerfileImage) -> String? {
-        withholdsSSHAgents.withLock { $0 } ? nil : inputs.sshAgents?.id(at: image.ssh.paths)
+    func sshAgent(of source: SSHSource) -> String? {
+        withholdsSSHAgents.withLock { $0 } ? nil : inputs.sshAgents?.id(at: source.paths)
     }
+
+    private func hasSSHAgent(_ image: DockerfileImage) -> Bool { image.sshSources.contains { sshAgent(of: $0) != nil } }
 
     /// Optional SSH mounts of Dockerfiles get no socket from here on, as without an agent. Gives a warning for each.
     package func withholdSSHAgents() -> [String] {
-        let mounts = images.indices.filter { images[$0].dockerfile.flatMap(sshAgent) != nil }
+        let mounts = images.indices.filter { images[$0].dockerfile.map(hasSSHAgent) == true }
             .flatMap { (try? dockerfile($0).sshMounts) ?? [] }
         withholdsSSHAgents.withLock { $0 = true }
         return Set(mounts.map { "\($0): --mount=type=ssh gets no agent: the nodes are too old to forward one" })
@@ -26,10 +28,10 @@ extension ImageTable {
         for (number, image) in images.enumerated() {
             guard let image = image.dockerfile else { continue }
             guard let mounts = try? dockerfile(number).sshMounts, !mounts.isEmpty else { continue }
-            inputs.sshAgents?.agent(at: image.ssh.paths)?.askForPassphrases()
-            guard sshAgent(of: image) == nil else { continue }
-            warnings.formUnion(
-                mounts.map { "\($0): there is no SSH agent for --mount=type=ssh: set SSH_AUTH_SOCK or use --ssh-key" })
+            for source in image.sshSources { inputs.sshAgents?.agent(at: source.paths)?.askForPassphrases() }
+            guard !hasSSHAgent(image) else { continue }
+            let cure = image.docker == nil ? "set SSH_AUTH_SOCK or use --ssh-key" : "pass --ssh default"
+            warnings.formUnion(mounts.map { "\($0): there is no SSH agent for --mount=type=ssh: \(cure)" })
         }
         return warnings.sorted()
     }

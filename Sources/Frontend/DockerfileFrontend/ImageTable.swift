@@ -7,7 +7,6 @@ import Fetching
 package import Projects
 package import Stages
 import Synchronization
-import SystemPackage
 
 /// The images of one build by their number, as in `inputs`.
 package final class ImageTable: Sendable {
@@ -72,12 +71,8 @@ package final class ImageTable: Sendable {
         let path = try image(number).dockerfilePath
         if let known = dockerfiles.withLock({ $0[Array(path.utf8)] }) { return known }
         guard let bytes = try files.dockerfiles.read(path) else {
-            let place =
-                switch inputs.source.origin {
-                case .commit: "the project git repository"
-                case .directory(let root): root.string
-                }
-            throw BuildingError("\(images[number].location): the Dockerfile \(path) was not found in \(place)")
+            throw BuildingError(
+                "\(images[number].location): the Dockerfile \(path) was not found in the project git repository")
         }
         let parsed = try Dockerfile.parse(bytes, name: path)
         dockerfiles.withLock { $0[Array(path.utf8)] = parsed }

@@ -27,6 +27,7 @@ extension ProjectSource: Frontend {
     /// An unstaged image is one published stage, whose steps are only lowered on a cache miss.
     package func expand(_ request: ExpansionRequest) async throws -> Expansion {
         let recipe = try recipe(request.image, arguments(of: images.image(request.image), request.dependencies))
+        if recipe.image.docker != nil { return try await dockerImage(recipe, image: request.image) }
         var stages: [Stage]
         var internalImages: [InternalImage] = []
         var last: StageIndex?
@@ -62,6 +63,18 @@ extension ProjectSource: Frontend {
     /// Dockerfile stages record no commits of git mappings.
     package func isAncestor(_ question: AncestryQuestion) -> Bool { false }
 
+    /// Has no label of werf's. Its bases and downloads are resolved in every build, since its name depends on them.
+    private func dockerImage(_ recipe: ImageRecipe, image: Int) async throws -> Expansion {
+        let lowered = try await lower(recipe, bases(of: recipe, image: image), image: image)
+        let stage = lowered.dockerImage(titled: Self.title(recipe.image), for: recipe.platform)
+        return Expansion(
+            stages: lowered.stages + [stage], next: .done(last: StageIndex(image: image, number: lowered.stages.count)))
+    }
+
+    private static func title(_ image: DockerfileImage) -> StageTitle {
+        StageTitle(image: image.name, name: "dockerfile", text: image.dockerfile, place: image.location.description)
+    }
+
     /// Asks no registry.
     private func deferredStage(of recipe: ImageRecipe, image: Int) throws -> Stage {
         let (rule, inputs, isRevised) = try name(recipe, of: image)
@@ -88,9 +101,7 @@ extension ProjectSource: Frontend {
 
     /// - Parameter lastStep: nil for the deferred stage.
     private static func dockerfileStage(_ image: DockerfileImage, _ rule: NameRule, on lastStep: StageIndex?) -> Stage {
-        let title = StageTitle(
-            image: image.name, name: "dockerfile", text: image.dockerfile, place: image.location.description)
-        var stage = Stage(title: title, publicity: .published, parent: lastStep, work: .collect, rule: rule)
+        var stage = Stage(title: title(image), publicity: .published, parent: lastStep, work: .collect, rule: rule)
         stage.isDeferred = lastStep == nil
         return stage
     }

@@ -98,7 +98,9 @@ package struct ProjectSource: Sendable {
 
     /// Where files of the web or of repositories count in the names of steps, they are fetched first.
     func lower(_ recipe: ImageRecipe, _ bases: [BaseName: BaseImage], image: Int) async throws -> LoweredImage {
-        let context = try images.context(of: image)
+        let context: any ContextNames =
+            try recipe.image.docker == nil
+            ? images.context(of: image) : DirectoryNames(inputs: images.inputs, image: image)
         let first = try DockerfileLowering.lower(recipe, bases: bases, names: context, imageNumber: image)
         var repositoryNames: [BlobDigest: String] = [:]
         for use in first.repositories {
@@ -124,6 +126,6 @@ package struct ProjectSource: Sendable {
         ImageRecipe(
             image: try images.image(image), dockerfile: try images.dockerfile(image), platforms: platforms[image],
             dependencyArguments: arguments, hasFromStage: hasFromStage, noCache: images.noCache,
-            sshAgent: { [images] in (try? images.image(image)).flatMap(images.sshAgent(of:)) })
+            sshAgent: { [images] in images.sshAgent(of: $0) })
     }
 }

@@ -114,8 +114,8 @@ package final class RecordlessCheck: Sendable {
             image: image, dockerfile: try Dockerfile.parse(dockerfile, name: image.dockerfilePath),
             platforms: recipe.platforms,
             dependencyArguments: recipe.dependencyArguments, hasFromStage: recipe.hasFromStage)
-        var source = table.inputs.source
-        source.origin = .commit(snapshot.tree)
+        guard var source = table.inputs.source else { return .unknown }
+        source.tree = snapshot.tree
         let names = try ImageContext(image, source.open(ContextSpec(of: image, snapshot.files)))
         if image.staged {
             return .staged(try DockerfileLowering.inputs(ofStaged: past, bases: await resolve(), names: names))

@@ -70,6 +70,7 @@ extension DockerfileLowering {
             try StepNames.rule(of: work, origins) { key in
                 switch key {
                 case .sources(let patterns): try names.contentName(patterns: patterns)
+                case .directory(let name, let patterns): try names.contentName(directory: name, patterns: patterns)
                 case .git(let id): repositoryNames[id] ?? ""
                 // A step's key has the address and the content's digest in their place.
                 case .download: ""

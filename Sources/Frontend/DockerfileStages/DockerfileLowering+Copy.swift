@@ -9,7 +9,7 @@ import Stages
 extension DockerfileLowering {
     func copy(_ copy: CopyInstruction, _ located: LocatedInstruction, _ walk: Walk) throws -> Made {
         var sources: [StageIndex] = []
-        var origin = ContentSource.context
+        var origin = recipe.context
         let place = located.location.description
         for path in copy.sources.paths where RemoteText.isFile(path) || RemoteText.isRepository(path) {
             throw StagingError(place: place, reason: "COPY can't fetch the remote source \"\(path)\": use ADD")
@@ -18,13 +18,26 @@ extension DockerfileLowering {
         let patterns = copy.sources.paths.map(Self.pattern)
         if let from = copy.from { origin = source(.copy(from, located.location), &sources) }
         var work = CopyWork(
-            source: origin, patterns: patterns, inlineFiles: inline(copy.sources),
+            source: Self.origin(origin, of: patterns), patterns: patterns, inlineFiles: inline(copy.sources),
             destination: walk.scope.absolute(copy.sources.destination),
             destinationIsDirectory: isDirectory(copy.sources), owner: copy.owner.map(Revision.withExplicitGroup),
             mode: copy.mode, excludes: copy.excludes, keepsParents: copy.keepsParents,
             isLinked: Self.isLinked(copy.isLinked, mode: copy.mode), unpacksArchives: false)
         work.isRevised = Revision.changesWork(of: copy)
         return made(work, sources, "COPY", copy.sources)
+    }
+
+    /// Heredocs and downloads alone read no context, and are the same step in every kind of build.
+    private static func origin(_ source: ContentSource, of patterns: [String]) -> ContentSource {
+        patterns.isEmpty && source.isContext ? .context : source
+    }
+
+    /// `FROM` a named context that is a directory.
+    static func copy(wholeDirectory name: String) -> Made {
+        let work = CopyWork(
+            source: .directory(name), patterns: ["."], destination: "/", destinationIsDirectory: true, owner: nil,
+            mode: nil, excludes: [], keepsParents: false, isLinked: false, unpacksArchives: false)
+        return Made(work: .copy(work), history: "COPY --from=\(name) . /")
     }
 
     /// `--chmod` also changes directories that are there, and must see them: with it `--link` means nothing, as in
@@ -51,7 +64,8 @@ extension DockerfileLowering {
                 reason: "ADD --checksum requires exactly one source, an http(s):// URL or a git repository")
         }
         var work = CopyWork(
-            source: .context, patterns: patterns, inlineFiles: inline(add.sources), remoteFiles: remotes,
+            source: Self.origin(recipe.context, of: patterns), patterns: patterns, inlineFiles: inline(add.sources),
+            remoteFiles: remotes,
             destination: walk.scope.absolute(add.sources.destination), destinationIsDirectory: isDirectory(add.sources),
             owner: add.owner.map(Revision.withExplicitGroup), mode: add.mode, excludes: add.excludes,
             keepsParents: false,
@@ -73,10 +87,9 @@ extension DockerfileLowering {
 
     /// As with an address: a step is named by the files, a published stage by what is written.
     private mutating func repository(_ text: String, _ add: AddInstruction, _ place: String) throws -> BlobDigest {
-        var source = try RepositoryAddress.source(text, of: add, place: place)
-        if let host = RemoteText.webHost(text) {
-            source.tokenSecret = ["GIT_AUTH_TOKEN.\(host)", "GIT_AUTH_TOKEN"].first(where: recipe.hasSecret)
-        }
+        let source = try RepositoryAddress.source(
+            text, checksum: add.checksum, keepsGitDirectory: add.keepsGitDirectory, secrets: recipe.image.secrets,
+            place: place)
         repositories.append(RepositoryUse(source, place: place))
         return source.id
     }

@@ -42,7 +42,7 @@ extension DockerfileLowering {
     /// BuildKit's default is 0600 for root. Here that holds once an owner is written; without one, every user may connect.
     private func ssh(_ mount: Dockerfiles.RunMount, _ target: String) -> Stages.RunMount? {
         let id = mount.id.isEmpty ? SSHSource.defaultID : mount.id
-        let agent = id == recipe.image.ssh.id ? recipe.sshAgent() : nil
+        let agent = recipe.image.sshSources.first { $0.id == id }.flatMap(recipe.sshAgent)
         guard agent != nil || mount.isRequired else { return nil }
         return .ssh(
             agent: agent ?? Stages.RunMount.missingSSHAgent, target: target,
@@ -79,9 +79,10 @@ extension DockerfileLowering {
             throw StagingError(place: place, reason: "a secret mount needs an id or a target")
         }
         guard !mount.isRequired || recipe.hasSecret(id) else {
-            throw StagingError(
-                place: place,
-                reason: "RUN requires the secret \"\(id)\", which is not defined in `secrets` of werf.yaml")
+            let cure =
+                recipe.image.docker == nil
+                ? "is not defined in `secrets` of werf.yaml" : "was not given: pass --secret id=\(id),src=FILE"
+            throw StagingError(place: place, reason: "RUN requires the secret \"\(id)\", which \(cure)")
         }
         let isFile = target != nil || mount.environmentVariable == nil
         let path = isFile ? target ?? "/run/secrets/" + Self.lastElement(id) : nil
@@ -101,11 +102,12 @@ extension DockerfileLowering {
     private func content(
         of mount: Dockerfiles.RunMount, _ location: SourceLocation, _ sources: inout [StageIndex]
     ) -> ContentSource {
-        mount.from.isEmpty ? .context : source(.mount(mount.from, location), &sources)
+        mount.from.isEmpty ? recipe.context : source(.mount(mount.from, location), &sources)
     }
 
-    /// The stage or image that `use` names.
+    /// The stage, image or named context that `use` names.
     func source(_ use: SourceUse, _ sources: inout [StageIndex]) -> ContentSource {
+        if let name = references.directory(use) { return .directory(name) }
         var stage: StageIndex?
         switch references.source(use) {
         case .scratch: break

@@ -8,13 +8,16 @@ extension DockerfileLowering {
     mutating func lower(stage index: Int) throws {
         let stage = recipe.dockerfile.stages[index]
         var walk = try start(index)
-        let instructions = try triggers(of: index) + stage.instructions
+        let instructions = try self.instructions(of: index)
         for use in SourceUse.all(of: instructions) {
             if case .image(let name) = references.source(use) {
                 _ = try baseStage(named: BaseName(name), place: use.location)
             }
         }
         if recipe.image.staged, recipe.hasFromStage { appendFrom(stage, &walk) }
+        if let name = references.baseDirectories[index] {
+            try appendFrom(stage, Self.copy(wholeDirectory: name), &walk)
+        }
         reserveStages(instructions.count)
         for located in instructions { try lower(located, &walk) }
         try finish(stage, &walk)
@@ -147,12 +150,18 @@ extension DockerfileLowering {
                 reason: "a staged Dockerfile stage with nothing but FROM needs WERF_STAGED_DOCKERFILE_VERSION=v2")
         }
         guard walk.index == references.target, walk.last == nil || !walk.pending.isEmpty else { return }
-        let origins = origins(Made(history: ""), walk)
-        let rule = try stepRule(.config, origins, stage.location)
+        try appendFrom(stage, Made(history: ""), &walk)
+    }
+
+    /// A step for the FROM of an unstaged image.
+    private mutating func appendFrom(_ stage: BuildStage, _ made: Made, _ walk: inout Walk) throws {
+        let origins = origins(made, walk)
+        let rule = try stepRule(made.work, origins, stage.location)
         put(
             Stage(
                 title: title(walk, "FROM", stage.original, stage.location), publicity: .step, parent: walk.last,
-                work: .config, changes: walk.takePending(), rule: rule, origins: origins), &walk)
+                work: made.work, changes: walk.takePending(), history: made.history.isEmpty ? nil : made.history,
+                rule: rule, origins: origins), &walk)
     }
 
     private mutating func lower(_ located: LocatedInstruction, _ walk: inout Walk) throws {

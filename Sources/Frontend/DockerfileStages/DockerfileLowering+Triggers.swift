@@ -15,7 +15,8 @@ extension DockerfileLowering {
                 instructions.append(try parsed(trigger, of: name, at: recipe.dockerfile.stages[index].location))
             }
             return instructions
-        case .stage(let base): return try Self.triggers(in: recipe.dockerfile.stages[base])
+        case .stage(let base):
+            return references.replaced.contains(base) ? [] : try Self.triggers(in: recipe.dockerfile.stages[base])
         }
     }
 

@@ -106,7 +106,9 @@ package struct DockerfileLowering {
             if case .stage(let base) = references.bases[index] { open.append(base) }
             for use in SourceUse.all(of: try instructions(of: index)) {
                 try references.check(use, in: index)
-                if case .stage(let source) = references.source(use) { open.append(source) }
+                if case .stage(let source) = references.source(use), references.directory(use) == nil {
+                    open.append(source)
+                }
             }
         }
         return needed.sorted()
@@ -114,7 +116,8 @@ package struct DockerfileLowering {
 
     /// What is done in the stage: the triggers that its base leaves it, and its own instructions.
     func instructions(of index: Int) throws(StagingError) -> [LocatedInstruction] {
-        try triggers(of: index) + recipe.dockerfile.stages[index].instructions
+        try triggers(of: index)
+            + (references.replaced.contains(index) ? [] : recipe.dockerfile.stages[index].instructions)
     }
 
     /// The stage that stands for a registry's image, made at its first use.

@@ -13,13 +13,13 @@ package struct ImageRecipe: Sendable {
     /// Whether a staged image begins with a FROM stage (werf's `v2`).
     package let hasFromStage: Bool
     package let noCache: NoCache
-    /// The id of the agent that `image.ssh` names, if there is one. No digest or input record depends on it.
-    let sshAgent: @Sendable () -> String?
+    /// The id of the agent that one of `image.sshSources` names, if there is one. No digest or input record depends on it.
+    let sshAgent: @Sendable (SSHSource) -> String?
 
     package init(
         image: DockerfileImage, dockerfile: Dockerfile, platforms: ImagePlatforms,
         dependencyArguments: [String: String] = [:], hasFromStage: Bool = false, noCache: NoCache = .nothing,
-        sshAgent: @escaping @Sendable () -> String? = { nil }
+        sshAgent: @escaping @Sendable (SSHSource) -> String? = { _ in nil }
     ) {
         self.image = image
         self.dockerfile = dockerfile
@@ -42,6 +42,9 @@ package struct ImageRecipe: Sendable {
         buildArguments.merging(dependencyArguments) { $1 }
     }
 
+    /// Where files come from without `--from`.
+    var context: ContentSource { image.docker == nil ? .context : .directory(ContentSource.mainDirectory) }
+
     func hasSecret(_ id: String) -> Bool { image.secrets.contains { $0.id == id } }
 
     /// The platform as digests have it: linux/amd64 stays out.
@@ -58,11 +61,17 @@ package protocol ContextNames: Sendable {
     func stagedChecksum(paths: [String]) throws -> String
     /// Names every file that the patterns take by path, mode and content, for the steps' own cache.
     func contentName(patterns: [String]) throws -> String
+    /// The same of a `ContentSource.directory`.
+    func contentName(directory: String, patterns: [String]) throws -> String
     /// Adds the same files to the hash of an input record.
     func addFiles(_ patterns: [String], to hasher: inout InputHasher) throws
 }
 
 extension ContextNames {
+    package func contentName(directory: String, patterns: [String]) throws -> String {
+        throw StagingError(place: directory, reason: "only `weft docker build` has such a build context")
+    }
+
     package func addFiles(_ patterns: [String], to hasher: inout InputHasher) throws {
         hasher.add(try contentName(patterns: patterns))
     }

@@ -1,30 +1,39 @@
-// The address of a git repository in ADD, as BuildKit reads it: `URL[?OPTION&...][#REFERENCE[:DIRECTORY]]`.
+// The address of a git repository in ADD or as a context, as BuildKit reads it: `URL[?OPTION&...][#REFERENCE[:DIRECTORY]]`.
 import Dockerfiles
 import GoCompat
-import Stages
+package import Stages
 
-struct RepositoryAddress {
+package struct RepositoryAddress {
     private static let switches = ["keep-git-dir", "submodules", "fetch-by-commit"]
     private static let options = ["branch", "tag", "ref", "subdir", "checksum", "commit", "mtime"] + switches
 
     private let place: String
+    private let subject: String
     /// What the address and the flags say, by the name of the option.
     private var values: [String: String] = [:]
 
-    static func source(_ text: String, of add: AddInstruction, place: String) throws(StagingError) -> RepositorySource {
-        var address = RepositoryAddress(place: place)
+    /// - Parameter subject: what the address is for, in messages.
+    package static func source(
+        _ text: String, checksum: String?, keepsGitDirectory: Bool?, secrets: [Secret], place: String,
+        subject: String = "ADD of a git repository"
+    ) throws(StagingError) -> RepositorySource {
+        var address = RepositoryAddress(place: place, subject: subject)
         let (head, fragment) = cut(text[...], at: "#")
         let (url, query) = cut(head, at: "?")
         let (reference, directory) = cut(try address.decoded(fragment)[...], at: ":")
         if !reference.isEmpty { try address.set("ref", String(reference)) }
         if !directory.isEmpty { try address.set("subdir", String(directory)) }
-        if let checksum = add.checksum { try address.set("checksum", checksum) }
-        if let keeps = add.keepsGitDirectory { try address.set("keep-git-dir", String(keeps)) }
+        if let checksum { try address.set("checksum", checksum) }
+        if let keepsGitDirectory { try address.set("keep-git-dir", String(keepsGitDirectory)) }
         for pair in query.replacing("+", with: " ").split(separator: "&") {
             let (key, value) = cut(pair, at: "=")
             try address.set(address.decoded(key), address.decoded(value))
         }
-        return try address.source(url: String(url))
+        var source = try address.source(url: String(url))
+        if let host = RemoteText.webHost(text) {
+            source.tokenSecret = ["GIT_AUTH_TOKEN.\(host)", "GIT_AUTH_TOKEN"].first(where: secrets.map(\.id).contains)
+        }
+        return source
     }
 
     private func source(url: String) throws(StagingError) -> RepositorySource {
@@ -104,6 +113,6 @@ struct RepositoryAddress {
 
     /// The address is left out: it may hold a token.
     private func error(_ problem: String) -> StagingError {
-        StagingError(place: place, reason: "ADD of a git repository: \(problem)")
+        StagingError(place: place, reason: "\(subject): \(problem)")
     }
 }

@@ -11,6 +11,12 @@ package enum StageReference: Hashable, Sendable {
     case stage(Int)
     /// An image of a registry.
     case image(String)
+
+    fileprivate init(_ name: String) { self = name == "scratch" ? .scratch : .image(name) }
+
+    fileprivate init(_ context: DockerInputs.NamedContext) {
+        self = if case .image(let name) = context { StageReference(name) } else { .scratch }
+    }
 }
 
 package struct StageReferences: Sendable {
@@ -20,13 +26,18 @@ package struct StageReferences: Sendable {
     package let target: Int
     /// The base of each stage as text, after expansion.
     package let baseNames: [String]
+    /// By stage, the directory of `--build-context` that is its base. In `bases` that is scratch.
+    private(set) var baseDirectories: [Int: String] = [:]
+    /// Stages whose place a named context takes: it is their base, and their instructions don't count.
+    private(set) var replaced: Set<Int> = []
+    private let docker: DockerInputs?
     /// Of several stages with one name the last.
     private let stagesByName: [String: Int]
     private let isStaged: Bool
 
     package init(_ recipe: ImageRecipe, arguments: GlobalArguments) throws(StagingError) {
         dockerfile = recipe.dockerfile
-        isStaged = recipe.image.staged
+        (isStaged, docker) = (recipe.image.staged, recipe.image.docker)
         let expander = Expander(escape: dockerfile.directives.escape)
         var names: [String] = []
         var bases: [StageReference] = []
@@ -37,12 +48,18 @@ package struct StageReferences: Sendable {
                 throw StagingError(
                     place: stage.location.description,
                     reason: "the base image name \"\(stage.base)\" is empty after variable expansion: set the ARG it "
-                        + "uses, in `args` of werf.yaml or with a default")
+                        + "uses, \(docker == nil ? "in `args` of werf.yaml" : "with --build-arg") or with a default")
             }
             names.append(name)
             // The case of letters counts here, unlike after --from: BuildKit and werf's names take `FROM Base` for an
             // image.
-            bases.append(earlier[name].map { .stage($0) } ?? (name == "scratch" ? .scratch : .image(name)))
+            var context = earlier[name] == nil ? docker?.context(named: name) : nil
+            if let own = stage.name, let replacement = docker?.context(named: own) {
+                context = replacement
+                replaced.insert(stage.index)
+            }
+            if case .directory(let directory) = context { baseDirectories[stage.index] = directory }
+            bases.append(context.map(StageReference.init) ?? earlier[name].map { .stage($0) } ?? StageReference(name))
             if let own = stage.name { earlier[own] = stage.index }
         }
         baseNames = names
@@ -56,7 +73,15 @@ package struct StageReferences: Sendable {
     func source(_ use: SourceUse, asWerf: Bool = false) -> StageReference {
         if let index = stagesByName[use.text.lowercased()] { return .stage(index) }
         if use.mayBeNumber || isStaged || asWerf, let number = Int(use.text) { return .stage(number) }
-        return use.text == "scratch" ? .scratch : .image(use.text)
+        return docker?.context(named: use.text).map(StageReference.init) ?? StageReference(use.text)
+    }
+
+    /// The directory of `--build-context` that a `--from` or `from` refers to. For `source` that is scratch.
+    func directory(_ use: SourceUse) -> String? {
+        // A stage that is nothing but a directory needs no layer to be read.
+        if case .stage(let index) = source(use) { return replaced.contains(index) ? baseDirectories[index] : nil }
+        if case .directory(let name) = docker?.context(named: use.text) { return name }
+        return nil
     }
 
     /// Refuses a source that no stage `index` can have: itself, a later stage, or none at all.
@@ -114,7 +139,8 @@ package struct StageReferences: Sendable {
         let names = stages.compactMap(\.name).joined(separator: ", ")
         throw StagingError(
             place: recipe.image.location.description,
-            reason: "the Dockerfile has no stage \"\(target)\" for `target`"
+            reason:
+                "the Dockerfile has no stage \"\(target)\" for \(recipe.image.docker == nil ? "`target`" : "--target")"
                 + (names.isEmpty ? ": none of its stages has a name" : "; its stages are: \(names)"))
     }
 }

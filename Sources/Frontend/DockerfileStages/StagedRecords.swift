@@ -130,7 +130,7 @@ struct StagedRecords {
         case .stage(let stage):
             hasher.add("stage")
             hasher.add(hashes[stage.number])
-        case .context:
+        case .context, .directory:
             hasher.add("context")
             if !patterns.isEmpty { try names.addFiles(patterns, to: &hasher) }
         }

@@ -13,8 +13,8 @@ package struct ConfigLocation: Sendable, Hashable, CustomStringConvertible {
         self.rendered = rendered
     }
 
-    /// `werf.yaml:12`, or `the rendered werf.yaml:12`.
-    package var description: String { rendered ? "the rendered \(file):\(line)" : "\(file):\(line)" }
+    /// `werf.yaml:12`, or `the rendered werf.yaml:12`; line 0 stands for the whole file.
+    package var description: String { (rendered ? "the rendered " : "") + file + (line == 0 ? "" : ":\(line)") }
 
     package func error(_ problem: String, hint: String? = nil) -> ConfigError {
         ConfigError(file: file, line: line, rendered: rendered, problem: problem, hint: hint)

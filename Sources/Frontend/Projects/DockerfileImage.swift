@@ -33,6 +33,8 @@ package struct DockerfileImage: Sendable, Equatable {
     package var imageSpec: ImageSpec?
     /// Decides which ignore files count.
     package var werfVersion = WerfVersion.two
+    /// Set for an image of `weft docker build`, which has Docker's rules and no digest of werf's.
+    package var docker: DockerInputs?
     package var location: ConfigLocation
 
     package init(name: String, dockerfile: String, location: ConfigLocation) {
@@ -43,6 +45,8 @@ package struct DockerfileImage: Sendable, Equatable {
 
     /// How werf's messages call the image: "~" when it has no name.
     package var displayName: String { name.isEmpty ? "~" : name }
+
+    package var sshSources: [SSHSource] { docker?.ssh ?? [ssh] }
 
     /// From the project's root.
     package var dockerfilePath: String { GoPath.clean(RelativePath.join(context, dockerfile)) }

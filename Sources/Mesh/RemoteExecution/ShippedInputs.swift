@@ -1,9 +1,9 @@
 // The project as a node sees it for one order: files of the store by their digests, and the secrets that came with it.
 package import BlobStore
+import BuildInputs
 import Digests
 package import Fetching
 import FileTrees
-import Git
 import GoCompat
 package import MeshProtocol
 package import NodeState
@@ -35,19 +35,8 @@ package struct ShippedInputs: StageInputs {
 
     package func writeContext(of stage: StageIndex, _ key: ContextKey, into directory: FilePath) throws {
         let context = try context(key)
-        let files = try context.entries.map { entry in
-            guard let id = ObjectID(entry.digest.hex) else {
-                throw BuildingError("\(GoPath.text(entry.path)) has no digest")
-            }
-            return TreeFile(path: entry.path, kind: entry.fileKind, id: id, source: 0)
-        }
         let names = Dictionary(context.entries.map { ($0.path, $0.objectID) }) { first, _ in first }
-        let now = CheckoutTimes.now
-        let folders = context.folders.map { ($0.path, CheckoutTimes.past($0.modified, now: now)) }
-        try Materialiser.write(
-            files, from: StoredFiles(blobs: store.blobs, names: names), into: directory,
-            times: context.entries.map { CheckoutTimes.past($0.modified ?? now, now: now) },
-            folders: Dictionary(folders) { first, _ in first })
+        try context.write(from: StoredFiles(blobs: store.blobs, names: names), into: directory)
     }
 
     package func file(_ remote: RemoteFile, of stage: StageIndex, into directory: FilePath) throws -> FetchedFile {
@@ -72,16 +61,6 @@ package struct ShippedInputs: StageInputs {
 
     package func secret(_ id: String, of stage: StageIndex) throws -> [UInt8]? {
         secrets.first { $0.id == id }?.bytes
-    }
-}
-
-extension ContextEntry {
-    fileprivate var fileKind: FileKind {
-        switch kind {
-        case .file: .file
-        case .executable: .executable
-        case .link: .link
-        }
     }
 }
 

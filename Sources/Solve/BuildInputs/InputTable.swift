@@ -1,7 +1,7 @@
 // What the steps of a build read beside layers, whichever frontend made them: files, secrets and SSH agents.
 import Digests
 package import Fetching
-import FileTrees
+package import FileTrees
 package import SSH
 package import Stages
 package import SystemPackage
@@ -22,28 +22,35 @@ package final class InputTable: Sendable {
         }
     }
 
-    package let source: ContextSource
+    /// Nil without a commit.
+    package let source: ContextSource?
     package let gitContexts = GitContexts()
     package let downloads: RemoteFiles
     package let sshAgents: SSHAgents?
     private let images: [Image]
+    private let directories: [String: DirectoryContext]
+    private let hashes: BlobHashes
     private let repositories: AddedRepositories
     private let environment: [String: String]
     /// By name: the platforms of an image share its context.
     private let contexts: [String: OnceValue<ContextTree>]
 
+    /// - Parameter directories: by the names of `ContentSource.directory`.
     package init(
-        _ images: [Image], source: ContextSource, downloads: RemoteFiles, repositories: AddedRepositories,
-        sshAgents: SSHAgents?, environment: [String: String]
+        _ images: [Image], commit: ProjectTree?, directories: [String: DirectorySpec], hashes: BlobHashes,
+        hasher: TreeHasher, downloads: RemoteFiles, repositories: AddedRepositories, sshAgents: SSHAgents?,
+        environment: [String: String]
     ) {
-        (self.images, self.source, self.downloads, self.repositories) = (images, source, downloads, repositories)
+        source = commit.map { ContextSource($0, hashes: hashes, hasher: hasher) }
+        self.directories = directories.mapValues { DirectoryContext($0, hasher: hasher) }
+        (self.images, self.hashes, self.downloads, self.repositories) = (images, hashes, downloads, repositories)
         (self.sshAgents, self.environment) = (sshAgents, environment)
         contexts = Dictionary(images.map { ($0.name, OnceValue()) }) { first, _ in first }
     }
 
     package func context(of number: Int) throws -> ContextTree {
         let image = images[number]
-        guard let spec = image.context, let context = contexts[image.name] else {
+        guard let source, let spec = image.context, let context = contexts[image.name] else {
             throw BuildingError("\(image.place): the image has no build context")
         }
         return try context.value {
@@ -94,7 +101,8 @@ package final class InputTable: Sendable {
             let (files, folders) =
                 switch key {
                 case .sources(let patterns): try SelectedFiles(patterns, of: context(of: order.stage.image)).shipped()
-                case .git(let id): try gitContexts.context(id).shipped(source.hashes)
+                case .directory(let name, let patterns): try directory(name).shipped(patterns)
+                case .git(let id): try gitContexts.context(id).shipped(hashes)
                 case .download: throw Self.notAContext(key)
                 }
             shipment.add(files, in: folders, as: key)
@@ -123,6 +131,11 @@ package final class InputTable: Sendable {
         }
     }
 
+    private func directory(_ name: String) throws -> DirectoryContext {
+        guard let directory = directories[name] else { throw BuildingError("there is no build context \"\(name)\"") }
+        return directory
+    }
+
     /// On this host a download is read through `file(_:of:into:)`.
     private static func notAContext(_ key: ContextKey) -> BuildingError {
         BuildingError("\(key) is not a build context")
@@ -133,6 +146,7 @@ extension InputTable: StageInputs {
     package func writeContext(of stage: StageIndex, _ key: ContextKey, into directory: FilePath) throws {
         switch key {
         case .sources(let patterns): try SelectedFiles(patterns, of: context(of: stage.image)).write(into: directory)
+        case .directory(let name, let patterns): try self.directory(name).write(patterns, into: directory)
         case .git(let id): try gitContexts.context(id).write(into: directory)
         case .download: throw Self.notAContext(key)
         }
@@ -141,7 +155,8 @@ extension InputTable: StageInputs {
     package func contextName(of stage: StageIndex, _ key: ContextKey) throws -> String {
         switch key {
         case .sources(let patterns): try context(of: stage.image).name(of: patterns)
-        case .git(let id): try gitContexts.context(id).name(source.hashes)
+        case .directory(let name, let patterns): try directory(name).name(of: patterns)
+        case .git(let id): try gitContexts.context(id).name(hashes)
         case .download: throw Self.notAContext(key)
         }
     }
@@ -158,8 +173,11 @@ extension InputTable: StageInputs {
     package func sshExchange(_ id: String) throws -> SSHExchange {
         guard let agent = sshAgents?.agent(id: id) else {
             throw BuildingError(
-                "RUN --mount=type=ssh is required, and there is no SSH agent with its id: set SSH_AUTH_SOCK or use "
-                    + "--ssh-key; an id other than `default` needs `ssh: ID` in werf.yaml")
+                "RUN --mount=type=ssh is required, and there is no SSH agent with its id: "
+                    + (source == nil
+                        ? "pass --ssh ID[=SOCKET|KEY]"
+                        : "set SSH_AUTH_SOCK or use --ssh-key; an id other than `default` needs `ssh: ID` in werf.yaml")
+            )
         }
         return { try await agent.exchange($0) }
     }

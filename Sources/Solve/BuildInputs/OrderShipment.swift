@@ -7,7 +7,7 @@ package import Stages
 package struct OrderShipment: Sendable {
     package private(set) var contexts: [ShippedContext] = []
     package internal(set) var secrets: [ShippedSecret] = []
-    /// With the number of a context that has the file. The committed files of a context are of one commit.
+    /// With the number of a context that has the file. The files of a context have one `FileContents`.
     private var sources: [BlobDigest: (file: ShippedFile, context: Int)] = [:]
 
     /// Every file once.
@@ -15,20 +15,20 @@ package struct OrderShipment: Sendable {
 
     /// Where the bytes of `wanted` come from, as few readings as can be.
     package func readings(of wanted: [BlobDigest]) -> [ShipmentReading] {
-        var committed: [Int: (files: [TreeFile], digests: [BlobDigest], contents: any FileContents)] = [:]
+        var listed: [Int: (files: [TreeFile], digests: [BlobDigest], contents: any FileContents)] = [:]
         var others: [ShipmentReading] = []
         for digest in wanted {
             guard let (shipped, context) = sources[digest] else { continue }
             switch shipped.source {
-            case .committed(let file, let contents):
-                committed[context, default: ([], [], contents)].files.append(file)
-                committed[context]?.digests.append(digest)
+            case .listed(let file, let contents):
+                listed[context, default: ([], [], contents)].files.append(file)
+                listed[context]?.digests.append(digest)
             case .onDisk(let file, let folder):
                 others.append(ShipmentReading(digests: [digest], source: .onDisk(file, folder)))
             }
         }
-        return committed.sorted { $0.key < $1.key }.map(\.value).map {
-            ShipmentReading(digests: $0.digests, source: .committed($0.files, $0.contents))
+        return listed.sorted { $0.key < $1.key }.map(\.value).map {
+            ShipmentReading(digests: $0.digests, source: .listed($0.files, $0.contents))
         } + others
     }
 
@@ -43,7 +43,7 @@ package struct OrderShipment: Sendable {
 /// Files that are read in one go.
 package struct ShipmentReading: Sendable {
     fileprivate enum Source: Sendable {
-        case committed([TreeFile], any FileContents)
+        case listed([TreeFile], any FileContents)
         case onDisk(AddedFiles.File, AddedFiles)
     }
 
@@ -54,7 +54,7 @@ package struct ShipmentReading: Sendable {
     /// Blocks its thread.
     package func read(into sink: inout some FileSink) throws {
         switch source {
-        case .committed(let files, let contents): try contents.read(files, into: &sink)
+        case .listed(let files, let contents): try contents.read(files, into: &sink)
         case .onDisk(let file, let folder): try folder.read([file], into: &sink)
         }
     }
@@ -67,16 +67,8 @@ extension StageWork {
     /// What it reads of contexts and commits, each once.
     var contextKeys: [ContextKey] {
         switch self {
-        case .copy(let copy):
-            (copy.source == .context && !copy.patterns.isEmpty ? [.sources(copy.patterns)] : [])
-                + Set(copy.repositories.map(ContextKey.git)).sorted()
-        case .run(let run):
-            Set(
-                run.mounts.compactMap { mount -> ContextKey? in
-                    guard case .bind(from: .context, let source, _, _) = mount else { return nil }
-                    return .sources([PathText.relative(source)])
-                }
-            ).sorted()
+        case .copy(let copy): sourceKeys + Set(copy.repositories.map(ContextKey.git)).sorted()
+        case .run: Set(sourceKeys).sorted()
         case .stapel(let stapel): Set(stapel.git.compactMap(\.context)).sorted()
         case .config, .base, .makeDirectory, .collect: []
         }

@@ -6,7 +6,7 @@ import Stages
 /// A file of a context, or of the web.
 struct ShippedFile: Sendable {
     enum Source: Sendable {
-        case committed(TreeFile, any FileContents)
+        case listed(TreeFile, any FileContents)
         case onDisk(AddedFiles.File, AddedFiles)
     }
 
@@ -19,7 +19,7 @@ extension ShippedFile {
         entry = ContextEntry(
             path: path, kind: file.kind.shipped, digest: digest.blob, objectID: file.isGitBlob ? file.id.bytes : nil,
             modified: time)
-        source = .committed(file, contents)
+        source = .listed(file, contents)
     }
 }
 

@@ -7,6 +7,8 @@ package struct ContextEntry: Hashable, Sendable {
         case file = 1
         case executable = 2
         case link = 3
+        /// Its digest is that of no bytes.
+        case fifo = 4
     }
 
     package let path: [UInt8]
@@ -17,7 +19,10 @@ package struct ContextEntry: Hashable, Sendable {
     package let objectID: [UInt8]?
     /// Unix seconds of its last change where the client has it; in no name. Nil: not known.
     package let modified: Int64?
+    /// The lowest 12 bits of the mode; nil for a link, and where `kind` decides as in git.
+    package var permissions: UInt32?
 
+    package static let permissionsMax: UInt32 = 0o7777
     /// The year 9999: whatever is later is no time.
     package static let modifiedMax: Int64 = 253_402_300_799
 
@@ -31,16 +36,17 @@ package struct ContextEntry: Hashable, Sendable {
     }
 }
 
-/// A folder that holds entries.
+/// A folder of a context.
 package struct ContextFolder: Hashable, Sendable {
     /// As that of an entry; empty for the context's own folder.
     package let path: [UInt8]
     /// Unix seconds of its last change where the client has it; in no name.
     package let modified: Int64
+    /// With these it exists even if it is empty, and counts in the context's name. Without, it is 0755 if it holds an entry.
+    package let permissions: UInt32?
 
-    package init(path: [UInt8], modified: Int64) {
-        self.path = path
-        self.modified = modified
+    package init(path: [UInt8], modified: Int64, permissions: UInt32? = nil) {
+        (self.path, self.modified, self.permissions) = (path, modified, permissions)
     }
 }
 
@@ -48,7 +54,7 @@ package struct ContextFolder: Hashable, Sendable {
 package struct ShippedContext: Hashable, Sendable {
     package let key: ContextKey
     package let entries: [ContextEntry]
-    /// Those whose times are known.
+    /// Those whose times or permissions are known.
     package let folders: [ContextFolder]
 
     package init(key: ContextKey, entries: [ContextEntry], folders: [ContextFolder] = []) {

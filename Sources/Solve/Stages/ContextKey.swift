@@ -4,6 +4,8 @@ package import Digests
 package enum ContextKey: Sendable {
     /// What these patterns take of the image's build context.
     case sources([String])
+    /// The same of a `ContentSource.directory`.
+    case directory(String, patterns: [String])
     /// Files of a commit, by the id under which the build registered them: of a git mapping, or of a repository of ADD.
     case git(BlobDigest)
     /// The one file that ADD downloads.
@@ -13,6 +15,7 @@ package enum ContextKey: Sendable {
     package var encoded: [String] {
         switch self {
         case .sources(let patterns): patterns
+        case .directory(let name, let patterns): ["", "directory", name] + patterns
         case .git(let id): ["", "git", id.hex]
         case .download(let url): ["", url]
         }
@@ -21,6 +24,8 @@ package enum ContextKey: Sendable {
     package init(encoded words: [String]) {
         if words.count == 3, words.starts(with: ["", "git"]), let id = BlobDigest(hex: words[2]) {
             self = .git(id)
+        } else if words.count >= 3, words.starts(with: ["", "directory"]) {
+            self = .directory(words[2], patterns: Array(words[3...]))
         } else if words.count == 2, words[0].isEmpty {
             self = .download(url: words[1])
         } else {
@@ -48,6 +53,7 @@ extension ContextKey: CustomStringConvertible {
     package var description: String {
         switch self {
         case .sources(let patterns): patterns.joined(separator: " ")
+        case .directory(let name, let patterns): patterns.joined(separator: " ") + (name.isEmpty ? "" : " of \(name)")
         case .git(let id): "git \(id.hex)"
         case .download(let url): url
         }

@@ -2,17 +2,34 @@
 import Digests
 
 /// SHA-256 over path, kind and content of each file, in their order. The content is git's object id, and the SHA-256 of
-/// the bytes where git has none.
+/// the bytes where git has none. Permissions count where there are any, and so do the folders that have them.
 package struct ContextName: ~Copyable {
+    /// In the place of a `ContextEntry.Kind`.
+    private static let folderKind: UInt8 = 0
+
     private var hasher = Digests.Hasher(.sha256)
 
     package init() {}
 
     /// `path` from the context's folder; `content` has 20 or 32 bytes, and its length is hashed before it.
-    package mutating func add(path: [UInt8], kind: ContextEntry.Kind, content: [UInt8], isGit: Bool) {
+    package mutating func add(
+        path: [UInt8], kind: ContextEntry.Kind, content: [UInt8], isGit: Bool, permissions: UInt32? = nil
+    ) {
+        add(path, kind: kind.rawValue, content, isGit: isGit, permissions)
+    }
+
+    fileprivate mutating func add(_ folder: ContextFolder) {
+        guard let permissions = folder.permissions else { return }
+        add(folder.path, kind: Self.folderKind, [], isGit: false, permissions)
+    }
+
+    private mutating func add(_ path: [UInt8], kind: UInt8, _ content: [UInt8], isGit: Bool, _ permissions: UInt32?) {
+        let flags: UInt8 = (isGit ? 1 : 0) | (permissions == nil ? 0 : 2)
         hasher.update(path)
-        hasher.update([0, kind.rawValue, isGit ? 1 : 0, UInt8(truncatingIfNeeded: content.count)])
+        hasher.update([0, kind, flags, UInt8(truncatingIfNeeded: content.count)])
         hasher.update(content)
+        guard let permissions else { return }
+        hasher.update([UInt8(truncatingIfNeeded: permissions >> 8), UInt8(truncatingIfNeeded: permissions)])
     }
 
     package consuming func finish() -> String { BlobDigest(finishing: hasher).hex }
@@ -24,8 +41,9 @@ extension ShippedContext {
         for entry in entries {
             name.add(
                 path: entry.path, kind: entry.kind, content: entry.objectID ?? entry.digest.rawBytes,
-                isGit: entry.objectID != nil)
+                isGit: entry.objectID != nil, permissions: entry.permissions)
         }
+        for folder in folders { name.add(folder) }
         return name.finish()
     }
 }

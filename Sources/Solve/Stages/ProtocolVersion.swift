@@ -4,7 +4,7 @@
 /// (Compatibility.md#protocol-versions).
 package enum ProtocolVersion {
     package static let oldest: UInt32 = 1
-    package static let current: UInt32 = 5
+    package static let current: UInt32 = 6
     /// The first that forwards SSH agents.
     package static let sshAgents: UInt32 = 4
 
@@ -17,6 +17,7 @@ package enum ProtocolVersion {
     }
 
     private static func required(for work: StageWork) -> UInt32 {
+        for case .directory in work.sourceKeys { return 6 }
         switch work {
         case .run(let run) where run.hostname != nil: return 5
         case .copy(let copy) where copy.isRevised || !copy.sourceOrder.isEmpty: return 5

@@ -60,15 +60,6 @@ package struct BaseImage: Sendable {
     }
 }
 
-/// Where a COPY, ADD or bind mount takes its files from.
-package enum ContentSource: Hashable, Sendable {
-    /// The build context of the image.
-    case context
-    case stage(StageIndex)
-    /// An empty root: `FROM scratch` as a source.
-    case scratch
-}
-
 package struct RunWork: Sendable {
     /// The process's arguments; the first is the program.
     package let arguments: [String]

@@ -107,6 +107,7 @@ struct StepInputs {
     private func content(of source: ContentSource, _ patterns: [String]) throws -> [NameInput] {
         switch source {
         case .context: [.measured("files", try files(.sources(patterns)))]
+        case .directory(let name): [.measured("files", try files(.directory(name, patterns: patterns)))]
         case .scratch: [.measured("from", "scratch")]
         case .stage(let stage): [.counted("from", origins.sources[stage] ?? [])]
         }

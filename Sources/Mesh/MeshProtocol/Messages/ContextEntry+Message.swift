@@ -10,6 +10,7 @@ extension ContextEntry: Message {
         fields.digest(3, digest)
         fields.data(4, present: objectID)
         fields.count(5, present: modified)
+        fields.count(6, present: permissions.map(Int64.init))
     }
 
     package init(from fields: inout FieldReader) throws(MessageError) {
@@ -24,6 +25,7 @@ extension ContextEntry: Message {
         let modified: Int64? = try fields.optionalCount(5, "modified")
         guard (0...Self.modifiedMax).contains(modified ?? 0) else { throw MessageError("modified", .outOfRange) }
         self.init(path: path, kind: kind, digest: digest, objectID: objectID, modified: modified)
+        permissions = try fields.permissions(6)
     }
 }
 
@@ -31,14 +33,19 @@ extension ContextFolder: Message {
     package func write(to fields: inout FieldWriter) {
         fields.data(1, path)
         fields.count(2, modified)
+        fields.count(3, present: permissions.map(Int64.init))
     }
 
-    /// A path that no entry lies in is never looked up.
+    /// Without permissions, a path that no entry lies in is never looked up.
     package init(from fields: inout FieldReader) throws(MessageError) {
         let path = try fields.data(1, "path", max: ContextPath.bytesMax)
         let modified: Int64 = try fields.count(2, "modified")
         guard modified <= ContextEntry.modifiedMax else { throw MessageError("modified", .outOfRange) }
-        self.init(path: path, modified: modified)
+        let permissions = try fields.permissions(3)
+        if permissions != nil, let reason = ContextPath.refusal(of: path) {
+            throw MessageError("path", .invalid(reason))
+        }
+        self.init(path: path, modified: modified, permissions: permissions)
     }
 }
 
@@ -58,5 +65,13 @@ extension ShippedContext: Message {
             throw MessageError("entries", .invalid("have a file or link at or above another: \(path)"))
         }
         self.init(key: key, entries: entries, folders: folders)
+    }
+}
+
+extension FieldReader {
+    fileprivate mutating func permissions(_ number: Int) throws(MessageError) -> UInt32? {
+        let permissions: UInt32? = try optionalCount(number, "permissions")
+        guard permissions ?? 0 <= ContextEntry.permissionsMax else { throw MessageError("permissions", .outOfRange) }
+        return permissions
     }
 }

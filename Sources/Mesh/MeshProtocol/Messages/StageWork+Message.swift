@@ -43,6 +43,7 @@ extension ContentSource: Message {
         case .context: fields.group(1) { _ in }
         case .stage(let stage): fields.message(2, stage)
         case .scratch: fields.group(3) { _ in }
+        case .directory(let name): fields.group(4) { $0.text(1, name) }
         }
     }
 
@@ -51,6 +52,10 @@ extension ContentSource: Message {
         case 1: self = try fields.group(1, "context") { _ in .context }
         case 2: self = .stage(try fields.message(2, "stage"))
         case 3: self = try fields.group(3, "scratch") { _ in .scratch }
+        case 4:
+            self = try fields.group(4, "directory") { fields throws(MessageError) in
+                .directory(try fields.text(1, "name"))
+            }
         case let tag: throw MessageError("", .unknownCase(tag))
         }
     }

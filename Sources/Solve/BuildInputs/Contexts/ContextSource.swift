@@ -1,7 +1,6 @@
-// Opens build contexts, from a commit or from a directory.
+// Opens build contexts, from a commit.
 package import FileTrees
 package import GoCompat
-package import SystemPackage
 
 /// Which files of a project are an image's context.
 package struct ContextSpec: Sendable {
@@ -17,34 +16,17 @@ package struct ContextSpec: Sendable {
 }
 
 package struct ContextSource: Sendable {
-    package enum Origin: Sendable {
-        case commit(ProjectTree)
-        /// The project's root. Git is not asked, even where the directory is in a repository.
-        case directory(FilePath)
-    }
-
-    package var origin: Origin
-    let hashes: BlobHashes
+    package var tree: ProjectTree
+    private let hashes: BlobHashes
     private let hasher: TreeHasher
 
-    package init(_ origin: Origin, hashes: BlobHashes, hasher: TreeHasher) {
-        (self.origin, self.hashes, self.hasher) = (origin, hashes, hasher)
+    package init(_ tree: ProjectTree, hashes: BlobHashes, hasher: TreeHasher) {
+        (self.tree, self.hashes, self.hasher) = (tree, hashes, hasher)
     }
 
-    /// A context of a directory is hashed now. Throws when an added path is missing, whether an instruction takes it or
-    /// not.
+    /// Throws when an added path is missing, whether an instruction takes it or not.
     package func open(_ spec: ContextSpec) throws -> ContextTree {
-        let context: ContextTree
-        switch origin {
-        case .commit(let tree):
-            context = ContextTree(spec, in: tree, hashes: hashes, hasher: hasher)
-        case .directory(let root):
-            // Each context is a tree of its own: its ignore file decides which directories are entered.
-            let tree = try ProjectTree.directory(
-                root.appending(spec.directory), matching: IgnoreFile(spec.ignore), hasher: hasher)
-            let whole = ContextSpec(directory: "", ignore: spec.ignore, addedPaths: spec.addedPaths)
-            context = ContextTree(whole, in: tree, hashes: hashes, hasher: hasher)
-        }
+        let context = ContextTree(spec, in: tree, hashes: hashes, hasher: hasher)
         try context.added?.checkPresence()
         return context
     }

@@ -1,4 +1,4 @@
-// The files of a build context: those of a commit or a directory, less the ignored ones, with those of contextAddFiles laid over them.
+// The files of a build context: those of a commit, less the ignored ones, with those of contextAddFiles laid over them.
 import Digests
 package import FileTrees
 import Git

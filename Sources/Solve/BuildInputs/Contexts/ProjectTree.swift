@@ -1,4 +1,4 @@
-// The files that a build takes its contexts from: those of a commit, in the loose mode too, or of a directory.
+// The files that a build takes its contexts from: those of a commit, in the loose mode too.
 package import FileTrees
 package import Git
 import GoCompat
@@ -55,16 +55,6 @@ package struct ProjectTree: Sendable {
             mayFilter: files.mayFilter,
             conversions: files.conversions, firstIgnoredFile: repository.firstIgnoredFile,
             changes: { try changes?.all() ?? [] })
-    }
-
-    /// The files of `root` that `matcher` matches, as they are now.
-    static func directory(_ root: FilePath, matching matcher: any PathMatcher, hasher: TreeHasher) throws -> ProjectTree
-    {
-        let files = try DirectoryTree(root, matching: matcher, hasher: hasher)
-        return ProjectTree(
-            tree: files.tree, contents: files, projectPath: "", projectDirectory: root, workTree: root,
-            checkedOut: { $0 }, mayFilter: { _ in false }, conversions: { _ in CheckoutConversions() },
-            firstIgnoredFile: { _ in nil }, changes: { [] })
     }
 
     /// The folder of a context from the top of the work tree.

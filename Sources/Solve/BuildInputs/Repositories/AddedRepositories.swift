@@ -1,7 +1,7 @@
-// The git repositories that ADD copies in one build.
+// The git repositories that ADD copies in one build, or that are its contexts.
 package import Git
 package import Linux
-import Stages
+package import Stages
 package import SystemPackage
 import Tasks
 
@@ -18,6 +18,16 @@ package final class AddedRepositories: Sendable {
         warn: @escaping @Sendable (String) -> Void
     ) {
         (self.remotes, self.threads, self.scratch, self.warn) = (remotes, threads, scratch, warn)
+    }
+
+    /// Fetches the repository, and writes its files into a directory that lasts as long as the build.
+    package func checkOut(_ source: RepositorySource, token: [UInt8]?) async throws -> FilePath {
+        try await threads.run { [remotes, scratch, warn] in
+            let directory = try scratch()
+            try AddedRepository(source, in: remotes, token: token, subject: "the build context")
+                .context(scratch: scratch, warn: warn).write(into: directory)
+            return directory
+        }
     }
 
     /// Registers the repository under the id of its source.

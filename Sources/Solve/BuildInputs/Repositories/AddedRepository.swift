@@ -9,14 +9,16 @@ import SystemPackage
 struct AddedRepository {
     let source: RepositorySource
     let repository: Repository
+    /// Who asks for it, for messages.
+    private let subject: String
 
     /// Asks the remote for every reference but a commit that is here, as BuildKit does.
-    init(_ source: RepositorySource, in remotes: RemoteCache, token: [UInt8]?) throws {
+    init(_ source: RepositorySource, in remotes: RemoteCache, token: [UInt8]?, subject: String = "ADD") throws {
         let reference = source.reference
         let revision: RemoteRevision =
             reference.isEmpty ? .defaultBranch : ObjectID(reference) != nil ? .commit(reference) : .reference(reference)
         let auth = token.map { BasicAuth(username: "x-access-token", password: String(decoding: $0, as: UTF8.self)) }
-        self.source = source
+        (self.source, self.subject) = (source, subject)
         repository = try remotes.open(RemoteURL(source.url), at: revision, auth: auth)
         try verifyChecksum()
     }
@@ -33,7 +35,7 @@ struct AddedRepository {
             return
         }
         throw BuildingError(
-            "ADD: \(title) does not match the checksum \(source.checksum). If the reference was meant to move, update the checksum"
+            "\(subject): \(title) does not match the checksum \(source.checksum). If the reference was meant to move, update the checksum"
         )
     }
 
@@ -43,12 +45,13 @@ struct AddedRepository {
         let scope = PathBytes(source.subdirectory.utf8)
         guard let node = try commit.tree.node(at: scope), !node.kind.hasContent else {
             throw BuildingError(
-                "ADD: \(title) has no directory \(source.subdirectory). Name a directory; links are not followed")
+                "\(subject): \(title) has no directory \(source.subdirectory). Name a directory; links are not followed"
+            )
         }
         let files = try commit.tree.listing(scope: scope) { _ in source.takesSubmodules }.files
         // Git checks out no such path: in the image it would be another repository's configuration and hooks.
         if let file = files.first(where: Self.isInGitDirectory) {
-            throw BuildingError("ADD: \(title) has the path \(GoPath.text(file.path)), which git does not allow")
+            throw BuildingError("\(subject): \(title) has the path \(GoPath.text(file.path)), which git does not allow")
         }
         let paths = files.map { GoPath.relative($0.path, to: scope) }
         guard source.keepsGitDirectory else { return try GitContext(files, at: paths, of: commit) }

@@ -1,0 +1,126 @@
+// Brings the contexts of `weft docker build` to directories of this host: from git, the web or standard input.
+import BuildInputs
+import CommandSupport
+import DockerFlags
+import DockerfileStages
+import Fetching
+import FileTrees
+import FoundationEssentials
+import Git
+import Glibc
+import GoCompat
+import Layers
+import Linux
+import Projects
+import Reports
+import Stages
+import SystemPackage
+
+/// What is fetched lies in the process's work area until its end.
+struct ContextFetcher: Sendable {
+    enum Main {
+        case local(FilePath)
+        case fetched(FilePath)
+        /// A file that is no archive, and an empty directory as its context.
+        case dockerfile(FilePath, context: FilePath)
+    }
+
+    /// How long Ctrl-C may wait while standard input is silent.
+    private static let pollMilliseconds: Int32 = 100
+
+    private let request: DockerBuildRequest
+    private let downloads: RemoteFiles
+    private let repositories: AddedRepositories
+    private let threads: BlockingThreads
+
+    init(_ request: DockerBuildRequest, remotes: RemoteCache, _ parts: NodeParts) {
+        (self.request, downloads, threads) = (request, parts.remotes, parts.threads)
+        repositories = AddedRepositories(remotes, threads: threads, scratch: downloads.makeDirectory) {
+            [report = parts.report] in report(.warning($0))
+        }
+    }
+
+    func main() async throws -> Main {
+        switch request.context {
+        case .directory(let path): return .local(try Self.directory(path, called: "the build context"))
+        case .git(let address):
+            let keeps = request.arguments.first { $0.name == "BUILDKIT_CONTEXT_KEEP_GIT_DIR" }.flatMap {
+                goBool($0.value)
+            }
+            return .fetched(try await checkOut(address, keepsGitDirectory: keeps, place: "docker build"))
+        case .url(let address):
+            let file = try await downloads.file(address, checksum: nil)
+            return try await unpacked(file.folder.appending(file.name))
+        case .standardInput: return try await unpacked(try await standardInput())
+        }
+    }
+
+    /// As in BuildKit, a file of the web is not unpacked, and is called `context`.
+    func named(_ name: String, at address: ContextAddress) async throws -> FilePath {
+        let flag = "--build-context \(name)"
+        switch address {
+        case .directory(let path): return try Self.directory(path, called: flag)
+        case .git(let address): return try await checkOut(address, keepsGitDirectory: nil, place: flag)
+        case .url(let address):
+            let (file, directory) = (try await downloads.file(address, checksum: nil), try downloads.makeDirectory())
+            // ADD may need the same download under its own name.
+            try FileManager.default.linkItem(
+                atPath: file.folder.appending(file.name).string, toPath: directory.appending("context").string)
+            return directory
+        case .standardInput: throw UsageError("\(flag): only the main context can come from standard input")
+        }
+    }
+
+    private static func directory(_ path: String, called name: String) throws -> FilePath {
+        do {
+            _ = try DiskFolder(FilePath(path))
+        } catch FileTreeError.system(_, _, let code) {
+            let hint =
+                code == .notDirectory ? ". Name a directory; an archive or a Dockerfile is read with `- < FILE`" : ""
+            throw UsageError("\(name): cannot open the directory \(path): \(code)\(hint)")
+        }
+        return FilePath(path)
+    }
+
+    private func checkOut(_ address: String, keepsGitDirectory: Bool?, place: String) async throws -> FilePath {
+        let source = try RepositoryAddress.source(
+            address.hasPrefix("github.com/") ? "https://" + address : address, checksum: nil,
+            keepsGitDirectory: keepsGitDirectory, secrets: request.secrets, place: place, subject: "the git URL")
+        let token = request.secrets.first { $0.id == source.tokenSecret }
+        return try await repositories.checkOut(
+            source, token: try token?.bytes(environment: ProcessInfo.processInfo.environment))
+    }
+
+    /// Saves it in a file: an archive is told by its first bytes, which a pipe gives only once.
+    func standardInput() async throws -> FilePath {
+        let (directory, name) = (try downloads.makeDirectory(), "input")
+        try await threads.run {
+            let input = try Handle.duplicate(of: .standardInput)
+            let file = try Kernel.makeFile(try FileName(name), at: try Handle.open(path: directory.string))
+            while true {
+                try Task.checkCancellation()
+                var watched = pollfd(fd: input.raw, events: Int16(POLLIN), revents: 0)
+                // Safety: the call only fills in `watched`.
+                guard unsafe poll(&watched, 1, Self.pollMilliseconds) > 0 else { continue }
+                let chunk = try Kernel.readChunk(input)
+                if chunk.isEmpty { return }
+                try Kernel.writeAll(chunk, to: file)
+            }
+        }
+        return directory.appending(name)
+    }
+
+    private func unpacked(_ path: FilePath) async throws -> Main {
+        let directory = try downloads.makeDirectory()
+        let isArchive = try await threads.run {
+            let (file, root) = (try Handle.open(path: path.string), try Handle.open(path: directory.string))
+            defer { withExtendedLifetime((file, root)) {} }
+            let unpacker = ArchiveUnpacker { try Task.checkCancellation() }
+            guard try unpacker.isArchive(file.descriptor) else { return false }
+            let owner = FileOwner(uid: geteuid(), gid: getegid())
+            try unpacker.extract(file.descriptor, into: root.descriptor, at: [], owner: owner)
+            return true
+        }
+        return isArchive ? .fetched(directory) : .dockerfile(path, context: directory)
+    }
+}

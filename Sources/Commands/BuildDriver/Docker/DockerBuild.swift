@@ -1,0 +1,91 @@
+// One `weft docker build`: a project of one image in the local repo, and its outputs (DockerBuild.md).
+import BlobStore
+import BuildInputs
+import CommandSupport
+package import DockerFlags
+package import DockerOutputs
+import FoundationEssentials
+import Git
+import GoCompat
+package import Images
+import Projects
+import Registry
+import Reports
+import SSH
+import SystemPackage
+
+package struct DockerBuild {
+    /// Holds the images of all such builds. Their names cover all their inputs, so directories need not be kept apart.
+    static let project = "docker-build"
+
+    private let request: DockerBuildRequest
+    private let outputs: OutputPlan
+    private let parts: NodeParts
+
+    package init(_ request: DockerBuildRequest, outputs: OutputPlan, parts: NodeParts) {
+        (self.request, self.outputs, self.parts) = (request, outputs, parts)
+    }
+
+    package static func platforms(of request: DockerBuildRequest) -> [Platform] {
+        request.platforms.isEmpty ? [NodeParts.platform] : request.platforms
+    }
+
+    package func run() async throws -> WrittenOutputs {
+        let opened = try await open()
+        let flags = BuildOptions(
+            parallel: true, parallelTasksLimit: 0, keepGoing: false, checkBuiltImages: false, finalImagesOnly: false,
+            publishTimeout: "1m", noCache: request.noCache, noCacheFilter: request.noCacheFilter)
+        let session = BuildSession(opened: opened, parts: parts, flags: flags)
+        for repository in outputs.pushRepositories {
+            parts.client.expectPush(to: repository)
+            try session.waitOutOutages(of: repository)
+        }
+        let date = try session.sourceDates(of: opened.project.images.map(\.name)).values.first
+        return try await session.build([], copyingTo: nil) { [outputs, parts] records, supply in
+            guard let record = records.first else { throw UsageError("the image was not built") }
+            return try await outputs.write(
+                record, sourceDate: date, export: try parts.export(of: opened.project, from: supply), supply: supply,
+                store: parts.store, threads: parts.threads)
+        }.value()
+    }
+
+    private func open() async throws -> OpenedProject {
+        let directory = FilePath(FileManager.default.currentDirectoryPath)
+        if let source = request.ssh.first(where: \.paths.isEmpty),
+            ProcessInfo.processInfo.environment["SSH_AUTH_SOCK", default: ""].isEmpty
+        {
+            throw UsageError(
+                "--ssh \(source.id): SSH_AUTH_SOCK is not set. Start an agent, or write --ssh \(source.id)=KEY")
+        }
+        let agents = SSHAgents(ofCommand: [], in: directory, store: parts.flags)
+        let remotes = RemoteCache(GitProgram(sshAgents: agents), in: parts.store.root, projectDirectory: directory)
+        let opening = Task { [request, parts] in
+            try await DockerSources(request, from: ContextFetcher(request, remotes: remotes, parts))
+        }
+        parts.signals.call { opening.cancel() }
+        let sources = try await opening.value
+        return OpenedProject(image(named: sources.dockerfile.name), sources, sshAgents: agents, in: directory)
+    }
+
+    private func image(named dockerfile: String) -> DockerfileImage {
+        var image = DockerfileImage(
+            name: name, dockerfile: dockerfile, location: ConfigLocation(file: dockerfile, line: 0))
+        (image.platforms, image.target, image.args) = (Self.platforms(of: request), request.target, request.arguments)
+        (image.addHost, image.network, image.secrets) = (request.addHost, request.network, request.secrets)
+        var contexts: [String: DockerInputs.NamedContext] = [:]
+        for (name, address) in request.namedContexts {
+            contexts[name] = if case .image(let reference) = address { .image(reference) } else { .directory(name) }
+        }
+        image.docker = DockerInputs(contexts: contexts, ssh: request.ssh)
+        return image
+    }
+
+    /// For the log, and for the scheduler's estimates. It is in no key.
+    private var name: String {
+        if let name = outputs.displayName { return name }
+        guard case .directory(let path) = request.context, let last = FilePath(path).lastComponent else {
+            return "image"
+        }
+        return String(last.string.map { $0.isASCII && ($0.isLetter || $0.isNumber || "._".contains($0)) ? $0 : "-" })
+    }
+}

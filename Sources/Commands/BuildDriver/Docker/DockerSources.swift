@@ -1,0 +1,121 @@
+// Finds the Dockerfile, the contexts and their ignore files for `weft docker build`.
+import BuildInputs
+import CommandSupport
+import DockerFlags
+import Dockerfiles
+import Git
+import GoCompat
+import Linux
+import Stages
+import SystemPackage
+
+struct DockerSources: Sendable {
+    struct File: Sendable {
+        /// For messages.
+        let name: String
+        let bytes: [UInt8]
+    }
+
+    private static let ignoreName = ".dockerignore"
+    private static let fileBytesMax = 64 << 20
+
+    let dockerfile: File
+    /// By the names of `ContentSource.directory`.
+    private(set) var directories: [String: DirectorySpec] = [:]
+
+    init(_ request: DockerBuildRequest, from fetcher: ContextFetcher) async throws {
+        let piped = request.dockerfile == "-" ? try Self.unnamed(at: await fetcher.standardInput()) : nil
+        let main: DirectorySpec
+        switch try await fetcher.main() {
+        case .local(let root):
+            (dockerfile, main) = try Self.local(root, dockerfile: request.dockerfile, piped: piped)
+        case .fetched(let root):
+            // As in BuildKit, whoever made the archive or the commit has chosen its files.
+            main = DirectorySpec(root)
+            if let piped {
+                dockerfile = piped
+            } else if let path = request.dockerfile, path.hasPrefix("/") {
+                dockerfile = try Self.named(path)
+            } else {
+                dockerfile = try Self.dockerfile(request.dockerfile, in: root, called: "the build context")
+            }
+        case .dockerfile(let path, let empty):
+            guard request.dockerfile == nil else {
+                throw UsageError(
+                    "the build context is a Dockerfile and no archive, so --file can't name another: remove it")
+            }
+            (dockerfile, main) = (try Self.unnamed(at: path), DirectorySpec(empty))
+        }
+        directories[ContentSource.mainDirectory] = main
+        for case (let name, .files(let address)) in request.namedContexts.sorted(by: { $0.key < $1.key }) {
+            let root = try await fetcher.named(name, at: address)
+            let ignore: File? = if case .directory = address { try Self.file(Self.ignoreName, in: root) } else { nil }
+            directories[name] = try Self.spec(root, ignore: ignore)
+        }
+    }
+
+    /// `DOCKERFILE.dockerignore` goes before the context's own.
+    private static func local(_ root: FilePath, dockerfile path: String?, piped: File?) throws -> (File, DirectorySpec)
+    {
+        let (dockerfile, ownIgnore): (File, File?)
+        if let piped {
+            (dockerfile, ownIgnore) = (piped, nil)
+        } else if let path {
+            (dockerfile, ownIgnore) = (try named(path), try namedIfPresent(path + ignoreName))
+        } else {
+            dockerfile = try Self.dockerfile(nil, in: root, called: root.string)
+            ownIgnore = try file(dockerfile.name + ignoreName, in: root)
+        }
+        return (dockerfile, try spec(root, ignore: ownIgnore ?? file(ignoreName, in: root)))
+    }
+
+    private static func spec(_ root: FilePath, ignore: File?) throws -> DirectorySpec {
+        DirectorySpec(
+            root, ignore: try ignore.map { try IgnorePatterns.parse($0.bytes, name: $0.name) } ?? IgnorePatterns())
+    }
+
+    private static func dockerfile(_ path: String?, in root: FilePath, called place: String) throws -> File {
+        for name in path.map({ [PathText.relative($0)] }) ?? ["Dockerfile", "dockerfile"] {
+            if let file = try file(name, in: root) { return file }
+        }
+        throw UsageError("\(path ?? "Dockerfile") was not found in \(place): name the Dockerfile with --file")
+    }
+
+    /// Links are followed as long as they stay in `root`.
+    private static func file(_ name: String, in root: FilePath) throws -> File? {
+        do {
+            return try GitProjectFiles(directory: root).read(name).map { File(name: name, bytes: $0) }
+        } catch GitError.linkLeavesRepository(_, let target) {
+            throw UsageError(
+                "\(name) is a link to \(target), which is outside the build context. Copy the file into the context; a "
+                    + "Dockerfile may also be named with --file")
+        }
+    }
+
+    private static func unnamed(at path: FilePath) throws -> File {
+        do {
+            return File(
+                name: "Dockerfile", bytes: try Kernel.readAll(Handle.open(path: path.string), limit: fileBytesMax))
+        } catch let error as SystemError where error.reason == .fileTooLarge {
+            throw UsageError("the input is no tar archive, and as a Dockerfile it has more than \(fileBytesMax) bytes")
+        }
+    }
+
+    private static func named(_ path: String) throws -> File {
+        guard let file = try namedIfPresent(path) else {
+            throw UsageError("--file=\(path): no such file. A relative path begins in the current directory")
+        }
+        return file
+    }
+
+    /// It may be anywhere, and may be a pipe.
+    private static func namedIfPresent(_ path: String) throws -> File? {
+        do {
+            return File(
+                name: GoPath.clean(path), bytes: try Kernel.readAll(Handle.open(path: path), limit: fileBytesMax))
+        } catch let error as SystemError {
+            if error.reason == .noSuchFileOrDirectory || error.reason == .notDirectory { return nil }
+            throw UsageError("cannot read \(path): \(error.reason)")
+        }
+    }
+}

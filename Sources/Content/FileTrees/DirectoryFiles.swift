@@ -1,0 +1,138 @@
+// A directory on disk as Docker sees a build context: with all mode bits, empty directories and fifos.
+import Digests
+import GoCompat
+import Linux
+package import SystemPackage
+
+/// No link is followed below the root, and nothing is opened that a matcher rejects.
+package struct DirectoryFiles: FileContents {
+    package struct Entry: Sendable {
+        package enum Kind: Sendable { case directory, file, link, fifo }
+
+        package let path: PathBytes
+        package let kind: Kind
+        package let permissions: UInt32
+        /// As `DiskStatus.modified`.
+        package let modified: Int64
+        /// Of a file's bytes or a link's target; that of no bytes for any other entry, and for a file that was not read.
+        package var digest = DirectoryFiles.nothing
+    }
+
+    private static let nothing = ContentDigest(of: [])
+
+    private let root: FilePath
+    private let hasher: TreeHasher
+
+    package init(_ root: FilePath, hasher: TreeHasher) { (self.root, self.hasher) = (root, hasher) }
+
+    /// Of the root itself, as `DiskStatus.modified`.
+    package var modified: Int64 { (try? DiskFolder(root).status([UInt8(ascii: ".")]))?.modified ?? 0 }
+
+    /// What `matcher` matches, and all directories that it leads into, each before what it holds. A socket is an empty file,
+    /// as in BuildKit. Throws `specialFile` at a device that is to be hashed.
+    package func entries(matching matcher: any PathMatcher, isHashed: Bool) throws -> [Entry] {
+        let top = try hasher.walk(try DiskFolder(root), isHashed ? .all : .nothing, .paths, matching: matcher)
+        var entries: [Entry] = []
+        try add(top, from: try DiskFolder(root), isHashed: isHashed, to: &entries)
+        return entries
+    }
+
+    /// Nil where no link is, or where the way leads through one.
+    package func linkTarget(at path: PathBytes) throws -> PathBytes? {
+        let directory = try DiskFolder(root)
+        do {
+            return try directory.status(path)?.kind == .link ? directory.linkTarget(path) : nil
+        } catch FileTreeError.throughLink { return nil }
+    }
+
+    /// A file's id is the digest of its `Entry`. Throws `changedWhileRead` before `sink` sees the end of a file that has other
+    /// bytes by now.
+    package func read(_ files: [TreeFile], into sink: inout some FileSink) throws {
+        let directory = try DiskFolder(root)
+        var verifying = VerifyingSink(sink, files: files)
+        defer { sink = verifying.sink }
+        for (index, file) in files.enumerated() {
+            try Task.checkCancellation()
+            // This may be a fifo or a socket, which must not be opened.
+            if file.id.words == Self.nothing.words {
+                try verifying.begin(index, byteCount: 0)
+                try verifying.end()
+            } else {
+                try directory.read(file.path, isLink: file.kind == .link, index: index, into: &verifying)
+            }
+        }
+    }
+
+    /// The walk has bounded the depth.
+    private func add(
+        _ walked: WalkedFolder, from directory: borrowing DiskFolder, isHashed: Bool, to entries: inout [Entry]
+    ) throws {
+        for index in walked.ordered {
+            let found = walked.entry(Int(index))
+            let path = walked.path(of: found)
+            switch found.kind {
+            case .folder:
+                let child = walked.children[Int(found.place)]
+                entries.append(try entry(.directory, at: path, child.status))
+                try add(child, from: directory, isHashed: isHashed, to: &entries)
+            case .link:
+                var link = try entry(.link, at: path, try directory.status(path))
+                link.digest = ContentDigest(of: walked.targets[Int(found.place)])
+                entries.append(link)
+            case .file:
+                guard let identity = found.identity, found.digest != nil || !isHashed else { throw changed(path) }
+                entries.append(
+                    Entry(
+                        path: path, kind: .file, permissions: identity.mode & 0o7777,
+                        modified: identity.modifiedSeconds, digest: found.digest ?? Self.nothing))
+            }
+        }
+        for name in walked.specialFiles.sorted(by: { $0.lexicographicallyPrecedes($1) }) {
+            let path = walked.path.isEmpty ? name : walked.path + [GoPath.slash] + name
+            let status = try directory.status(path)
+            guard case .special(let kind)? = status?.kind else { throw changed(path) }
+            let isFifo = status?.kind == DiskStatus.Kind(.fifo)
+            guard isFifo || status?.kind == DiskStatus.Kind(.socket) || !isHashed else {
+                throw FileTreeError.specialFile(path: root.string + "/" + GoPath.text(path), kind: kind)
+            }
+            entries.append(try entry(isFifo ? .fifo : .file, at: path, status))
+        }
+    }
+
+    private func entry(_ kind: Entry.Kind, at path: PathBytes, _ status: DiskStatus?) throws -> Entry {
+        guard let status else { throw changed(path) }
+        return Entry(path: path, kind: kind, permissions: status.permissions, modified: status.modified)
+    }
+
+    private func changed(_ path: PathBytes) -> FileTreeError {
+        .changedWhileRead(path: root.string + "/" + GoPath.text(path))
+    }
+}
+
+/// A class, because `FileSink` is for copyable values and a hasher is not.
+private final class VerifyingSink<Sink: FileSink>: FileSink {
+    private(set) var sink: Sink
+    private let files: [TreeFile]
+    private var hasher = Hasher(.sha256)
+    private var current = 0
+
+    init(_ sink: Sink, files: [TreeFile]) { (self.sink, self.files) = (sink, files) }
+
+    func begin(_ index: Int, byteCount: Int) throws {
+        current = index
+        hasher.restart()
+        try sink.begin(index, byteCount: byteCount)
+    }
+
+    func take(_ bytes: RawSpan) throws {
+        hasher.update(bytes)
+        try sink.take(bytes)
+    }
+
+    func end() throws {
+        guard ContentDigest(finishing: &hasher).words == files[current].id.words else {
+            throw FileTreeError.changedWhileRead(path: GoPath.text(files[current].path))
+        }
+        try sink.end()
+    }
+}

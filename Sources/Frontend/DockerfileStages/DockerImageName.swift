@@ -1,0 +1,29 @@
+// The stage that is an image of `weft docker build`, named by the keys of its steps (Digests.md#images-of-docker-build).
+import Digests
+package import Images
+package import Stages
+
+extension LoweredImage {
+    /// Collects the steps. Their keys cover the files; the base's manifest, the changes and the history cover the rest.
+    package func dockerImage(titled title: StageTitle, for platform: Platform) -> Stage {
+        var (steps, base): ([NameWord], BlobDigest?) = ([], nil)
+        var hasher = InputHasher("docker image")
+        hasher.add(platform.description)
+        for index in sequence(first: last, next: { stages[$0.number].parent }) {
+            let stage = stages[index.number]
+            if case .base(let image) = stage.work { base = image.manifestDigest } else { steps.append(.digest(index)) }
+            hasher.add(stage.changes)
+            hasher.add(optional: stage.history)
+        }
+        hasher.add(base)
+        let config = hasher.finish()
+        let rule = NameRule(
+            platform: platform.nameInDigests, keyword: "weft-image",
+            inputs: [.labelled("config", config.description), NameInput("steps", words: steps)])
+        var stage = Stage(title: title, publicity: .published, parent: last, work: .collect, rule: rule)
+        // Only a stage with a record can supersede another after `--no-cache`.
+        stage.selection = Selection(inputs: config, base: base)
+        stage.ignoresCache = stages.contains(where: \.ignoresCache)
+        return stage
+    }
+}

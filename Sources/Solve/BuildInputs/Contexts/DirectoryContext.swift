@@ -1,0 +1,104 @@
+// A build context in a directory, with Docker's rules: all mode bits, empty directories, and no git.
+import FileTrees
+import Git
+package import GoCompat
+import Stages
+package import SystemPackage
+import Tasks
+
+package struct DirectorySpec: Sendable {
+    let root: FilePath
+    let ignore: IgnorePatterns
+
+    package init(_ root: FilePath, ignore: IgnorePatterns = IgnorePatterns()) {
+        (self.root, self.ignore) = (root, ignore)
+    }
+}
+
+/// Lists only the directories that sources lead to, and hashes only the files that they take. That happens once in a build
+/// for each list of sources, so a step gets the files that its key was made of, or fails.
+final class DirectoryContext: ContextListing, Sendable {
+    private let files: DirectoryFiles
+    private let ignore: IgnoreFile
+    private let selections = Memo<ContextKey, (context: ShippedContext, name: String)>()
+
+    init(_ spec: DirectorySpec, hasher: TreeHasher) {
+        (files, ignore) = (DirectoryFiles(spec.root, hasher: hasher), IgnoreFile(spec.ignore))
+    }
+
+    /// The `ContextName` of what `patterns` can read.
+    func name(of patterns: [String]) throws -> String { try selected(patterns).name }
+
+    /// `directory` is created.
+    func write(_ patterns: [String], into directory: FilePath) throws {
+        try selected(patterns).context.write(from: files, into: directory)
+    }
+
+    func shipped(_ patterns: [String]) throws -> (files: [ShippedFile], folders: [ContextFolder]) {
+        let context = try selected(patterns).context
+        let shipped = try context.entries.map { ShippedFile(entry: $0, source: .listed(try $0.treeFile(), files)) }
+        return (shipped, context.folders)
+    }
+
+    private func selected(_ patterns: [String]) throws -> (context: ShippedContext, name: String) {
+        try selections.value(for: .sources(patterns)) {
+            let selection = try ContextSelection(patterns, in: self)
+            var (entries, folders) = ([ContextEntry](), [ContextFolder]())
+            // The mode of the context's own directory reaches no image, and differs from one user to the next.
+            folders.append(ContextFolder(path: [], modified: files.modified.clamped))
+            // Directories that were only entered, and count if something in them does.
+            var entered: [DirectoryFiles.Entry] = []
+            for entry in try files.entries(matching: AllOf([selection, ignore]), isHashed: true) {
+                while let last = entered.last, !GoPath.isStrictlyInside(entry.path, base: last.path) {
+                    entered.removeLast()
+                }
+                if entry.kind == .directory {
+                    entered.append(entry)
+                    guard isListed(entry.path, by: selection) else { continue }
+                } else {
+                    entries.append(ContextEntry(entry))
+                }
+                folders += entered.map {
+                    ContextFolder(path: $0.path, modified: $0.modified.clamped, permissions: $0.permissions)
+                }
+                entered.removeAll(keepingCapacity: true)
+            }
+            let context = ShippedContext(key: .sources(patterns), entries: entries, folders: folders)
+            return (context, context.name)
+        }
+    }
+
+    // MARK: Listing
+
+    func linkTarget(at path: PathBytes) throws -> PathBytes? {
+        try !path.contains(0) && ignore.isMatched(path) ? files.linkTarget(at: path) : nil
+    }
+
+    func paths(below path: PathBytes, matching matcher: any PathMatcher) throws -> [PathBytes] {
+        let matcher = AllOf([BasePath(path), matcher])
+        return try files.entries(matching: AllOf([matcher, ignore]), isHashed: false).compactMap { entry in
+            guard entry.kind == .directory else { return entry.path }
+            return isListed(entry.path, by: matcher) ? Self.marker(of: entry.path) : nil
+        }
+    }
+
+    /// In a `ContextListing` a directory exists only where it holds a file, so each holds one whose name no real file has.
+    private static func marker(of directory: PathBytes) -> PathBytes { directory + [GoPath.slash, 0] }
+
+    private func isListed(_ directory: PathBytes, by matcher: some PathMatcher) -> Bool {
+        ignore.isMatched(directory) && matcher.isMatched(Self.marker(of: directory))
+    }
+}
+
+extension ContextEntry {
+    fileprivate init(_ entry: DirectoryFiles.Entry) {
+        let kind: Kind = entry.kind == .link ? .link : entry.kind == .fifo ? .fifo : .file
+        self.init(path: entry.path, kind: kind, digest: entry.digest.blob, modified: entry.modified.clamped)
+        permissions = kind == .link ? nil : entry.permissions
+    }
+}
+
+extension Int64 {
+    /// As a time that nodes accept.
+    fileprivate var clamped: Int64 { Swift.min(Swift.max(self, 0), ContextEntry.modifiedMax) }
+}

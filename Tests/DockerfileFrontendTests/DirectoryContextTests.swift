@@ -1,0 +1,123 @@
+// A context with Docker's rules: the selected files give what the whole directory would, and their name tells results apart.
+import FileTrees
+import Glibc
+import GoCompat
+import Linux
+import Stages
+import SystemPackage
+import TestSupport
+import Testing
+
+@testable import BuildInputs
+
+// Safety: paths are passed to system calls for the length of the call only.
+
+/// A `ContextState` in which some files stand for what git does not have.
+private struct DirectoryState {
+    private static let directoryModes: [String: mode_t] = ["0": 0o755, "1": 0o700, "2": 0o1777]
+    private static let fileModes: [String: mode_t] = ["3": 0o600, "4": 0o4755]
+
+    let state: ContextState
+
+    /// - Parameter isFiltered: writes what BuildKit would be sent, where a directory stays unless it is ignored itself.
+    func write(into root: String, isFiltered: Bool) throws {
+        let patterns = try IgnorePatterns(isFiltered ? state.ignored : [])
+        let kept = state.entries.filter { !patterns.matches($0.key) }
+        try ContextState(entries: kept).write(into: root)
+        for path in state.entries.keys {
+            let parts = path.split(separator: "/").dropLast()
+            let last = parts.indices.last { !patterns.matches(parts[...$0].joined(separator: "/")) }
+            for end in last.map({ Array(0...$0) }) ?? [] {
+                try Kernel.ensureDirectory(root + "/" + parts[...end].joined(separator: "/"), mode: 0o755)
+            }
+        }
+        for case (let path, .file(let text, _)) in kept {
+            if Self.directoryModes[text] != nil {
+                try #require(unsafe unlink(root + "/" + path) == 0 && mkdir(root + "/" + path, 0o700) == 0)
+            }
+            guard let mode = Self.directoryModes[text] ?? Self.fileModes[text] else { continue }
+            try #require(unsafe chmod(root + "/" + path, mode) == 0)
+        }
+    }
+}
+
+@Suite(.tags(.io), .enabled(if: geteuid() == 0, "needs root")) struct `A directory context` {
+    private let scratch: Scratch
+
+    init() throws { scratch = try Scratch() }
+
+    private func open(_ state: ContextState, as name: String = "context") throws -> DirectoryContext {
+        let root = scratch.path + "/" + name
+        try DirectoryState(state: state).write(into: root, isFiltered: false)
+        return DirectoryContext(
+            DirectorySpec(FilePath(root), ignore: try IgnorePatterns(state.ignored)), hasher: TreeHasher())
+    }
+
+    @Test(.tags(.slow)) func `has another name whenever the copied files differ`() {
+        var differences = 0
+        let seeds = Seeds.first(60)
+        Seeds.check(seeds) { seed in
+            do { return try violation(seed, &differences) } catch { return "\(error)" }
+        }
+        #expect(seeds.count < 10 || differences > seeds.count, "too few edits changed a result")
+    }
+
+    private func violation(_ seed: UInt64, _ differences: inout Int) throws -> String? {
+        var random = RandomContext(numbers: SeededNumbers(seed: seed))
+        var state = random.state()
+        let sources = (0..<8).map { _ in random.sources(in: state) }
+        let (whole, part) = (scratch.path + "/whole", scratch.path + "/part")
+        func results(_ patterns: [String], _ directory: String) throws -> [[String]] {
+            try Use.allCases.map { try $0.outcome(patterns, of: directory, in: scratch.path) }
+        }
+        var known: [[String]: (name: String, results: [[String]])] = [:]
+        for step in 0..<6 {
+            if step > 0 { state = random.edited(state) }
+            let context = try open(state)
+            try DirectoryState(state: state).write(into: whole, isFiltered: true)
+            for patterns in sources {
+                let (name, expected) = (try context.name(of: patterns), try results(patterns, whole))
+                let place = "\(patterns) in \(state)"
+                if let before = known[patterns], before.results != expected {
+                    differences += 1
+                    if before.name == name { return "the same name for \(before.results) and \(expected): \(place)" }
+                }
+                known[patterns] = (name, expected)
+                try context.write(patterns, into: FilePath(part))
+                defer { try? Kernel.removeTree(FileName(part)) }
+                if case let found = try results(patterns, part), found != expected {
+                    return "the selected files give \(found), not \(expected): \(place)"
+                }
+            }
+        }
+        let elsewhere = try open(state, as: "other")
+        try #require(unsafe chmod(scratch.path + "/other", 0o700) == 0)
+        return try sources.first { try elsewhere.name(of: $0) != known[$0]?.name }
+            .map { "another name in another directory: \($0) in \(state)" }
+    }
+
+    @Test func `keeps a directory whose files are all ignored`() throws {
+        let context = try open(
+            ContextState(entries: ["log/a": .file("a"), "tmp/a": .file("a")], ignored: ["log/*", "tmp"]))
+        try context.write(["."], into: FilePath(scratch.path + "/part"))
+        #expect(try Use.listing(of: scratch.path + "/part") == ["log directory \(0o755)"])
+    }
+
+    @Test func `keeps its name when what the sources do not take changes`() throws {
+        let names = try ["0", "5", "6"].map { text in
+            let context = try open(
+                ContextState(entries: ["a.json": .file("a"), "src/b": .file(text), "z": .file(text)]))
+            return try ["*.json", "a.json"].map { try context.name(of: [$0]) }
+        }
+        #expect(Set(names).count == 1)
+    }
+
+    @Test func `refuses a device only where it is taken`() throws {
+        let context = try open(ContextState(entries: ["a": .file("a")]))
+        try #require(unsafe mknod(scratch.path + "/context/null", S_IFCHR | 0o600, 0) == 0)
+        #expect(try context.shipped(["a"]).files.count == 1)
+        #expect(throws: FileTreeError.specialFile(path: scratch.path + "/context/null", kind: "character device")) {
+            try context.name(of: ["."])
+        }
+    }
+}
