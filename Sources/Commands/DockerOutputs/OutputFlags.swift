@@ -1,0 +1,14 @@
+// The flags of `weft docker build` that say what happens to the built image, as the user wrote them.
+
+package struct OutputFlags: Sendable {
+    package var tags: [String] = []
+    package var outputs: [String] = []
+    package var labels: [String] = []
+    package var annotations: [String] = []
+    package var push = false
+    package var load = false
+    package var imageIDFile: String?
+    package var metadataFile: String?
+
+    package init() {}
+}
