@@ -1,0 +1,88 @@
+// Every flag of `docker build` and `docker buildx build`, hidden and removed ones too, and weft's own (DockerBuild.md).
+import Dockerfiles
+import GoCompat
+
+package enum DockerFlagTable {
+    package static let rows: [DockerFlag] = supported + own + limits + ignored + refused
+
+    private static let supported: [DockerFlag] = [
+        DockerFlag("--file", "f", .single), DockerFlag("--tag", "t", .nonEmptyList),
+        DockerFlag("--build-arg", nil, .nonEmptyList), DockerFlag("--target", nil, .single),
+        DockerFlag("--platform", nil, .nonEmptyList), DockerFlag("--secret", nil, .list),
+        DockerFlag("--ssh", nil, .list), DockerFlag("--label", nil, .nonEmptyList),
+        DockerFlag("--annotation", nil, .list), DockerFlag("--add-host", nil, .list),
+        DockerFlag("--network", nil, .single), DockerFlag("--build-context", nil, .list),
+        DockerFlag("--no-cache", nil, .boolean), DockerFlag("--no-cache-filter", nil, .list),
+        DockerFlag("--pull", nil, .boolean), DockerFlag("--push", nil, .boolean), DockerFlag("--load", nil, .boolean),
+        DockerFlag("--output", "o", .list), DockerFlag("--iidfile", nil, .single),
+        DockerFlag("--metadata-file", nil, .single), DockerFlag("--progress", nil, .single),
+        DockerFlag("--quiet", "q", .boolean),
+    ]
+
+    private static let own: [DockerFlag] = [
+        DockerFlag("--mesh", nil, .single), DockerFlag("--require-mesh", nil, .boolean),
+        DockerFlag("--backend-storage-path", nil, .single), DockerFlag("--home-dir", nil, .single),
+        DockerFlag("--docker-config", nil, .single), DockerFlag("--insecure-registry", nil, .boolean),
+        DockerFlag("--skip-tls-verify-registry", nil, .boolean), DockerFlag("--container-registry-mirror", nil, .list),
+    ]
+
+    private static let limits: [DockerFlag] = {
+        let ignored = DockerFlag.Treatment.ignored(reason: "a step has the limits of the node that runs it, or none")
+        let names = [
+            "--memory-swap", "--cpu-period", "--cpu-quota", "--cpuset-cpus", "--cpuset-mems", "--cgroup-parent",
+        ]
+        return names.map { DockerFlag($0, nil, .single, ignored) } + [
+            DockerFlag("--memory", "m", .single, ignored), DockerFlag("--cpu-shares", "c", .single, ignored),
+            DockerFlag("--resource", nil, .list, ignored),
+        ]
+    }()
+
+    private static let ignored: [DockerFlag] = {
+        let cache = DockerFlag.Treatment.ignored(reason: "the cache is in this host's store and on the mesh's nodes")
+        let containers = DockerFlag.Treatment.ignored(reason: "weft keeps no containers")
+        let context = DockerFlag.Treatment.ignored(reason: "only the files that a node lacks are sent to it")
+        let legacy = DockerFlag.Treatment.ignored(reason: "BuildKit ignores it too")
+        return [
+            DockerFlag("--cache-from", nil, .list, cache), DockerFlag("--cache-to", nil, .list, cache),
+            DockerFlag("--builder", nil, .single, .ignored(reason: "--mesh chooses where weft builds")),
+            DockerFlag("--debug", "D", .boolean, .ignored(reason: "--progress=plain prints the whole log")),
+            DockerFlag("--rm", nil, .boolean, containers), DockerFlag("--force-rm", nil, .boolean, containers),
+            DockerFlag("--compress", nil, .boolean, context), DockerFlag("--stream", nil, .boolean, context),
+            DockerFlag("--squash", nil, .boolean, legacy), DockerFlag("--isolation", nil, .single, legacy),
+            DockerFlag("--security-opt", nil, .list, legacy),
+        ]
+    }()
+
+    private static let refused: [DockerFlag] = {
+        func refused(_ advice: String) -> DockerFlag.Treatment { .refused(advice: advice) }
+        let attestation = refused("weft attaches no attestations. Remove the flag, or attach them after the push")
+        let call = refused("weft only builds. Run checks and outlines with docker buildx")
+        let debugger = refused("weft has no buildx debugger or controller. Remove the flag")
+        return [
+            DockerFlag("--provenance", nil, .single, attestation) { goBool($0) == false || isDisabled($0) },
+            DockerFlag("--sbom", nil, .single, attestation) { goBool($0) == false || isDisabled($0) },
+            DockerFlag("--attest", nil, .list, attestation) { isDisabled($0) },
+            DockerFlag("--allow", nil, .list, refused("weft grants only network.host. Remove other entitlements")) {
+                $0 == "network.host"
+            },
+            DockerFlag("--call", nil, .single, call) { $0 == "build" },
+            DockerFlag("--check", nil, .boolean, call), DockerFlag("--print", nil, .single, call),
+            DockerFlag("--policy", nil, .list, refused("weft evaluates no policies. Remove the flag to build without")),
+            DockerFlag(
+                "--shm-size", nil, .single,
+                refused("/dev/shm has a fixed size. Use RUN --mount=type=tmpfs,target=/dev/shm,size=SIZE")),
+            DockerFlag("--ulimit", nil, .list, refused("weft sets no limits for one build. Call ulimit in the RUN")),
+            DockerFlag(
+                "--disable-content-trust", nil, .boolean,
+                refused("weft verifies no signatures. Pin base images by digest, and remove the flag")
+            ) { $0 == "true" },
+            DockerFlag("--invoke", nil, .single, debugger), DockerFlag("--on", nil, .single, debugger),
+            DockerFlag("--detach", nil, .boolean, debugger), DockerFlag("--root", nil, .single, debugger),
+            DockerFlag("--server-config", nil, .single, debugger),
+        ]
+    }()
+
+    private static func isDisabled(_ attestation: String) -> Bool {
+        DockerValues.fields(attestation)?.last { $0.key == "disabled" }?.value.flatMap(goBool) == true
+    }
+}
