@@ -1,16 +1,16 @@
 // Sources of ADD that are no files of the context: addresses of files and of git repositories.
 import Stages
 
-enum RemoteText {
+package enum RemoteText {
     static func kind(_ text: String) -> CopyWork.SourceKind {
         isRepository(text) ? .repository : isWeb(text) ? .remoteFile : .pattern
     }
 
     /// A file to fetch. Only lower-case schemes count: `HTTP://a` is a path, as in BuildKit.
-    static func isFile(_ text: String) -> Bool { isWeb(text) && !isRepository(text) }
+    package static func isFile(_ text: String) -> Bool { isWeb(text) && !isRepository(text) }
 
     /// `git://`, `ssh://`, `user@host:path`, or a web address whose path ends in `.git`.
-    static func isRepository(_ text: String) -> Bool {
+    package static func isRepository(_ text: String) -> Bool {
         if text.hasPrefix("git://") || text.hasPrefix("ssh://") { return true }
         if isWeb(text) {
             return text.prefix { $0 != "?" && $0 != "#" }.hasSuffix(".git")

@@ -1,0 +1,99 @@
+// From the values of docker's flags, as written, to a `DockerBuildRequest`.
+import CommandSupport
+import Dockerfiles
+import Images
+import Projects
+
+package struct RequestFlags: Sendable {
+    /// The operand.
+    package var context: String
+    package var file: String?
+    package var buildArguments: [String] = []
+    package var target: String?
+    package var platforms: [String] = []
+    package var secrets: [String] = []
+    package var ssh: [String] = []
+    package var addHost: [String] = []
+    package var network: String?
+    package var buildContexts: [String] = []
+    package var noCache = false
+    package var noCacheFilter: [String] = []
+
+    /// Those that containerd's `platforms` package takes without an operating system, and that Linux images have.
+    private static let architectures: Set = [
+        "386", "amd64", "arm", "arm64", "loong64", "mips", "mips64", "mips64le", "mipsle", "ppc64", "ppc64le",
+        "riscv64", "s390x",
+    ]
+
+    package init(context: String) { self.context = context }
+
+    package func request(on host: CallerHost) throws -> DockerBuildRequest {
+        guard context != "-" || file != "-" else {
+            throw UsageError("standard input can't be both the context and the Dockerfile: give one of them as a path")
+        }
+        guard !noCache || noCacheFilter.isEmpty else {
+            throw UsageError("--no-cache already includes the stages of --no-cache-filter: remove one of the flags")
+        }
+        var request = DockerBuildRequest(context: try ContextAddress(context, role: "the context", on: host))
+        (request.dockerfile, request.target, request.noCache) = (file, target, noCache)
+        request.arguments = try arguments(on: host)
+        request.platforms = try platforms(on: host)
+        request.secrets = try CredentialFlags.secrets(secrets, on: host)
+        request.ssh = try CredentialFlags.ssh(ssh, on: host)
+        request.addHost = try addHost.flatMap(Self.hosts)
+        request.network = try networkMode()
+        request.namedContexts = try NamedContextAddress.all(buildContexts, on: host)
+        request.noCacheFilter = noCacheFilter.flatMap { $0.split(separator: ",") }.map(String.init)
+        return request
+    }
+
+    private func arguments(on host: CallerHost) throws -> [Projects.BuildArgument] {
+        let epoch = "SOURCE_DATE_EPOCH"
+        var values = host.setting(epoch).map { [epoch: $0] } ?? [:]
+        for (name, written) in buildArguments.map(\.cutAtEquals) {
+            guard !name.isEmpty else { throw UsageError("--build-arg has no name: write NAME=VALUE or NAME") }
+            if let value = written ?? host.environment[name] { values[name] = value }
+        }
+        return values.sorted { $0.key < $1.key }.map { Projects.BuildArgument(name: $0.key, value: $0.value) }
+    }
+
+    private func platforms(on host: CallerHost) throws -> [Platform] {
+        let variable = "DOCKER_DEFAULT_PLATFORM"
+        let (origin, lists) =
+            platforms.isEmpty ? (variable, host.setting(variable).map { [$0] } ?? []) : ("--platform", platforms)
+        var found: [Platform] = []
+        for text in lists.flatMap({ $0.split(separator: ",", omittingEmptySubsequences: false) }) {
+            guard let platform = Self.platform(text.lowercased(), host: host.platform), platform.os == "linux" else {
+                throw UsageError(
+                    "\(origin): \"\(text)\" is not a Linux platform. Write linux/ARCHITECTURE[/VARIANT], or local")
+            }
+            if !found.contains(platform) { found.append(platform) }
+        }
+        return found
+    }
+
+    private static func platform(_ text: String, host: Platform) -> Platform? {
+        if text == "local" || text == "linux" { return host }
+        if text.contains("/") { return try? Platform(text) }
+        let platform = Platform(os: "linux", architecture: text)
+        return architectures.contains(platform.architecture) ? platform : nil
+    }
+
+    /// One CSV record of entries; an entry with several addresses stands in quotes.
+    private static func hosts(_ text: String) throws -> [String] {
+        guard let entries = DockerValues.record(text), entries.allSatisfy({ HostEntry($0) != nil }) else {
+            throw UsageError(
+                "--add-host=\(text): must be HOST:ADDRESS or HOST=ADDRESS, with an IP address or host-gateway")
+        }
+        return entries
+    }
+
+    private func networkMode() throws -> String? {
+        switch network {
+        case nil, "default": nil
+        case "none", "host": network
+        case let other?:
+            throw UsageError("--network=\(other): must be default, none or host; weft has no named networks")
+        }
+    }
+}
