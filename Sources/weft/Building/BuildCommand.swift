@@ -53,8 +53,10 @@ struct BuildCommand: AsyncParsableCommand {
         let console = try Console(log)
         let reportPath = try build.saveBuildReport ? BuildReportPath(build.buildReportPath) : nil
         let trace = try trace.map { try TraceFile($0) }
-        let opened = try project.options.keepingRendered {
-            try OpenedProject.read(project.options.writing([reportPath?.path, self.trace]), store: repo.options)
+        let opened = try project.options.pointingToDockerBuild {
+            try project.options.keepingRendered {
+                try OpenedProject.read(project.options.writing([reportPath?.path, self.trace]), store: repo.options)
+            }
         }
         defer { opened.recordOutputs() }
         try project.options.keepRendered(opened.project)
