@@ -42,6 +42,9 @@ enum Main {
             try? HostMounts.enterOwn()
         } else if Self.isCommand(arguments, oneOf: ["build", "export", "helm"]) {
             LocalExecution.prepare()
+        } else if arguments.first == DockerCommand.configuration.commandName {
+            // Even with `-h` or `--help`, which in docker's syntax may be the value of a flag.
+            LocalExecution.prepare()
         }
         await Weft.run(arguments)
     }

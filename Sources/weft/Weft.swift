@@ -2,6 +2,7 @@
 import ArgumentParser
 import CommandSupport
 import Commit
+import DockerFlags
 import FoundationEssentials
 import Glibc
 
@@ -18,6 +19,7 @@ struct Weft: AsyncParsableCommand {
               weft build backend 'report/*'            build some images and dependencies
               weft run backend -- --help               run an image with arguments
               weft export backend --output oci:./b     export an image as an OCI layout
+              weft docker build -t shop --load .       build a Dockerfile like docker
               weft explain plan                        show what would be built
               weft explain backend/RUN3                show why a stage is rebuilt
               weft cr login registry.example.com       log in to a registry
@@ -39,11 +41,11 @@ struct Weft: AsyncParsableCommand {
             """,
         version: version,
         subcommands: [
-            BuildCommand.self, RunCommand.self, ExportCommand.self, ExplainCommand.self, ConfigCommand.self,
-            IncludesCommand.self, StageCommand.self, DigestCommand.self, NodeCommand.self, MeshCommand.self,
-            CACommand.self, CIEnvCommand.self, RegistryCommand.self, HelmCommand.self, CleanupCommand.self,
-            PurgeCommand.self, ManagedImagesCommand.self,
-            HostCommand.self, DoctorCommand.self, SynchronizationCommand.self, SlugifyCommand.self, VersionCommand.self,
+            BuildCommand.self, RunCommand.self, ExportCommand.self, DockerCommand.self, ExplainCommand.self,
+            ConfigCommand.self, IncludesCommand.self, StageCommand.self, DigestCommand.self, NodeCommand.self,
+            MeshCommand.self, CACommand.self, CIEnvCommand.self, RegistryCommand.self, HelmCommand.self,
+            CleanupCommand.self, PurgeCommand.self, ManagedImagesCommand.self, HostCommand.self, DoctorCommand.self,
+            SynchronizationCommand.self, SlugifyCommand.self, VersionCommand.self,
         ])
 
     /// Parses and runs; errors go to standard error, with the exit code that scripts expect.
@@ -63,6 +65,9 @@ struct Weft: AsyncParsableCommand {
             exit(withError: error)
         } catch let error as ExitCode {
             Glibc.exit(error.rawValue)
+        } catch let error as DockerSyntaxError {
+            Failure.print("\(error)")
+            Glibc.exit(ExitCode.validationFailure.rawValue)
         } catch {
             guard exitCode(for: error) == .validationFailure || exitCode(for: error) == .success else {
                 Failure.print(error is CancellationError ? "the operation was cancelled" : "\(error)")

@@ -21,6 +21,7 @@ struct CommandLineReader {
 
     /// The arguments to parse, and warnings to show first.
     func read(_ arguments: [String]) throws -> FlagResolver.Outcome {
+        if let outcome = try DockerCommand.read(arguments, environment: environment) { return outcome }
         let arguments = Self.withStageCommand(arguments)
         let (command, depth) = try Self.command(arguments)
         guard let command = command as? any EnvironmentCommand.Type,

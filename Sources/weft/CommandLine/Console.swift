@@ -35,8 +35,9 @@ final class Console: Sendable {
     private static let postponedMax = 10_000
     private static let defaultWidth = 140
 
-    /// `isResult` false keeps standard output free for what a command is asked for.
-    init(_ flags: LogFlags, isResult: Bool = true) throws {
+    /// `isResult` false keeps standard output free for what a command is asked for, and a build of cache hits
+    /// silent unless `showsCacheHits`.
+    init(_ flags: LogFlags, isResult: Bool = true, showsCacheHits: Bool = false) throws {
         output = isResult ? STDOUT_FILENO : STDERR_FILENO
         let isTerminal = isatty(output) == 1
         let colours = try Self.colours(flags.logColorMode, isTerminal: isTerminal)
@@ -45,7 +46,7 @@ final class Console: Sendable {
         options.level = Self.level(flags)
         options.isPretty = flags.logPretty
         options.hasColours = colours
-        options.isSilentWhenCached = !isResult
+        options.isSilentWhenCached = !isResult && !showsCacheHits
         options.width = flags.width ?? (isTerminal ? size.columns : Self.defaultWidth)
         if flags.logTime { options.timePrefix = { _ in Self.clock() + " " } }
         let isLive: Bool = isTerminal && flags.logPretty && options.level != .quiet

@@ -12,6 +12,7 @@ enum RootlessStart {
         case let command as BuildCommand: LocalExecution.prepareRootless(mesh: command.repo.mesh)
         case let command as ExportCommand: LocalExecution.prepareRootless(mesh: command.repo.mesh)
         case let command as HelmCommand.Values: LocalExecution.prepareRootless(mesh: command.repo.mesh)
+        case let command as DockerBuildCommand: LocalExecution.prepareRootless(mesh: command.host.mesh)
         case is RunCommand:
             Rootless.enter()
             try HostMounts.enterOwn()

@@ -1,0 +1,65 @@
+// The flags of `weft docker build` that say what is built.
+import ArgumentParser
+import DockerFlags
+
+struct DockerInputFlags: ParsableArguments {
+    @Option(
+        name: .shortAndLong,
+        help: ArgumentHelp(
+            "The Dockerfile, or - for standard input (default: Dockerfile in the context).", valueName: "path"),
+        completion: .file())
+    var file: String?
+
+    @Option(
+        help: ArgumentHelp(
+            "Value of an ARG; a name alone takes the environment's. May be repeated.", valueName: "name=value"))
+    var buildArg: [String] = []
+
+    @Option(help: ArgumentHelp("Stage to build (default: the last).", valueName: "stage"))
+    var target: String?
+
+    @Option(
+        help: ArgumentHelp(
+            "Platforms, with commas (default: $DOCKER_DEFAULT_PLATFORM, or this host's).", valueName: "os/arch"))
+    var platform: [String] = []
+
+    @Option(
+        help: ArgumentHelp(
+            "A secret: id=ID, id=ID,src=FILE or id=ID,env=VARIABLE; may be repeated.", valueName: "fields"))
+    var secret: [String] = []
+
+    @Option(
+        help: ArgumentHelp(
+            "An SSH agent or keys: default, ID=SOCKET or ID=KEY[,KEY]; may be repeated.", valueName: "source"))
+    var ssh: [String] = []
+
+    @Option(help: ArgumentHelp("Entry for /etc/hosts of RUN steps; may be repeated.", valueName: "host:address"))
+    var addHost: [String] = []
+
+    @Option(
+        help: ArgumentHelp("Network for RUN steps: default, none or host.", valueName: "mode"),
+        completion: .list(["default", "none", "host"]))
+    var network: String?
+
+    @Option(
+        help: ArgumentHelp(
+            "A directory, URL or docker-image://IMAGE in place of a name; may be repeated.", valueName: "name=source"))
+    var buildContext: [String] = []
+
+    @Flag(help: "Run all steps again.")
+    var noCache = false
+
+    @Option(help: ArgumentHelp("Run the steps of these stages again.", valueName: "stage"))
+    var noCacheFilter: [String] = []
+
+    @Flag(help: "No effect: base images are always resolved in their registry.")
+    var pull = false
+
+    func values(context: String) -> RequestFlags {
+        var flags = RequestFlags(context: context)
+        (flags.file, flags.buildArguments, flags.target, flags.platforms) = (file, buildArg, target, platform)
+        (flags.secrets, flags.ssh, flags.addHost, flags.network) = (secret, ssh, addHost, network)
+        (flags.buildContexts, flags.noCache, flags.noCacheFilter) = (buildContext, noCache, noCacheFilter)
+        return flags
+    }
+}

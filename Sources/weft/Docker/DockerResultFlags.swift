@@ -1,0 +1,42 @@
+// The flags of `weft docker build` that say where the result goes, and what is added to it.
+import ArgumentParser
+import DockerOutputs
+
+struct DockerResultFlags: ParsableArguments {
+    @Option(name: .shortAndLong, help: ArgumentHelp("Name of the image; may be repeated.", valueName: "repo:tag"))
+    var tag: [String] = []
+
+    @Flag(help: "Push the image, like --output type=registry.")
+    var push = false
+
+    @Flag(help: "Load the image into Docker, like --output type=docker.")
+    var load = false
+
+    @Option(
+        name: .shortAndLong,
+        help: ArgumentHelp(
+            "A directory, - for a tar on standard output, or type=TYPE[,dest=PATH] with registry, image, oci, docker, "
+                + "tar, local or cacheonly; may be repeated.", valueName: "place"))
+    var output: [String] = []
+
+    @Option(help: ArgumentHelp("Label to add; may be repeated.", valueName: "name=value"))
+    var label: [String] = []
+
+    @Option(help: ArgumentHelp("Annotation to add; may be repeated.", valueName: "[level:]name=value"))
+    var annotation: [String] = []
+
+    @Option(help: ArgumentHelp("Write the image ID to a file.", valueName: "file"), completion: .file())
+    var iidfile: String?
+
+    @Option(
+        help: ArgumentHelp("Write the image's digest and names to a file, as JSON.", valueName: "file"),
+        completion: .file())
+    var metadataFile: String?
+
+    var values: OutputFlags {
+        var flags = OutputFlags()
+        (flags.tags, flags.outputs, flags.labels, flags.annotations) = (tag, output, label, annotation)
+        (flags.push, flags.load, flags.imageIDFile, flags.metadataFile) = (push, load, iidfile, metadataFile)
+        return flags
+    }
+}
