@@ -79,7 +79,8 @@ struct ImageSources {
         }
         return ProjectSource(
             images: dockerfiles, bases: try parts.bases(of: project, isDryRun: isDryRun), platforms: platforms,
-            hasFromStage: parts.hasFromStage, publisher: publisher, recordless: recordless)
+            hasFromStage: try opened.git != nil && NodeParts.isSecondVersion(ProcessInfo.processInfo.environment),
+            publisher: publisher, recordless: recordless)
     }
 }
 

@@ -32,7 +32,6 @@ package struct NodeParts {
     package let logger: Logger
     /// Why this host cannot run steps; nil when it can.
     let obstacle: String?
-    let hasFromStage: Bool
     let others: OtherRepos
     let lockPlace: LockPlace
     private let networks: BuildNetworks
@@ -60,7 +59,6 @@ package struct NodeParts {
         }
         self.compression = try compression.setting()
         lockPlace = try LockPlace(flags)
-        hasFromStage = try Self.isSecondVersion(ProcessInfo.processInfo.environment)
         backendNetwork = BackendNetwork(network, ProcessInfo.processInfo.environment)
         networks = BuildNetworks { report(.warning($0)) }
         self.flags = flags

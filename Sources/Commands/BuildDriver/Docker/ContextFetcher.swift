@@ -84,7 +84,7 @@ struct ContextFetcher: Sendable {
 
     private func checkOut(_ address: String, keepsGitDirectory: Bool?, place: String) async throws -> FilePath {
         let source = try RepositoryAddress.source(
-            address.hasPrefix("github.com/") ? "https://" + address : address, checksum: nil,
+            address, checksum: nil,
             keepsGitDirectory: keepsGitDirectory, secrets: request.secrets, place: place, subject: "the git URL")
         let token = request.secrets.first { $0.id == source.tokenSecret }
         return try await repositories.checkOut(

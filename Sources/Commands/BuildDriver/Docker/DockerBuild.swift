@@ -12,6 +12,7 @@ import Projects
 import Registry
 import Reports
 import SSH
+import Stages
 import SystemPackage
 
 package struct DockerBuild {
@@ -71,7 +72,14 @@ package struct DockerBuild {
         var image = DockerfileImage(
             name: name, dockerfile: dockerfile, location: ConfigLocation(file: dockerfile, line: 0))
         (image.platforms, image.target, image.args) = (Self.platforms(of: request), request.target, request.arguments)
-        (image.addHost, image.network, image.secrets) = (request.addHost, request.network, request.secrets)
+        (image.addHost, image.network) = (request.addHost, request.network)
+        // As in buildx, a variable that is not set is an empty secret.
+        image.secrets = request.secrets.map { secret in
+            guard case .environment(let name) = secret.source, ProcessInfo.processInfo.environment[name] == nil else {
+                return secret
+            }
+            return Secret(id: secret.id, source: .value(""))
+        }
         var contexts: [String: DockerInputs.NamedContext] = [:]
         for (name, address) in request.namedContexts {
             contexts[name] = if case .image(let reference) = address { .image(reference) } else { .directory(name) }
