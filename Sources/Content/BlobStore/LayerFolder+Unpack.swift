@@ -69,7 +69,7 @@ extension LayerFolder {
         seen.note(blob, of: diffID)
     }
 
-    func reading<Value>(_ blob: BlobDigest, _ body: (ByteSource) throws -> Value) throws -> Value {
+    package func reading<Value>(_ blob: BlobDigest, _ body: (ByteSource) throws -> Value) throws -> Value {
         let file = try blobs.open(blob)
         defer { try? file.close() }
         do {
