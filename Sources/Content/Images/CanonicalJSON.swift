@@ -1,16 +1,16 @@
 // The only way JSON is written here: sorted keys, no spaces, no needless escapes, so that equal values are equal bytes.
 
 /// A JSON value to be written. Empty members are left out by the caller through `Members`.
-indirect enum CanonicalJSON {
+package indirect enum CanonicalJSON {
     case object([String: CanonicalJSON])
     case array([CanonicalJSON])
     case text(String)
     case number(Int64)
     case flag(Bool)
 
-    static func texts(_ texts: [String]) -> CanonicalJSON { .array(texts.map(CanonicalJSON.text)) }
+    package static func texts(_ texts: [String]) -> CanonicalJSON { .array(texts.map(CanonicalJSON.text)) }
 
-    var bytes: [UInt8] {
+    package var bytes: [UInt8] {
         var output: [UInt8] = []
         write(to: &output)
         return output

@@ -33,7 +33,7 @@ package struct Descriptor: Hashable, Sendable {
             || (platform?.os == "unknown" && platform?.architecture == "unknown")
     }
 
-    var json: CanonicalJSON {
+    package var json: CanonicalJSON {
         var members: [String: CanonicalJSON] = [
             "mediaType": .text(mediaType.name), "digest": .text(digest.description), "size": .number(size),
         ]

@@ -11,9 +11,12 @@ package struct ExportedImage: Sendable {
     /// Where the layers come from.
     let origin: BaseImage
 
-    init(_ origin: BaseImage, config: ImageConfig, layers: [Descriptor], addedLabels: [String: String]) {
+    init(
+        _ origin: BaseImage, config: ImageConfig, layers: [Descriptor], removing removed: RemovedLabels,
+        addedLabels: [String: String]
+    ) {
         var config = config
-        config.config.labels = config.config.labels.filter { !StageLabel.isService($0.key) }
+        config.config.labels = config.config.labels.filter { !removed.contains($0.key) }
         config.config.labels.merge(addedLabels) { $1 }
         if !config.history.isEmpty { config.alignHistory() }
         self.config = config
@@ -26,6 +29,16 @@ package struct ExportedImage: Sendable {
         let config = config.encoded(as: form == .oci ? .ociConfig : .dockerConfig)
         return (config, form.manifest(config: config.descriptor, layers: layers).encoded())
     }
+}
+
+/// The labels that an image leaves behind in the repo.
+package enum RemovedLabels: Sendable {
+    /// weft's, and all that begin with "werf".
+    case service
+    /// For a stage that got no other service label: one that begins with "werf" is the user's, or the base's.
+    case inputRecord
+
+    func contains(_ name: String) -> Bool { self == .service ? StageLabel.isService(name) : name == InputRecord.label }
 }
 
 /// What one name stands for in an export.

@@ -1,9 +1,9 @@
 // Copies images out of the repo: to any registry, or with their blobs into files.
 package import BlobStore
-import Digests
+package import Digests
 package import Fetching
 package import Images
-import Layers
+package import Layers
 package import Registry
 package import Reports
 import Stages
@@ -11,7 +11,7 @@ import Stages
 package struct ImageExport: Sendable {
     let store: Store
     let client: RegistryClient
-    private let supply: LayerSupply
+    private var supply: LayerSupply
     let images: any PublishedLayers
     private let report: @Sendable (BuildEvent) -> Void
 
@@ -28,23 +28,32 @@ package struct ImageExport: Sendable {
         self.report = report
     }
 
+    /// The same with layers in another compression; nil changes nothing.
+    package func compressing(as setting: CompressionSetting?) -> ImageExport {
+        var export = self
+        export.supply.compression = setting ?? supply.compression
+        return export
+    }
+
     /// The image of a record, or the images of its platforms, as they will be exported.
     package func content(
-        of record: ImageRecord, adding labels: [String: String], date: SourceDate?
+        of record: ImageRecord, removing removed: RemovedLabels = .service, adding labels: [String: String],
+        date: SourceDate?
     ) async throws -> ExportedContent {
         guard !record.platforms.isEmpty else {
-            return .image(try await image(of: record.facts.id, adding: labels, date: date))
+            return .image(try await image(of: record.facts.id, removing: removed, adding: labels, date: date))
         }
         var images: [(platform: Platform, image: ExportedImage)] = []
         for entry in try IndexedStages(record).entries {
-            images.append((entry.platform, try await image(of: entry.stage, adding: labels, date: date)))
+            images.append(
+                (entry.platform, try await image(of: entry.stage, removing: removed, adding: labels, date: date)))
         }
         return .index(images)
     }
 
     /// The image of a stage as it will be exported.
     private func image(
-        of stage: StageID, adding labels: [String: String], date: SourceDate?
+        of stage: StageID, removing removed: RemovedLabels, adding labels: [String: String], date: SourceDate?
     ) async throws -> ExportedImage {
         let origin = try await images.image(of: stage)
         var config = origin.config
@@ -52,7 +61,7 @@ package struct ImageExport: Sendable {
         date?.apply(to: &config, on: base)
         var layers: [Descriptor] = []
         for (layer, diffID) in zip(try packedLayers(of: origin), origin.config.diffIDs) {
-            guard let date, layers.count >= base.diffIDs.count else {
+            guard let date, date.rewritesLayers, layers.count >= base.diffIDs.count else {
                 layers.append(try await converted(layer, diffID, of: origin))
                 continue
             }
@@ -65,7 +74,17 @@ package struct ImageExport: Sendable {
             config.diffIDs[layers.count] = dated.diffID
             layers.append(try dated.blob.descriptor(in: store))
         }
-        return ExportedImage(origin, config: config, layers: layers, addedLabels: labels)
+        return ExportedImage(origin, config: config, layers: layers, removing: removed, addedLabels: labels)
+    }
+
+    /// Adds the layers of a stage to `files`, from whichever blobs hold them.
+    package func addLayers(of stage: StageID, to files: FlatFileSystem) async throws {
+        let origin = try await images.image(of: stage)
+        for (layer, diffID) in zip(try packedLayers(of: origin), origin.config.diffIDs) {
+            try await withBlob(layer, of: origin) {
+                try store.layers.reading(layer.digest) { try files.add($0, expecting: diffID) }
+            }
+        }
     }
 
     func packedLayers(of origin: BaseImage) throws -> [Descriptor] {
@@ -109,19 +128,32 @@ package struct ImageExport: Sendable {
     }
 
     /// Pushes `content` and puts it under `target`: blobs that the registry has are mounted, not sent. The images of an
-    /// index get no tags.
-    package func push(_ content: ExportedContent, to target: ImageReference, subject: String) async throws {
-        func put(_ image: ExportedImage, at name: ManifestTarget?) async throws -> Descriptor {
-            let pushed = PushedImage(image.config.encoded(), layers: image.layers)
-            return try await push(pushed, at: name, of: image.origin, to: target.repository, subject).manifest
-                .descriptor
+    /// index get no tags. Gives what the registry has stored, which may have another form or a placeholder layer.
+    @discardableResult
+    package func push(
+        _ content: ExportedContent, style: ImageStyle = .standard, to target: ImageReference, subject: String
+    ) async throws -> ImageIdentity {
+        func put(
+            _ image: ExportedImage, for platform: Platform, at name: ManifestTarget?
+        ) async throws -> (manifest: EncodedDocument, config: EncodedDocument) {
+            let pushed = PushedImage(image.config.encoded(), layers: image.layers, style: style, platform: platform)
+            return try await push(pushed, at: name, of: image.origin, to: target.repository, subject)
         }
         switch content {
-        case .image(let image): _ = try await put(image, at: ManifestTarget(target))
+        case .image(let image):
+            let platform = image.config.platform
+            let (manifest, config) = try await put(image, for: platform, at: ManifestTarget(target))
+            return ImageIdentity(
+                descriptor: style.descriptor(of: manifest.descriptor, for: platform), config: config.digest)
         case .index(let images):
             var manifests: [(platform: Platform, manifest: Descriptor)] = []
-            for (platform, image) in images { manifests.append((platform, try await put(image, at: nil))) }
-            try await client.putIndex(ManifestIndex(manifests), at: ManifestTarget(target), of: target.repository)
+            for (platform, image) in images {
+                manifests.append((platform, try await put(image, for: platform, at: nil).manifest.descriptor))
+            }
+            let index = style.index(manifests)
+            let digest = try await client.putIndex(index, at: ManifestTarget(target), of: target.repository)
+            let stored = (index.encoded().digest == digest ? index : index.inOCIForm).encoded()
+            return ImageIdentity(descriptor: style.descriptor(of: stored.descriptor, for: nil), config: nil)
         }
     }
 

@@ -2,7 +2,7 @@
 import BlobStore
 import Digests
 import Glibc
-import Images
+package import Images
 import Layers
 package import SystemPackage
 
@@ -24,8 +24,7 @@ package struct OCILayout: Sendable {
     private let export: ImageExport
     private let directory: FilePath
 
-    private static let nameKey = "org.opencontainers.image.ref.name"
-    private static let version = Array(#"{"imageLayoutVersion":"1.0.0"}"#.utf8)
+    private static let nameKey = ImageDocuments.referenceKey
     /// Bytes of a known layout's index.
     private static let indexBytesMax = Manifest.bytesMax
 
@@ -37,13 +36,27 @@ package struct OCILayout: Sendable {
     /// Adds `entries` to the layout, which is made where there is none; an image of the same name is replaced. Whoever
     /// reads meanwhile sees the index before or after: it is written last.
     package func write(_ entries: [Entry]) async throws {
-        let before = try knownIndex()
+        let images = entries.map { ImageDocuments($0.content, style: ImageStyle(isOCI: true)) }
+        try await write(images, as: zip(images, entries).map { $0.entry(annotatedWith: [Self.nameKey: $1.name]) })
+    }
+
+    /// The same for one image under the tags of `names`, or as `latest` without any.
+    package func write(_ image: ImageDocuments, names: [ImageReference]) async throws {
+        var tags: Set<String> = []
+        let entries = names.filter { tags.insert($0.target).inserted }.map(image.entry(named:))
+        try await write([image], as: names.isEmpty ? [image.entry(annotatedWith: [Self.nameKey: "latest"])] : entries)
+    }
+
+    /// Throws if `write` would refuse what is at `directory`.
+    package static func check(_ directory: FilePath) throws { _ = try knownIndex(in: directory) }
+
+    private func write(_ images: [ImageDocuments], as added: [Descriptor]) async throws {
+        let before = try Self.knownIndex(in: directory)
         for path in [directory, directory.appending("blobs"), blobs] { try Self.makeDirectory(path) }
-        var added: [Descriptor] = []
-        for entry in entries { added.append(try await write(entry)) }
-        let names = Set(entries.map(\.name))
+        for image in images { try await writeBlobs(of: image) }
+        let names = Set(added.map { $0.annotations[Self.nameKey] })
         let kept = before.filter { !names.contains($0.annotations[Self.nameKey] ?? "") }
-        try write(Self.version, to: directory.appending("oci-layout"))
+        try write(ImageDocuments.layoutVersion, to: directory.appending("oci-layout"))
         try write(
             ManifestIndex(mediaType: .ociIndex, manifests: kept + added).encoded().bytes,
             to: directory.appending("index.json"))
@@ -51,36 +64,18 @@ package struct OCILayout: Sendable {
 
     private var blobs: FilePath { directory.appending("blobs").appending("sha256") }
 
-    private func write(_ entry: Entry) async throws -> Descriptor {
-        let (top, platform): (Descriptor, Platform?)
-        switch entry.content {
-        case .image(let image): (top, platform) = (try await write(image), image.config.platform)
-        case .index(let images):
-            var manifests: [(platform: Platform, manifest: Descriptor)] = []
-            for (platform, image) in images { manifests.append((platform, try await write(image))) }
-            (top, platform) = (try write(ManifestIndex(manifests).inOCIForm.encoded()), nil)
+    private func writeBlobs(of content: ImageDocuments) async throws {
+        for image in content.images {
+            for layer in image.layers where !exists(layer.digest) {
+                let blob = try await export.blob(layer, of: image)
+                let output = try OutputFile(blobs.appending(layer.digest.hex))
+                try PackedBlob.copy(layer, blob) { try output.append($0) }
+                try output.finish()
+            }
         }
-        return Descriptor(
-            mediaType: top.mediaType, digest: top.digest, size: top.size, platform: platform,
-            annotations: [Self.nameKey: entry.name])
-    }
-
-    private func write(_ image: ExportedImage) async throws -> Descriptor {
-        for layer in image.layers where !exists(layer.digest) {
-            let blob = try await export.blob(layer, of: image)
-            let output = try OutputFile(blobs.appending(layer.digest.hex))
-            try PackedBlob.copy(layer, blob) { try output.append($0) }
-            try output.finish()
+        for document in content.documents where !exists(document.digest) {
+            try write(document.bytes, to: blobs.appending(document.digest.hex))
         }
-        let (config, manifest) = image.documents(.oci)
-        try write(config)
-        return try write(manifest)
-    }
-
-    @discardableResult
-    private func write(_ document: EncodedDocument) throws -> Descriptor {
-        if !exists(document.digest) { try write(document.bytes, to: blobs.appending(document.digest.hex)) }
-        return document.descriptor
     }
 
     private func exists(_ digest: BlobDigest) -> Bool {
@@ -97,7 +92,7 @@ package struct OCILayout: Sendable {
     // MARK: What is there
 
     /// The images of a layout that is there already; nothing else is written into.
-    private func knownIndex() throws -> [Descriptor] {
+    private static func knownIndex(in directory: FilePath) throws -> [Descriptor] {
         var status = stat()
         guard unsafe stat(directory.string, &status) == 0 else { return [] }
         guard try !Directory(directory).names().isEmpty else { return [] }

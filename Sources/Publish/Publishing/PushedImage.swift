@@ -8,12 +8,14 @@ struct PushedImage: Sendable {
     let manifest: Manifest
     let document: EncodedDocument
     let config: EncodedDocument
+    private var style = ImageStyle.standard
+    private var platform: Platform?
 
-    /// With new documents, in Docker's form where the layers allow it.
-    init(_ config: EncodedDocument, layers: [Descriptor]) {
-        manifest = ImageForm(for: layers).manifest(config: config.descriptor, layers: layers)
+    /// With new documents. `platform` chooses among the annotations of `style`.
+    init(_ config: EncodedDocument, layers: [Descriptor], style: ImageStyle = .standard, platform: Platform? = nil) {
+        manifest = style.manifest(config: config.descriptor, layers: layers, for: platform)
         document = manifest.encoded()
-        self.config = config
+        (self.config, self.style, self.platform) = (config, style, platform)
     }
 
     /// Byte for byte as the store has it.
@@ -40,7 +42,7 @@ struct PushedImage: Sendable {
         layer.addAsPlaceholder(to: &decoded)
         try StoredImage.write([layer.document], to: store)
         try await client.push(layer.document, to: repository)
-        return PushedImage(decoded.encoded(), layers: [layer.document.descriptor])
+        return PushedImage(decoded.encoded(), layers: [layer.document.descriptor], style: style, platform: platform)
     }
 
     /// Writes its documents to the store.

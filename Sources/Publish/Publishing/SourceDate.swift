@@ -9,12 +9,19 @@ import Stages
 package struct SourceDate: Sendable {
     /// Since 1970.
     let seconds: Int64
-    /// The last stages of the build's images, by tag.
-    private let built: [String: StageID]
+    /// Whether the files of the image's own layers get the time, too.
+    let rewritesLayers: Bool
+    /// The last stages of the build's images, by tag; nil for an image that is a single stage.
+    private let built: [String: StageID]?
+
+    /// For an image that is one stage on a foreign base: labels that say otherwise came with that base.
+    package init(ofSingleStage seconds: Int64, rewritesLayers: Bool) {
+        (self.seconds, self.rewritesLayers, built) = (seconds, rewritesLayers, nil)
+    }
 
     /// - Parameter records: of all images of the build, since one may be the base of another.
     package init(seconds: Int64, among records: [ImageRecord]) {
-        self.seconds = seconds
+        (self.seconds, rewritesLayers) = (seconds, true)
         let stages = records.flatMap { $0.platforms.isEmpty ? [$0] : $0.platforms }.map(\.facts.id)
         built = Dictionary(stages.map { ($0.description, $0) }) { first, _ in first }
     }
@@ -23,6 +30,10 @@ package struct SourceDate: Sendable {
     /// base may have moved, and `imageSpec` may have cleared the history.
     func base(of stage: StageID, in images: any PublishedLayers) async throws -> ImageConfig {
         var base = try await images.image(of: stage).config
+        guard let built else {
+            Self.removeOwnEntries(from: &base)
+            return base
+        }
         var seen: Set<StageID> = [stage]
         while Self.isByWeft(base) {
             let labels = base.config.labels

@@ -1,0 +1,62 @@
+// The media types and annotations with which an image's manifests and index are written.
+import Digests
+package import Images
+
+package struct ImageAnnotation: Hashable, Sendable {
+    package enum Level: String, CaseIterable, Sendable {
+        case manifest, index
+        case manifestDescriptor = "manifest-descriptor"
+        case indexDescriptor = "index-descriptor"
+    }
+
+    package let level: Level
+    /// Nil for every platform.
+    package let platform: Platform?
+    package let key: String
+    package let value: String
+
+    package init(level: Level, platform: Platform?, key: String, value: String) {
+        (self.level, self.platform, self.key, self.value) = (level, platform, key, value)
+    }
+}
+
+package struct ImageStyle: Hashable, Sendable {
+    private let isOCI: Bool
+    private let annotations: [ImageAnnotation]
+
+    /// Docker's form where the layers allow it.
+    package static let standard = ImageStyle(isOCI: false)
+
+    /// Docker's form has no annotations, so any of them chooses OCI's. Of two with one key the later counts.
+    package init(isOCI: Bool, annotations: [ImageAnnotation] = []) {
+        self.isOCI = isOCI || !annotations.isEmpty
+        self.annotations = annotations
+    }
+
+    func manifest(config: Descriptor, layers: [Descriptor], for platform: Platform?) -> Manifest {
+        let plain = (isOCI ? .oci : ImageForm(for: layers)).manifest(config: config, layers: layers)
+        return Manifest(
+            mediaType: plain.mediaType, config: plain.config, layers: plain.layers,
+            annotations: values(at: .manifest, for: platform))
+    }
+
+    func index(_ images: [(platform: Platform, manifest: Descriptor)]) -> ManifestIndex {
+        ManifestIndex(
+            mediaType: ManifestIndex(images).mediaType, manifests: images.map { descriptor(of: $1, for: $0) },
+            annotations: values(at: .index, for: nil))
+    }
+
+    /// How an index or a layout refers to a manifest or, without `platform`, to an index.
+    func descriptor(of document: Descriptor, for platform: Platform?) -> Descriptor {
+        Descriptor(
+            mediaType: document.mediaType, digest: document.digest, size: document.size, platform: platform,
+            annotations: values(at: platform == nil ? .indexDescriptor : .manifestDescriptor, for: platform))
+    }
+
+    /// One for the platform comes before one for all.
+    private func values(at level: ImageAnnotation.Level, for platform: Platform?) -> [String: String] {
+        let own = annotations.filter { $0.level == level }
+        let ordered = own.filter { $0.platform == nil } + own.filter { $0.platform != nil && $0.platform == platform }
+        return Dictionary(ordered.map { ($0.key, $0.value) }) { $1 }
+    }
+}

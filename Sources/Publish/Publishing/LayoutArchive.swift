@@ -1,0 +1,60 @@
+// An OCI image layout in one tar, as buildx writes it for `type=oci` and `type=docker`.
+import Digests
+package import Images
+import Layers
+
+// Safety: bytes are handed on within the call that gives them.
+
+package struct LayoutArchive: Sendable {
+    private let export: ImageExport
+    private let image: ImageDocuments
+    private let names: [ImageReference]
+    private let isForDocker: Bool
+
+    /// Brings every layer to the store, so that a lost one is noticed before a stream has begun.
+    ///
+    /// - Parameter isForDocker: adds manifest.json, which Docker's classic image store needs and which can't hold an index.
+    package init(_ image: ImageDocuments, names: [ImageReference], isForDocker: Bool, from export: ImageExport)
+        async throws
+    {
+        (self.export, self.image, self.names, self.isForDocker) = (export, image, names, isForDocker)
+        for image in image.images {
+            for layer in image.layers { _ = try await export.blob(layer, of: image) }
+        }
+    }
+
+    package func write(to output: @escaping (UnsafeRawBufferPointer) throws -> Void) async throws {
+        let archive = try unsafe FileArchive(output)
+        func add(_ name: String, _ bytes: [UInt8]) throws {
+            try archive.begin(name, size: Int64(bytes.count))
+            try archive.append(bytes)
+        }
+        var written: Set<BlobDigest> = []
+        for image in image.images {
+            for layer in image.layers where written.insert(layer.digest).inserted {
+                let blob = try await export.blob(layer, of: image)
+                try archive.begin(Self.path(layer.digest), size: layer.size)
+                try PackedBlob.copy(layer, blob) { try archive.append($0) }
+            }
+        }
+        for document in image.documents where written.insert(document.digest).inserted {
+            try add(Self.path(document.digest), document.bytes)
+        }
+        let entries = names.isEmpty ? [image.identity.descriptor] : names.map(image.entry(named:))
+        try add("index.json", ManifestIndex(mediaType: .ociIndex, manifests: entries).encoded().bytes)
+        if isForDocker, let config = image.identity.config { try add("manifest.json", dockerManifest(config).bytes) }
+        try add("oci-layout", ImageDocuments.layoutVersion)
+        try archive.close()
+    }
+
+    private func dockerManifest(_ config: BlobDigest) -> CanonicalJSON {
+        .array([
+            .object([
+                "Config": .text(Self.path(config)), "RepoTags": .texts(names.map(DockerArchive.familiar)),
+                "Layers": .texts(image.images.flatMap(\.layers).map { Self.path($0.digest) }),
+            ])
+        ])
+    }
+
+    private static func path(_ digest: BlobDigest) -> String { "blobs/sha256/" + digest.hex }
+}
