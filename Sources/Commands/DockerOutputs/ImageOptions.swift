@@ -1,0 +1,66 @@
+// The attributes that outputs of images share: names, media types, annotations, times and compression.
+import CommandSupport
+import Images
+import Layers
+import Publishing
+
+struct ImageOptions: Equatable, Sendable {
+    var names: [ImageReference] = []
+    /// `oci-mediatypes`, if it was given.
+    var usesOCITypes: Bool?
+    var annotations: [ImageAnnotation] = []
+    var rewritesTimestamps = false
+    var compression: CompressionSetting?
+
+    init() {}
+
+    init(taking fields: inout OutputFields, warnings: inout [String]) throws(UsageError) {
+        names = try Self.names(fields.take("name")?.split(separator: ",").map(String.init) ?? [], of: "--output name")
+        usesOCITypes = try fields.takeBool("oci-mediatypes")
+        rewritesTimestamps = try fields.takeBool("rewrite-timestamp") ?? false
+        for (key, value) in fields.take(where: AnnotationSyntax.isAttribute) {
+            annotations.append(try AnnotationSyntax.annotation(ofAttribute: key, value: value))
+        }
+        compression = try Self.compression(taking: &fields, warnings: &warnings)
+    }
+
+    /// Each name once, in the given order.
+    static func names(_ texts: [String], of flag: String) throws(UsageError) -> [ImageReference] {
+        var names: [ImageReference] = []
+        for text in texts {
+            let name: ImageReference
+            do { name = try ImageReference(text) } catch { throw UsageError("\(flag): \(error)") }
+            guard name.digest == nil else {
+                throw UsageError("\(flag): \"\(text)\" has a digest, which only the build can give: write NAME[:TAG]")
+            }
+            if !names.contains(name) { names.append(name) }
+        }
+        return names
+    }
+
+    private static func compression(
+        taking fields: inout OutputFields, warnings: inout [String]
+    ) throws(UsageError) -> CompressionSetting? {
+        let (name, level) = (fields.take("compression"), fields.take("compression-level"))
+        let isForced = try fields.takeBool("force-compression")
+        guard name != nil || level != nil || isForced == true else { return nil }
+        guard let format = CompressionSetting.Format(rawValue: name ?? "gzip") else {
+            guard let name, ["uncompressed", "estargz"].contains(name) else {
+                throw fields.error("compression=\(name ?? "") is unknown: use gzip or zstd")
+            }
+            warnings.append(fields.message("compression=\(name) is ignored: weft writes gzip and zstd"))
+            return nil
+        }
+        if isForced == false {
+            warnings.append(fields.message("force-compression=false is ignored: the base's layers are converted, too"))
+        }
+        guard let wanted = level.map({ Int($0) }) ?? format.defaultLevel else {
+            throw fields.error("compression-level=\(level ?? "") is not a number")
+        }
+        let nearest = min(max(wanted, format.levels.lowerBound), format.levels.upperBound)
+        if nearest != wanted {
+            warnings.append(fields.message("\(format) has no level \(wanted) in weft: \(nearest) is used"))
+        }
+        return CompressionSetting(format, level: nearest)
+    }
+}

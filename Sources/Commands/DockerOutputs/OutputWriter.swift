@@ -1,0 +1,89 @@
+// Writes the outputs of one built image.
+import BlobStore
+import Images
+import Layers
+import Publishing
+import Reports
+import SystemPackage
+
+// Safety: sinks get bytes for the length of a call only.
+
+/// Its calls block.
+struct OutputWriter: Sendable {
+    let record: ImageRecord
+    let labels: [String: String]
+    let sourceDate: Int64?
+    let export: ImageExport
+    let store: Store
+    let loader: DockerLoader?
+    /// Called when nothing but the writing is left to do for a stream.
+    let willWrite: @Sendable (StreamDestination) throws -> Void
+
+    /// Gives what the first name stands for, and a line for people.
+    func write(
+        _ target: BuildOutput.ImageTarget, _ options: ImageOptions
+    ) async throws -> (identity: ImageIdentity, summary: String) {
+        let export = export.compressing(as: options.compression)
+        let date = sourceDate.map { SourceDate(ofSingleStage: $0, rewritesLayers: options.rewritesTimestamps) }
+        let content = try await export.content(of: record, removing: .inputRecord, adding: labels, date: date)
+        let style = ImageStyle(isOCI: options.usesOCITypes ?? false, annotations: options.annotations)
+        let image = ImageDocuments(content, style: style)
+        let names = options.names
+        let title = names.isEmpty ? "the image" : names.map(DockerArchive.familiar).joined(separator: ", ")
+        func archive(isForDocker: Bool) async throws -> LayoutArchive {
+            try await LayoutArchive(image, names: names, isForDocker: isForDocker, from: export)
+        }
+        switch target {
+        case .nowhere: return (image.identity, "kept \(title) in the build cache")
+        case .registry:
+            var pushed: [ImageIdentity] = []
+            for name in names {
+                pushed.append(try await export.push(content, style: style, to: name, subject: name.text))
+            }
+            let places = zip(names, pushed).map { "\($0.normal)@\($1.descriptor.digest)" }
+            return (pushed.first ?? image.identity, "pushed " + places.joined(separator: ", "))
+        case .daemon:
+            let archive = try await archive(isForDocker: true)
+            try await unsafe (loader ?? DockerLoader()).load { try await unsafe archive.write(to: $0) }
+            return (image.identity, "loaded \(title) into Docker")
+        case .dockerArchive(let stream), .ociArchive(let stream):
+            let isForDocker = target == .dockerArchive(stream)
+            let archive = try await archive(isForDocker: isForDocker)
+            try willWrite(stream)
+            try await unsafe stream.write { try await unsafe archive.write(to: $0) }
+            return (image.identity, "wrote \(title) to \(stream) as \(isForDocker ? "a Docker" : "an OCI") archive")
+        case .ociDirectory(let path):
+            try path.createDirectory()
+            try await OCILayout(export, at: path).write(image, names: names)
+            return (image.identity, "wrote \(title) to \(path) as an OCI layout")
+        }
+    }
+
+    /// Gives a line for people. As in BuildKit, the source date is the time of every file.
+    func write(_ target: BuildOutput.FilesTarget, splitsPlatforms: Bool?) async throws -> String {
+        let files = try await files(splitsPlatforms: splitsPlatforms ?? (record.platforms.count > 1))
+        switch target {
+        case .archive(let stream):
+            try willWrite(stream)
+            try await unsafe stream.write { try unsafe files.writeTar(dated: sourceDate, to: $0) }
+            return "wrote the files to \(stream) as a tar archive"
+        case .directory(let path):
+            try path.createDirectory()
+            let deviceCount = try files.write(into: path, dated: sourceDate)
+            return "wrote the files to \(path)" + (deviceCount == 0 ? "" : " (device files left out: \(deviceCount))")
+        }
+    }
+
+    private func files(splitsPlatforms: Bool) async throws -> FlatFileSystem {
+        let files = try FlatFileSystem(spoolingAt: store.work.temporaryPath("files")) { try Task.checkCancellation() }
+        for image in record.platforms.isEmpty ? [record] : record.platforms {
+            try await export.addLayers(of: image.facts.id, to: files)
+            let subdirectory = splitsPlatforms ? image.platform.replacing("/", with: "_") : nil
+            guard let path = files.finishImage(in: subdirectory) else { continue }
+            throw PublishingError(
+                "\(image.platform) and another platform both have \(path): remove platform-split=false, or give the "
+                    + "files different names")
+        }
+        return files
+    }
+}
