@@ -1,0 +1,122 @@
+// The meanings of the output flags, and what is refused before a build.
+import CommandSupport
+import Images
+import Layers
+import Publishing
+import SystemPackage
+import Testing
+
+@testable import DockerOutputs
+
+@Suite struct `Output flags` {
+    private func flags(_ outputs: [String], _ change: (inout OutputFlags) -> Void = { _ in }) -> OutputFlags {
+        var flags = OutputFlags()
+        flags.outputs = outputs
+        change(&flags)
+        return flags
+    }
+
+    private func request(
+        _ outputs: String..., platforms: [String] = ["linux/amd64"], change: (inout OutputFlags) -> Void = { _ in }
+    ) throws -> OutputRequest {
+        try OutputRequest(flags(outputs, change), platforms: platforms.map { try Platform($0) })
+    }
+
+    @Test func `have buildx's types and defaults`() throws {
+        let files: [(String, BuildOutput.FilesTarget)] = [
+            ("out", .directory("out")), ("A=b", .directory("A=b")), ("-", .archive(.standardOutput)),
+            ("type=tar", .archive(.standardOutput)), ("type=tar,dest=/dev/fd/63", .archive(.descriptor(63))),
+            ("type=tar,dest=/dev/stdout", .archive(.standardOutput)),
+            ("dest=x, TYPE =tar,dest=a=b", .archive(.file("a=b"))),
+            (#"type=local,"dest=a,""b""""#, .directory(#"a,"b""#)),
+        ]
+        for (text, target) in files { #expect(try request(text).outputs == [.files(target, splitsPlatforms: nil)]) }
+        let images: [(String, BuildOutput.ImageTarget)] = [
+            ("type=registry,name=a", .registry), ("type=image,name=a,push=true", .registry), ("type=image", .nowhere),
+            ("type=registry,push=false", .nowhere), ("type=docker", .daemon),
+            ("type=docker,dest=-", .dockerArchive(.standardOutput)), ("type=docker,dest=f", .dockerArchive(.file("f"))),
+            ("type=oci", .ociArchive(.standardOutput)), ("type=oci,tar=false,dest=d", .ociDirectory("d")),
+        ]
+        for (text, target) in images { #expect(try request(text).outputs.map(\.image?.target) == [target]) }
+    }
+
+    @Test(arguments: [
+        ("a,b", "has no value"), ("dest=a,name=b", "has no type"), ("type=zip", "type=zip is unknown"),
+        ("type=tar,\"dest=a", "not valid CSV"), ("type=local", "add dest="), ("type=local,dest=-", "add dest="),
+        ("type=oci,tar=false", "add dest="), ("type=oci,tar=maybe", "not a boolean"),
+        ("type=image,push-by-digest=true", "\"push-by-digest\" is not supported"),
+        ("type=local,dest=a,name=b", "\"name\" is not supported"), ("type=registry", "without a name"),
+        ("type=image,name=A/B", "--output name"), ("type=oci,compression=xz", "compression=xz is unknown"),
+        ("type=oci,compression-level=x", "not a number"), ("type=oci,annotation-top.a=b", "level \"top\" is unknown"),
+        ("type=oci,oci-mediatypes=false,annotation.a=b", "needs OCI media types"),
+        ("type=oci,annotation-index.a=b", "has no index"), ("type=oci,annotation[linux/arm64].a=b", "is not built"),
+    ])
+    func `refuse an output`(text: String, reason: String) {
+        #expect(#expect(throws: UsageError.self) { try request(text) }?.description.contains(reason) == true)
+    }
+
+    @Test(arguments: [
+        ("key", "expected [LEVELS:]"), ("=v", "has no key"), ("manifest,:k=v", "is unknown"),
+        ("manifest[linux:k=v", "no valid platform"), ("index[linux/amd64]:k=v", "belongs to no platform"),
+    ])
+    func `refuse an annotation`(text: String, reason: String) {
+        let error = #expect(throws: UsageError.self) { try request { $0.annotations = [text] } }
+        #expect(error?.description.contains(reason) == true)
+    }
+
+    @Test func `refuse what does not go together`() async {
+        let digest = "a@sha256:" + String(repeating: "0", count: 64)
+        #expect(await failure { _ = try request { $0.tags = [digest] } }.contains("has a digest"))
+        #expect(await failure { _ = try request { $0.push = true } }.contains("without a name"))
+        #expect(await failure { _ = try request { $0.labels = ["=v"] } }.contains("has no key"))
+        #expect(await failure { _ = try request("-", "type=oci") }.contains("written to standard output"))
+        #expect(await failure { _ = try request("out") { $0.imageIDFile = "id" } }.contains("needs an image"))
+        let error = await failure { _ = try request(platforms: ["linux/amd64", "linux/arm64"]) { $0.load = true } }
+        #expect(error.contains("take one platform"))
+    }
+
+    @Test func `add an output for push and load only where there is none`() throws {
+        let change: (inout OutputFlags) -> Void = { ($0.push, $0.load, $0.tags) = (true, true, ["a", "a:latest"]) }
+        #expect(try request("out", change: change).outputs.map(\.image?.target) == [nil, .registry, .daemon])
+        let merged = try request("type=docker", "type=image,name=b,compression=zstd", change: change)
+        #expect(merged.outputs.map(\.image?.target) == [.daemon, .registry])
+        #expect(merged.outputs.last?.image?.options.names.map(\.text) == ["a"])
+        #expect(merged.outputs.last?.image?.options.compression == CompressionSetting(.zstd, level: 3))
+        #expect(merged.warnings == ["--output name=b is ignored, since --tag names the image"])
+    }
+
+    @Test func `warn of a result that goes nowhere, and of ignored attributes`() throws {
+        #expect(try request().warnings.joined().contains("build cache only"))
+        #expect(try request("type=image").warnings.joined().contains("build cache only"))
+        #expect(try request("type=cacheonly").warnings == [])
+        #expect(try request("type=oci,compression=estargz").warnings.joined().contains("is ignored"))
+        #expect(try request("type=oci,compression=zstd,compression-level=22").warnings.joined().contains("19 is used"))
+    }
+
+    @Test func `name the repositories and the build`() throws {
+        let plan = try OutputPlan(
+            flags([#"type=registry,"name=r.test/a/app:1,r.test/a/app:2,r.test/b""#]), platforms: [])
+        #expect(plan.pushRepositories.map(\.description) == ["r.test/a/app", "r.test/b"])
+        #expect(plan.displayName == "app" && !plan.usesStandardOutput)
+    }
+
+    @Test func `are checked against the host`() async throws {
+        let images = try BuiltImages()
+        try images.put("dir/file", "")
+        let root = images.root
+        for (output, reason) in [
+            ("type=tar,dest=\(root)/dir", "is a directory"), ("\(root)/dir/file", "is not a directory"),
+            ("type=tar,dest=\(root)/dir/file/t", "Not a directory"),
+            ("type=oci,tar=false,dest=\(root)/dir", "not an OCI layout"), ("-", "terminal"),
+            ("type=tar,dest=/dev/fd/999999", "was not opened"),
+        ] {
+            #expect(await failure { try DestinationChecks.run(request(output), isTerminal: true) }.contains(reason))
+        }
+        let missing = flags([]) { $0.imageIDFile = root + "/missing/id" }
+        #expect(await failure { _ = try OutputPlan(missing, platforms: []) }.contains("does not exist"))
+        #expect(await failure { _ = try DockerLoader(program: "weft-no-such-program") }.contains("not in PATH"))
+        _ = try OutputPlan(
+            flags(["type=tar,dest=\(root)/new/t", "type=image"]) { $0.imageIDFile = root + "/dir/file" }, platforms: [])
+        #expect(try images.names("dir") == [] && images.status("new") == nil)
+    }
+}
