@@ -230,6 +230,18 @@ let modules: [Target] = [
 
     // Commands: what the executable's commands do.
     module(
+        "DockerOutputs", in: .commands,
+        uses: [
+            "BlobStore", "CommandSupport", "Digests", "Dockerfiles", "Fetching", "GoCompat", "Images", "Layers",
+            "Linux", "Publishing", "Reports", .system,
+        ]),
+    module(
+        "DockerFlags", in: .commands,
+        uses: [
+            "CommandSupport", "DockerfileStages", "Dockerfiles", "GoCompat", "Images", "Projects", "Publishing",
+            "Stages", "Templates",
+        ]),
+    module(
         "RegistryCleanup", in: .commands,
         uses: [
             "Digests", "GoCompat", "HTTPClient", "Images", "Linux", "Projects", "Publishing", "Registry", "Solver",
@@ -265,14 +277,11 @@ let modules: [Target] = [
         name: "weft",
         dependencies: [
             "BlobStore", "BuildDriver", "BuildRecords", "CIEnvironment", "CommandSupport", "Commit", "Dashboard",
-            "Digests",
-            "Executor", "Fetching",
-            "FileTrees", "GoCompat", "Gossip", "HelmValues", "HostChecks", "ImageSpecFrontend", "Images", "LedgerRPC",
-            "Kubernetes", "Ledgers", "Linux", "LockServer", "MeshAccess",
-            "MeshAdmin", "MeshProtocol", "NodeDaemon", "NodeState", "PKI", "PeerConnections", "Projects", "Publishing",
-            "Registry", "RegistryCleanup", "Reports", "SSH", "Sandbox", "Settings", "Solver", "Stages", "StapelStages",
-            "TLS", "Tasks",
-            "Templates", "Transport", "Enrollment", "MeshSetup",
+            "Digests", "DockerFlags", "DockerOutputs", "Enrollment", "Executor", "Fetching", "FileTrees", "GoCompat",
+            "Gossip", "HelmValues", "HostChecks", "ImageSpecFrontend", "Images", "Kubernetes", "LedgerRPC", "Ledgers",
+            "Linux", "LockServer", "MeshAccess", "MeshAdmin", "MeshProtocol", "MeshSetup", "NodeDaemon", "NodeState",
+            "PKI", "PeerConnections", "Projects", "Publishing", "Registry", "RegistryCleanup", "Reports", "SSH",
+            "Sandbox", "Settings", "Solver", "Stages", "StapelStages", "TLS", "Tasks", "Templates", "Transport",
             "VoterSupervisor", .arguments, .logging, .system,
         ],
         swiftSettings: .house, linkerSettings: .program
@@ -308,9 +317,10 @@ let modules: [Target] = [
     .testTarget(
         name: "WeftTests",
         dependencies: [
-            "BuildDriver", "CommandSupport", "Fetching", "FileTrees", "Images", "Ledgers", "MeshAccess", "MeshAdmin",
-            "MeshProtocol", "NodeState", "PKI", "PeerConnections", "Projects", "RPC", "Registry", "Reports", "Settings",
-            "Stages", "TLS", "TestSupport", "weft", .arguments, .logging, .system,
+            "BuildDriver", "CommandSupport", "DockerFlags", "DockerOutputs", "Fetching", "FileTrees", "Git", "Images",
+            "Ledgers", "MeshAccess", "MeshAdmin", "MeshProtocol", "NodeState", "PKI", "PeerConnections", "Projects",
+            "RPC", "Registry", "Reports", "Settings", "Stages", "TLS", "TestSupport", "weft", .arguments, .logging,
+            .system,
         ],
         swiftSettings: .house),
     tests(of: "Tasks", with: ["MeshSimulation"]),
@@ -385,6 +395,13 @@ let modules: [Target] = [
             "Solver", .system,
         ]),
     tests(of: "BuildRecords", with: ["MeshProtocol", "NodeState", "RPC", "Reports", "Stages", .system]),
+    tests(of: "DockerFlags", with: ["Images", "Projects", "Stages"]),
+    tests(
+        of: "DockerOutputs",
+        with: [
+            "BlobStore", "CommandSupport", "Digests", "Fetching", "Images", "Layers", "Linux", "Publishing", "Registry",
+            "Reports", "Stages", .logging, .system,
+        ]),
     tests(of: "Dashboard", with: ["BuildRecords", "PKI", "RPC"]),
     tests(of: "VoterSupervisor", with: ["MeshProtocol", .system]),
     tests(of: "CIEnvironment", with: ["Registry"]),
