@@ -16,6 +16,15 @@ def needs_build_platform(name):
     return any('BUILD' in line for line in platform_suite.lines(name, 'Dockerfile'))
 
 
+def for_this_host(names):
+    """The cases whose references hold here; prints the others."""
+    if multiarch.HOST == platform_suite.BUILD_PLATFORM:
+        return names
+    left_out = list(filter(needs_build_platform, names))
+    print(f'left out, as their references are of builds on {platform_suite.BUILD_PLATFORM}:', *left_out)
+    return [name for name in names if name not in left_out]
+
+
 def titles(name):
     """The names of a case's images."""
     return [name] if platform_suite.lines(name, 'unstaged-only') else [name, name + STAGED]
@@ -63,10 +72,7 @@ def check_refused(world, name):
 def check(world, names, seconds):
     """Yields (image, problem or None). `seconds` limits the build of all."""
     platform_suite.push_bases(world.registry)
-    if multiarch.HOST != platform_suite.BUILD_PLATFORM:
-        left_out = list(filter(needs_build_platform, names))
-        print(f'left out, as their references are of builds on {platform_suite.BUILD_PLATFORM}:', *left_out)
-        names = [name for name in names if name not in left_out]
+    names = for_this_host(names)
     refused = [name for name in names if platform_suite.lines(name, 'expected-error')]
     if built := [name for name in names if name not in refused]:
         yield from check_built(world, built, seconds)

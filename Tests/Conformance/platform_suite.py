@@ -66,7 +66,7 @@ def without_applets(rows):
     return [row for row in rows if not (row['path'].startswith('/bin/') and row.get('target') == 'busybox')]
 
 
-def describe(registry, repository, reference):
+def describe(registry, repository, reference, ignored_labels=('werf', 'weft.input-record')):
     """Platform → `image.flatten` with the config's platform, for each entry of an index; a plain image is under `image`."""
     document, digest = registry.manifest(repository, reference)
     entries = multiarch.index_entries(registry, repository, digest) if 'manifests' in document else {'image': digest}
@@ -74,7 +74,7 @@ def describe(registry, repository, reference):
     for platform, digest in sorted(entries.items()):
         config = registry.config(repository, digest)
         layers = [registry.blob(repository, layer['digest']) for layer in registry.manifest(repository, digest)[0]['layers']]
-        value = compare.without_labels(image.flatten(config, map(io.BytesIO, layers)), ['werf', 'weft.input-record'])
+        value = compare.without_labels(image.flatten(config, map(io.BytesIO, layers)), ignored_labels)
         described[platform] = {'platform': multiarch.platform_of(config), 'config': value['config'],
                                'rootfs': without_applets(value['rootfs'])}
     return json.loads(json.dumps(described))
