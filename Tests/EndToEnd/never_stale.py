@@ -2,6 +2,7 @@
 
 A seed builds a project, makes one edit, builds again (warm), and compares with a build of the edited files that shares no
 store, repo or git repository with it (cold). WEFT_SEEDS=N runs N seeds from WEFT_FIRST_SEED on; WEFT_SEED=N,… runs those.
+`DirectoryTrial` does the same with `weft docker build` and a directory without git.
 """
 import collections
 import concurrent.futures
@@ -12,14 +13,19 @@ import os
 import random
 import shutil
 import subprocess
+import time
+from types import SimpleNamespace
 
+from docker_world import SETTLE_SECONDS
 from image_contents import Entry, ImageReader, differences
+from random_directories import RandomDirectory, write_directory
 from random_dockerfiles import push_bases
 from random_projects import RandomProject
 from tiers import long
 from world import Project, busybox
 
 STANDARD_SEEDS, LONG_SEEDS = 50, 400
+STANDARD_DIRECTORY_SEEDS, LONG_DIRECTORY_SEEDS = 30, 200
 # Shares of the seeds. Below them the generator has decayed, and a pass says little.
 VALID_SHARE_MIN, CHANGED_SHARE_MIN = 0.9, 0.55
 FAILURES_SHOWN_MAX = 8
@@ -79,11 +85,13 @@ class Repository(Project):
 class Trial:
     """One seed."""
 
+    generator = RandomProject
+
     def __init__(self, world, registry, reader, seed):
         self.world, self.registry, self.reader, self.seed = world, registry, reader, seed
         self.directory, self.serial = world.path('seeds', str(seed)), 0
         self.random = random.Random(seed)
-        self.project = RandomProject(self.random, registry.host)
+        self.project = self.generator(self.random, registry.host)
         self.is_dev, self.has_registry, self.changes_host, self.repeats, self.undoes = (
             self.random.random() < share for share in (0.3, 0.1, 0.5, 0.15, 0.15))
         self.staged_version = self.random.choice(['v1', 'v1', 'v2'])
@@ -133,15 +141,10 @@ class Trial:
 
         first = self.build(repository, store, *['--dev'] * (self.is_dev and self.random.random() < 0.5),
                            to_registry=self.has_registry)
-        self.is_valid = first.images is not None
-        self.edit = self.project.edit({entry.data for contents in (first.images or {}).values()
-                                       for entry in contents.values() if isinstance(entry, Entry)})
-        self.after = self.project.tree()
+        self.make_edit(first)
         if self.has_registry and self.changes_host:
             store = self.unique('store')
         second, cold = warm(self.before, self.after), self.cold()
-        self.is_changed = self.is_valid and cold.images is not None and (
-            without_history(first.images) != without_history(cold.images))
         self.compare(first, second, cold)
         if self.repeats and second.images:
             again = warm(self.after, self.after)
@@ -153,7 +156,15 @@ class Trial:
             if undone.tags != first.tags:
                 raise Violation(f'undoing the edit did not give the first tags\n{first.tags}\n{undone.tags}\n{undone.run.errors}')
 
+    def make_edit(self, first):
+        self.is_valid = first.images is not None
+        self.edit = self.project.edit({entry.data for contents in (first.images or {}).values()
+                                       for entry in contents.values() if isinstance(entry, Entry)})
+        self.after = self.project.tree()
+
     def compare(self, first, warm, cold):
+        self.is_changed = self.is_valid and cold.images is not None and (
+            without_history(first.images) != without_history(cold.images))
         if warm.images == cold.images:
             return
         if warm.images is None:
@@ -166,13 +177,15 @@ class Trial:
             'stale image' if warm.images == first.images else 'wrong image')
         raise Violation('\n'.join([fault, *differences(warm.images, cold.images)]))
 
-    def report(self, violation):
-        mode = [f'WERF_STAGED_DOCKERFILE_VERSION={self.staged_version}', *['--dev'] * self.is_dev,
+    def mode(self):
+        return [f'WERF_STAGED_DOCKERFILE_VERSION={self.staged_version}', *['--dev'] * self.is_dev,
                 *['a registry'] * self.has_registry, *['then a new store'] * (self.has_registry and self.changes_host)]
+
+    def report(self, violation):
         shown = [f'--- {path} before the edit\n{file.data.decode().rstrip()}' for path, file in self.before.items()
-                 if os.path.basename(path).startswith(('Dockerfile', 'werf.yaml', '.dockerignore'))]
+                 if os.path.basename(path).startswith(('Dockerfile', 'werf.yaml', '.dockerignore', 'flags'))]
         return '\n'.join([
-            f'=== seed {self.seed} ({", ".join(mode)}): {violation}', f'--- edit: {self.edit}',
+            f'=== seed {self.seed} ({", ".join(self.mode())}): {violation}', f'--- edit: {self.edit}',
             *tree_difference(self.before, self.after), *shown,
             f'--- repeat: WEFT_SEED={self.seed} Tests/EndToEnd/run --weft {self.world.program} never_stale'])
 
@@ -189,6 +202,49 @@ class Trial:
         return Result(self.seed, self.edit, self.is_valid, self.is_changed, fault, report)
 
 
+class DirectoryTrial(Trial):
+    """One seed of `weft docker build`. No edit changes a modification time; `tags` of a build is its image id."""
+
+    generator = RandomDirectory
+
+    def __init__(self, *arguments):
+        super().__init__(*arguments)
+        self.settles_before, self.settles_after = (self.random.random() < share for share in (0.5, 0.2))
+
+    def mode(self):
+        return ['weft docker build', *['settled before the first build'] * self.settles_before,
+                *['settled after the edit'] * self.settles_after]
+
+    def build(self, directory, store, old, new, settles=False):
+        write_directory(directory, old, new)
+        time.sleep(SETTLE_SECONDS * settles)
+        tag = f'{self.seed}-{os.path.basename(self.unique("build"))}'
+        run = self.world.run(
+            SimpleNamespace(folder=directory), 'docker', 'build', *new['flags'].data.decode().splitlines(), '--network=none',
+            '--push', f'--tag={self.registry.host}/directories:{tag}', 'context', store=store, home=f'{store}-home')
+        if run.code not in (0, 1):
+            raise Violation(f'weft crashed\n{run}')
+        if run.code:
+            return Build(None, None, None, run)
+        return Build({'app': self.reader.from_registry(self.registry, 'directories', tag)},
+                     self.registry.manifest('directories', tag)[0]['config']['digest'], None, run)
+
+    def cold(self):
+        return self.build(self.unique('project'), self.unique('store'), {}, self.after)
+
+    def check(self):
+        place = self.unique('project'), self.unique('store')
+        first = self.build(*place, {}, self.before, self.settles_before)
+        self.make_edit(first)
+        second = self.build(*place, self.before, self.after, self.settles_after)
+        self.compare(first, second, self.cold())
+        if self.repeats and (again := self.build(*place, self.after, self.after)).tags != second.tags:
+            raise Violation(f'a build without an edit gave another image id\n{again.run}')
+        if self.undoes and (undone := self.build(*place, self.after, self.before)).images != first.images:
+            raise Violation('\n'.join(['undoing the edit did not give the first image',
+                                       *differences(undone.images or {}, first.images or {})]))
+
+
 def seeds(count, skipped=0):
     if 'WEFT_SEED' in os.environ:
         return [int(seed) for seed in os.environ['WEFT_SEED'].split(',')]
@@ -201,14 +257,14 @@ def floor(share, count):
     return share * count - 1.5 * math.sqrt(count)
 
 
-def check_seeds(world, chosen):
+def check_seeds(world, chosen, trial=Trial):
     registry = world.registry()
     reader = ImageReader(push_bases(registry, busybox()))
     # In memory, a build does not wait for the disk.
     os.makedirs(world.path('seeds'))
     subprocess.run(['mount', '-t', 'tmpfs', '-o', 'size=2g', 'tmpfs', world.path('seeds')], check=True)
     with concurrent.futures.ThreadPoolExecutor(len(os.sched_getaffinity(0)) + 1) as pool:
-        results = list(pool.map(lambda seed: Trial(world, registry, reader, seed).result(), chosen))
+        results = list(pool.map(lambda seed: trial(world, registry, reader, seed).result(), chosen))
     valid, changed = sum(result.is_valid for result in results), sum(result.is_changed for result in results)
     failed = [result for result in results if result.fault]
     summary = (f'{len(results)} seeds from {chosen[0]}: {valid} projects are valid, {changed} edits change an image, '
@@ -231,3 +287,12 @@ def test_warm_builds_equal_cold_builds(world):
 @long
 def test_warm_builds_equal_cold_builds_for_more_seeds(world):
     check_seeds(world, seeds(LONG_SEEDS, skipped=STANDARD_SEEDS))
+
+
+def test_warm_builds_of_directories_equal_cold_builds(world):
+    check_seeds(world, seeds(STANDARD_DIRECTORY_SEEDS), DirectoryTrial)
+
+
+@long
+def test_warm_builds_of_directories_equal_cold_builds_for_more_seeds(world):
+    check_seeds(world, seeds(LONG_DIRECTORY_SEEDS, skipped=STANDARD_DIRECTORY_SEEDS), DirectoryTrial)

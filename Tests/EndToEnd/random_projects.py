@@ -65,23 +65,29 @@ class RandomProject:
     def values(name):
         return APPS if name in PATH_VARIABLES else (*WORDS, 'red green', '$APP', '')
 
-    def tree(self):
-        """Path → File, of the whole repository."""
+    def context_files(self):
         files = self.files | {name: File('file', dockerfile.text().encode()) for name, dockerfile in self.dockerfiles.items()}
         if self.ignored:
             files[self.ignore_file] = File('file', ''.join(rule + '\n' for rule in self.ignored).encode())
+        return files
+
+    def tree(self):
+        """Path → File, of the whole repository."""
         config = werf(*(image(name, context=self.context, **settings) for name, settings in self.images.items()))
         return {'werf.yaml': File('file', config.encode()),
-                **{os.path.normpath(f'{self.context}/{path}'): file for path, file in files.items()}}
+                **{os.path.normpath(f'{self.context}/{path}'): file for path, file in self.context_files().items()}}
+
+    def edits(self):
+        """Each kind of edit, with its weight."""
+        return {self.change_token: 38, self.change_word: 4, self.change_instructions: 6, self.change_argument: 6,
+                self.change_setting: 4, self.change_content: 11, self.rename: 5, self.move: 4, self.change_mode: 6,
+                self.change_link: 4, self.add_file: 3, self.remove_file: 2, self.swap_files: 2, self.change_ignore_rule: 4}
 
     def edit(self, contents):
         """Makes one edit and returns its kind. It prefers files whose data is among `contents`, those of the built images."""
         self.copied = [path for path, file in self.files.items() if file.data in contents]
         self.copied += ['bundle.tar'] if PACKED in contents else []
-        edits = {self.change_token: 38, self.change_word: 4, self.change_instructions: 6, self.change_argument: 6,
-                 self.change_setting: 4, self.change_content: 11, self.rename: 5, self.move: 4, self.change_mode: 6,
-                 self.change_link: 4, self.add_file: 3, self.remove_file: 2, self.swap_files: 2, self.change_ignore_rule: 4}
-        before = self.tree()
+        edits, before = self.edits(), self.tree()
         while True:
             kind = self.random.choices(list(edits), list(edits.values()))[0]()
             if self.tree() != before:
