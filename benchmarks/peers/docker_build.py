@@ -9,10 +9,10 @@
 
 The context is a web application: two thirds of its files are vendored packages, the rest sources and assets, of 0.2 to 16 KiB and
 50 to a directory. A further tenth is excluded by .dockerignore. The Dockerfile has two stages and three RUN steps.
-Both builders read the same directory, and in every round each has a new store and a new loopback registry. Layers are gzip,
-at each builder's default level, and there is no provenance. The clock runs around the whole command; the daemon is running already.
-CPU time is that of the whole machine, with the registry's. After every build the image is pulled: both builders' images
-must have the same files, modes and owners, and the present text of the changed file.
+Both builders read the same directory, and in every round each has a new store and a new loopback registry. Layers are gzip, at
+each builder's default level, and there is no provenance. The clock runs around the whole command; the daemon is running
+already. CPU time is that of the whole machine, with the registry's. After every build the image is pulled: both builders'
+images must have the same files, modes and owners, and the present text of the changed file.
 
 --docker-root is `/`, or a directory into which Debian's docker.io, docker-cli, docker-buildx and containerd were unpacked with
 `dpkg-deb --extract`; Docker 25 or later. Its dockerd uses the containerd image store, from which BuildKit pushes directly, and
