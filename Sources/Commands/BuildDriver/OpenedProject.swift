@@ -6,6 +6,7 @@ import FoundationEssentials
 import Git
 import Images
 package import Projects
+import Publishing
 import SSH
 import Sandbox
 import SystemPackage
@@ -32,7 +33,8 @@ package struct OpenedProject {
 
     /// One image, without git and without werf.yaml.
     init(_ image: DockerfileImage, _ sources: DockerSources, sshAgents: SSHAgents, in directory: FilePath) {
-        project = Project(name: DockerBuild.project, images: [.dockerfile(image)])
+        // The names of such images cover all their inputs, so directories need not be kept apart.
+        project = Project(name: LocalImages.dockerProject, images: [.dockerfile(image)])
         files = ProjectFileSet(all: OneFile(path: image.dockerfilePath, bytes: sources.dockerfile.bytes))
         (directories, self.directory, self.sshAgents, git) = (sources.directories, directory, sshAgents, nil)
     }

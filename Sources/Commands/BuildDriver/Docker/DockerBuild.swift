@@ -16,9 +16,6 @@ import Stages
 import SystemPackage
 
 package struct DockerBuild {
-    /// Holds the images of all such builds. Their names cover all their inputs, so directories need not be kept apart.
-    static let project = "docker-build"
-
     private let request: DockerBuildRequest
     private let outputs: OutputPlan
     private let parts: NodeParts
