@@ -5,7 +5,9 @@ import gzip
 import itertools
 import lzma
 import os
+import signal
 import stat
+import subprocess
 import tarfile
 import threading
 import time
@@ -14,8 +16,10 @@ from pathlib import Path
 import git_servers
 from docker_world import SETTLE_SECONDS, STAMP, Builder, Directory, WebServer, assert_error, below, contents, rewrite
 from images import HandMade, entry, folder, link, shell_layer, tar
+from rootless import become_user
+from services import wait_until
 from tiers import quick
-from world import busybox
+from world import RUN_SECONDS_MAX, busybox
 
 IN_OPEN = 0x20
 COPY_ALL = 'FROM scratch\nCOPY . /all\n'
@@ -235,22 +239,22 @@ def test_http_urls(world):
 
 
 def test_named_contexts(world):
-    """Of each kind, in each place, and again after its content has changed."""
+    """Of each kind, in each place, and again after its content has changed. The file behind a URL is called `context`."""
     builder, web = Builder(world), WebServer(world, {})
     local, source = Directory(world.path('local'), {}), git_servers.repository(world, 'source.git', {})
     contexts = {'directory': '../local', 'image': f'docker-image://{builder.registry.host}/named:1',
-                'git': git_servers.Backend(world).url(source) + '#main:sub', 'archive': f'{web.url}/named.tar.gz'}
+                'git': git_servers.Backend(world).url(source) + '#main:sub', 'url': f'{web.url}/named'}
     # Without its context each name is a stage that fails, and so never an image of docker.io.
     stages = ''.join(f'FROM BASE AS {name}\nRUN false\nFROM {name} AS from-{name}\nCOPY own /\n' for name in contexts)
     steps = ''.join(
-        f'COPY --from={name} /file /out/{name}-copied\nCOPY --from=from-{name} /file /out/{name}-base\n'
-        f'RUN --mount=from={name},target=/in cp /in/file /out/{name}-mounted\n' for name in contexts)
-    directory = builder.directory(f'{stages}FROM BASE\n{steps}', {'own': '', 'file': 'of the main context'})
+        f'COPY --from={name} /context /out/{name}-copied\nCOPY --from=from-{name} /context /out/{name}-base\n'
+        f'RUN --mount=from={name},target=/in cp /in/context /out/{name}-mounted\n' for name in contexts)
+    directory = builder.directory(f'{stages}FROM BASE\n{steps}', {'own': '', 'context': 'of the main context'})
     for version in '12':
-        local.write({'file': f'directory {version}'})
-        HandMade([archive({'file': f'image {version}'})]).push(builder.registry, 'named', '1')
-        git_servers.push(source, {'sub/file': f'git {version}'})
-        web.pages['named.tar.gz'] = gzip.compress(archive({'file': f'archive {version}'}))
+        local.write({'context': f'directory {version}'})
+        HandMade([archive({'context': f'image {version}'})]).push(builder.registry, 'named', '1')
+        git_servers.push(source, {'sub/context': f'git {version}'})
+        web.pages['named'] = f'url {version}'.encode()
         image = builder.image(directory, *(f'--build-context={name}={value}' for name, value in contexts.items()))
         assert contents(image, '/out') == {
             f'{name}-{place}': f'{name} {version}'.encode() for name in contexts for place in ('copied', 'base', 'mounted')}
@@ -268,3 +272,35 @@ def test_a_named_context_replaces_an_image(world):
                           '--build-context', f'{tools}={local.folder}')
     assert image['/said'].data == b'other kept\n' and set(below(image, '/tools')) == {'kept'}, image['/said']
     builder.fails(directory, '--build-context', f'{tools}=../nowhere', says=['nowhere'])
+
+
+def test_a_cache_mount_begins_with_a_named_context(world):
+    builder, local = Builder(world), Directory(world.path('local'), {})
+    directory = builder.directory('RUN --mount=type=cache,from=seed,source=/sub,target=/cache cp /cache/file /seen\n')
+    for text in 'one', 'two':
+        local.write({'sub/file': text})
+        # Without its context the name would be an image of docker.io, which the test's network does not reach.
+        assert builder.image(directory, '--build-context=seed=../local')['/seen'].data == text.encode()
+
+
+def test_ctrl_c_ends_the_wait_for_standard_input(world):
+    command = world.command('docker', 'build', '-o', 'type=cacheonly', '-')
+    with subprocess.Popen([*world.prefix, *command], cwd=world.folder, env=world.environment(), stdin=subprocess.PIPE,
+                          stderr=subprocess.PIPE) as process:
+        wait_until(lambda: any(Path(world.store).rglob('input')), 'weft reads standard input')
+        process.send_signal(signal.SIGINT)
+        assert process.wait(RUN_SECONDS_MAX) == 1, process.stderr.read()
+    assert not any(Path(world.store).rglob('input'))
+
+
+def test_a_user_without_root_builds_a_directory_and_an_archive(world):
+    builder = Builder(world)
+    directory = builder.directory('COPY --chown=7 tree /tree\nRUN cp -a /tree /again\n', {'tree/private': 'one'})
+    os.chmod(directory.path('tree/private'), 0o600)
+    user = become_user(world)
+    user.own(directory.folder)
+    builder.build(directory, '--network=host', '-o', '../out')
+    written = os.stat(world.path('out/again/private'))
+    assert (stat.S_IMODE(written.st_mode), written.st_uid) == (0o600, os.stat(directory.folder).st_uid)
+    image = builder.image(directory, context='-', stdin=archive({'Dockerfile': COPY_ALL, 'file': 'two'}))
+    assert image['/all/file'].data == b'two'

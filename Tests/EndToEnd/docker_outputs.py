@@ -6,6 +6,7 @@ import subprocess
 import tarfile
 from pathlib import Path
 
+from cleanups import age, clean, layers
 from docker_world import STAMP, Builder, Directory, assert_error
 from image_contents import layer_entries
 from images import HandMade, entry, link, tar
@@ -136,3 +137,20 @@ def test_load_gives_the_image_to_the_daemon_of_docker_host(world):
     run = builder.build(directory, '-o', 'type=docker', '--push', '-t', builder.name('3'), env=variables)
     assert run.output == '' and json.loads(docker('image', 'inspect', builder.name('3')))[0]['Id'] == loaded['Id'], run
     assert builder.registry.manifest('app', '3')[0]['config']['digest'] == loaded['Id']
+
+
+def test_results_are_cache_for_host_cleanup(world):
+    builder = Builder(world)
+    directory = builder.directory(STAMP)
+    first = builder.image(directory)['/stamp']
+    both = builder.directory('FROM scratch\nCOPY file /\n', {'file': 'one'})
+    builder.build(both, f'--platform={HOST},{FOREIGN}', '-o', 'type=cacheonly')
+    age(world.store)
+    clean(world, '--budget=1GiB')
+    assert builder.image(directory)['/stamp'] == first
+    age(world.store)
+    said = clean(world, '--budget=0B')
+    assert not layers(world) and 'root' not in said['kept'], said
+    assert builder.image(directory)['/stamp'] != first
+    builder.build(both, f'--platform={HOST},{FOREIGN}', '-o', '../out')
+    assert [path.read_text() for path in Path(world.path('out')).glob('*/file')] == ['one', 'one']
