@@ -225,3 +225,18 @@ def test_weft_build_points_to_this_command(world):
     files = {'Dockerfile': 'FROM scratch\nCOPY Dockerfile /\n'}
     for directory in Directory(world.path('plain'), files), world.project(files):
         world.fails(directory, 'build', says='weft docker build')
+
+
+def test_every_image_takes_a_step_that_ran_again_for_another(world):
+    builder = Builder(world)
+    directory = builder.directory(
+        f'FROM BASE AS shared\n{STAMP}FROM shared AS above\nLABEL a=b\nFROM scratch AS copy\nCOPY --from=shared /stamp /\n')
+
+    def stamps():
+        return {builder.image(directory, '--target', target)['/stamp'].data for target in ('above', 'copy', 'shared')}
+
+    before = stamps()
+    fresh = builder.image(directory, '--target=shared', '--no-cache')['/stamp'].data
+    assert len(before) == 1 and fresh not in before and stamps() == {fresh}
+    run, image = builder.attempt(directory, '--no-cache-filter=absent')
+    assert image['/stamp'].data == fresh and 'absent' in run.errors, run

@@ -21,9 +21,9 @@ extension LoweredImage {
             platform: platform.nameInDigests, keyword: "weft-image",
             inputs: [.labelled("config", config.description), NameInput("steps", words: steps)])
         var stage = Stage(title: title, publicity: .published, parent: last, work: .collect, rule: rule)
-        // Only a stage with a record can supersede another after `--no-cache`.
         stage.selection = Selection(inputs: config, base: base)
-        stage.ignoresCache = stages.contains(where: \.ignoresCache)
+        // A step keeps its key when `--no-cache` runs it again, perhaps for another image.
+        stage.selection.coversLayers = true
         return stage
     }
 }

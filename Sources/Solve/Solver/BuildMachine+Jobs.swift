@@ -84,8 +84,8 @@ extension BuildMachine {
         let state = images[index.image].states[index.number]
         let stage = images[index.image].stages[index.number]
         guard let digest = state.digest, let below = contentBelow(stage) else { return nil }
-        let selection = selection(of: index)
         let content = below.adding(layer: state.result?.layer, of: stage)
+        let selection = selection(of: index).covering(content.layers)
         var labels = stage.labels.compactMapValues { label -> String? in
             switch label {
             case .text(let text): text
@@ -157,10 +157,10 @@ extension BuildMachine {
         let published = outcome.published
         notePublished(index, by: job.vertex)
         queueTimes.noteResult(of: job.vertex, in: index.image)
+        // A stage that is never looked up finds its own earlier publication here: no other build was faster.
+        let isRaced = outcome.isAdopted && !images[index.image].stages[index.number].selection.coversLayers
         var effects: [Effect] = [
-            .report(
-                .stagePublished(
-                    title(of: index), published.facts, duration: outcome.duration, adopted: outcome.isAdopted))
+            .report(.stagePublished(title(of: index), published.facts, duration: outcome.duration, adopted: isRaced))
         ]
         let record = record(of: index, outcome)
         images[index.image].underWay -= 1
