@@ -99,23 +99,31 @@ def test_an_edit_that_keeps_size_and_time_is_seen(world):
         assert builder.image(directory)['/file'].data == data
 
 
-def test_a_file_that_changes_between_two_steps_poisons_no_cache(world):
+def test_a_file_that_changes_before_its_step_starts_the_build_over_and_poisons_no_cache(world):
     builder, web = Builder(world), WebServer(world, {})
     directory = builder.directory(
         f'RUN busybox wget -qO- {web.url}/edit\nCOPY file /\nRUN --mount=target=/in cp /in/file /mounted\n', {'file': 'old'})
     web.pages['edit'] = lambda: rewrite(directory.path('file'), b'new') or b''
     time.sleep(SETTLE_SECONDS)
     run, image = builder.attempt(directory, '--network=host')
-    assert Path(directory.path('file')).read_bytes() == b'new', run
-    if image:
-        assert image['/file'].data == image['/mounted'].data in (b'old', b'new')
-    else:
-        assert_error(run, 'file')
+    assert image and image['/file'].data == image['/mounted'].data == b'new' and 'starting over' in run.errors, run
     web.pages['edit'] = b''
     for data in b'old', b'new':
         rewrite(directory.path('file'), data)
         image = builder.image(directory, '--network=host')
         assert image['/file'].data == image['/mounted'].data == data
+
+
+def test_a_log_may_grow_and_a_file_that_always_changes_is_named(world):
+    builder, web = Builder(world), WebServer(world, {})
+    directory = builder.directory(f'RUN busybox wget -qO- {web.url}/edit\nCOPY busy /\n', {'busy': 'first\n'})
+    flags, numbers = ['--network=host', '--no-cache'], itertools.count()
+    web.pages['edit'] = lambda: directory.write({'busy': 'first\nsecond\n'}) or b''
+    run, image = builder.attempt(directory, *flags)
+    assert image and image['/busy'].data == b'first\n' and 'starting over' not in run.errors, run
+    web.pages['edit'] = lambda: directory.write({'busy': str(next(numbers))}) or b''
+    builder.fails(directory, *flags, says=['busy', '.dockerignore'])
+    assert next(numbers) == 3
 
 
 def test_a_file_that_is_rewritten_during_builds_is_whole_or_an_error(world):

@@ -3,8 +3,8 @@ import concurrent.futures
 import os
 from pathlib import Path
 
-from docker_world import STAMP, Builder, Directory, below, contents, rewrite
-from mesh_world import Mesh
+from docker_world import STAMP, Builder, Directory, WebServer, below, contents, rewrite
+from mesh_world import NET, Mesh, within
 from released_world import older_binary, running
 from thin_clients import assert_nothing_unpacked, thin
 from tiers import long
@@ -110,6 +110,19 @@ def test_people_who_build_the_same_step_run_it_once(world):
     assert len(commands_run(mesh)) == 3, commands_run(mesh)
     os.chmod(directory.path('tree/private'), 0o640)
     assert builder.image(directory)['/stamp'] != images[0]['/stamp']
+
+
+def test_a_file_that_changes_before_it_is_sent_starts_the_build_over(world):
+    mesh = Mesh(world, 'ab')
+    builder, web = on_nodes(world, mesh, mesh.registry()), within(mesh.hub, lambda: WebServer(world, {}, f'{NET}.1'))
+    # The client downloads for ADD after it has hashed the files, and before it sends any.
+    directory = builder.directory(f'COPY file /\nADD {web.url}/edit /edit\n', {'file': 'old'})
+    web.pages['edit'] = lambda: rewrite(directory.path('file'), b'new') or b''
+    run, image = builder.attempt(directory)
+    assert image and image['/file'].data == b'new' and 'starting over' in run.errors, run
+    web.pages['edit'] = b''
+    rewrite(directory.path('file'), b'old')
+    assert builder.image(directory)['/file'].data == b'old'
 
 
 def test_an_unreachable_mesh_is_an_error_only_if_it_is_required(world):

@@ -113,9 +113,9 @@ def rewrite(path, data):
 
 
 class WebServer:
-    """Serves `pages` on loopback: name → bytes, or a function that returns them."""
+    """Serves `pages` at a local address: name → bytes, or a function that returns them."""
 
-    def __init__(self, world, pages):
+    def __init__(self, world, pages, address='127.0.0.1'):
         self.pages = pages
 
         class Handler(BaseHTTPRequestHandler):
@@ -132,8 +132,8 @@ class WebServer:
             def log_message(self, *arguments):
                 pass
 
-        self.server = ThreadingHTTPServer(('127.0.0.1', 0), Handler)
-        self.url = f'http://127.0.0.1:{self.server.server_port}'
+        self.server = ThreadingHTTPServer((address, 0), Handler)
+        self.url = f'http://{address}:{self.server.server_port}'
         threading.Thread(target=self.server.serve_forever, args=(0.05,), daemon=True).start()
         world.services.append(self)
 

@@ -10,13 +10,13 @@ import Testing
 @Suite struct `The files of a directory` {
     let sample: SampleTree
     let cache: SampleTree
+    let files: DirectoryFiles
 
-    init() throws { (sample, cache) = (try SampleTree(), try SampleTree()) }
-
-    /// The index believes that all files were written an hour ago, so it keeps their hashes.
-    private var files: DirectoryFiles {
+    init() throws {
+        (sample, cache) = (try SampleTree(), try SampleTree())
+        // The index believes that all files were written an hour ago, so it keeps their hashes.
         let index = FileIndex(cacheDirectory: cache.folder, clock: { FileIdentity.clock() + 3_600_000_000_000 })
-        return DirectoryFiles(sample.folder, hasher: TreeHasher(threadCount: 2, index: index))
+        files = DirectoryFiles(sample.folder, hasher: TreeHasher(threadCount: 2, index: index))
     }
 
     private func entries(below path: String) throws -> [DirectoryFiles.Entry] {
@@ -72,7 +72,7 @@ import Testing
         let times = Array(repeating: timespec(tv_sec: 1_000, tv_nsec: 0), count: 2)
         try #require(unsafe utimensat(AT_FDCWD, path, times, 0) == 0)
         #expect(try entries(below: "z").map(\.digest) == [ContentDigest(of: Array("z\n".utf8))])
-        // The index may trust a file only once its ctime has passed, which the clock of `files` pretends.
+        // The index may trust a file only once its ctime has passed, which its clock pretends.
         usleep(20_000)
         try sample.write("z", "Z\n")
         try #require(unsafe utimensat(AT_FDCWD, path, times, 0) == 0)
@@ -87,10 +87,16 @@ import Testing
         #expect(throws: FileTreeError.changedWhileRead(path: "z")) { try contents(of: found) }
     }
 
+    @Test func `are read as they were when they have only grown`() throws {
+        let found = try entries(below: "z")
+        try sample.write("z", "z\nmore\n")
+        #expect(try contents(of: found) == ["z\n"])
+    }
+
     @Test func `are refused when their directory became a link after they were hashed`() throws {
         let found = try entries(below: "a/x.txt")
         try FileManager.default.removeItem(at: sample.url.appendingPathComponent("a"))
         try sample.link("a", to: cache.folder.string + "/a")
-        #expect(throws: FileTreeError.throughLink(path: sample.folder.string + "/a/x.txt")) { try contents(of: found) }
+        #expect(throws: FileTreeError.changedWhileRead(path: "a/x.txt")) { try contents(of: found) }
     }
 }

@@ -54,10 +54,13 @@ struct ImageSources {
 
     var hasStapel: Bool { images.contains { $0.stapel != nil } }
 
-    /// Throws for a secret that can't be had, and for a stage of `--no-cache-filter` that no image has.
+    /// Throws for a secret that can't be had, and for a stage of `--no-cache-filter` that no image has. Docker accepts such a
+    /// stage, so its commands only warn.
     func check() throws {
         try inputs.checkSecrets()
-        try dockerfiles.checkNoCache(others: hasStapel ? StageKind.allCases.map(\.rawValue) : [])
+        do {
+            try dockerfiles.checkNoCache(others: hasStapel ? StageKind.allCases.map(\.rawValue) : [])
+        } catch let error as BuildingError where opened.git == nil { parts.report(.warning("\(error)")) }
     }
 
     /// Asks for the passphrases that steps may need, before any step prints; gives warnings.

@@ -32,11 +32,14 @@ package struct OpenedProject {
     }
 
     /// One image, without git and without werf.yaml.
-    init(_ image: DockerfileImage, _ sources: DockerSources, sshAgents: SSHAgents, in directory: FilePath) {
+    init(
+        _ image: DockerfileImage, dockerfile: [UInt8], directories: [String: DirectorySpec], sshAgents: SSHAgents,
+        in directory: FilePath
+    ) {
         // The names of such images cover all their inputs, so directories need not be kept apart.
         project = Project(name: LocalImages.dockerProject, images: [.dockerfile(image)])
-        files = ProjectFileSet(all: OneFile(path: image.dockerfilePath, bytes: sources.dockerfile.bytes))
-        (directories, self.directory, self.sshAgents, git) = (sources.directories, directory, sshAgents, nil)
+        files = ProjectFileSet(all: OneFile(path: image.dockerfilePath, bytes: dockerfile))
+        (self.directories, self.directory, self.sshAgents, git) = (directories, directory, sshAgents, nil)
     }
 
     private init(_ project: Project, _ files: ProjectFileSet, _ git: ProjectRepository) {

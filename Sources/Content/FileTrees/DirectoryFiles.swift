@@ -2,10 +2,11 @@
 import Digests
 import GoCompat
 import Linux
+import Synchronization
 package import SystemPackage
 
 /// No link is followed below the root, and nothing is opened that a matcher rejects.
-package struct DirectoryFiles: FileContents {
+package final class DirectoryFiles: FileContents {
     package struct Entry: Sendable {
         package enum Kind: Sendable { case directory, file, link, fifo }
 
@@ -22,8 +23,14 @@ package struct DirectoryFiles: FileContents {
 
     private let root: FilePath
     private let hasher: TreeHasher
+    private let onChange: @Sendable (String) -> Void
+    /// Of the files that were hashed.
+    private let byteCounts = Mutex<[ContentDigest: Int]>([:])
 
-    package init(_ root: FilePath, hasher: TreeHasher) { (self.root, self.hasher) = (root, hasher) }
+    /// - Parameter onChange: gets the path of each `changedWhileRead` before it is thrown.
+    package init(_ root: FilePath, hasher: TreeHasher, onChange: @escaping @Sendable (String) -> Void = { _ in }) {
+        (self.root, self.hasher, self.onChange) = (root, hasher, onChange)
+    }
 
     /// Of the root itself, as `DiskStatus.modified`.
     package var modified: Int64 { (try? DiskFolder(root).status([UInt8(ascii: ".")]))?.modified ?? 0 }
@@ -31,10 +38,12 @@ package struct DirectoryFiles: FileContents {
     /// What `matcher` matches, and all directories that it leads into, each before what it holds. A socket is an empty file,
     /// as in BuildKit. Throws `specialFile` at a device that is to be hashed.
     package func entries(matching matcher: any PathMatcher, isHashed: Bool) throws -> [Entry] {
-        let top = try hasher.walk(try DiskFolder(root), isHashed ? .all : .nothing, .paths, matching: matcher)
-        var entries: [Entry] = []
-        try add(top, from: try DiskFolder(root), isHashed: isHashed, to: &entries)
-        return entries
+        try notingChange {
+            let top = try hasher.walk(try DiskFolder(root), isHashed ? .all : .nothing, .paths, matching: matcher)
+            var entries: [Entry] = []
+            try add(top, from: try DiskFolder(root), isHashed: isHashed, to: &entries)
+            return entries
+        }
     }
 
     /// Nil where no link is, or where the way leads through one.
@@ -45,21 +54,47 @@ package struct DirectoryFiles: FileContents {
         } catch FileTreeError.throughLink { return nil }
     }
 
-    /// A file's id is the digest of its `Entry`. Throws `changedWhileRead` before `sink` sees the end of a file that has other
-    /// bytes by now.
+    /// A file's id is the digest of its `Entry`. It is read up to the size that it had then, so a log may grow. Throws
+    /// `changedWhileRead` before `sink` sees the end of a file that has other bytes by now.
     package func read(_ files: [TreeFile], into sink: inout some FileSink) throws {
         let directory = try DiskFolder(root)
+        let byteCounts = byteCounts.withLock { $0 }
         var verifying = VerifyingSink(sink, files: files)
         defer { sink = verifying.sink }
-        for (index, file) in files.enumerated() {
-            try Task.checkCancellation()
-            // This may be a fifo or a socket, which must not be opened.
-            if file.id.words == Self.nothing.words {
-                try verifying.begin(index, byteCount: 0)
-                try verifying.end()
-            } else {
-                try directory.read(file.path, isLink: file.kind == .link, index: index, into: &verifying)
+        try notingChange {
+            for (index, file) in files.enumerated() {
+                try Task.checkCancellation()
+                let digest = ContentDigest(words: file.id.words)
+                do {
+                    if file.kind == .link {
+                        try directory.read(file.path, isLink: true, index: index, into: &verifying)
+                        continue
+                    }
+                    let byteCount = byteCounts[digest] ?? 0
+                    try verifying.begin(index, byteCount: byteCount)
+                    // What has no bytes may be a fifo or a socket, which must not be opened.
+                    if byteCount > 0 { try directory.readStart(of: file.path, byteCount: byteCount, verifying.take) }
+                    try verifying.end()
+                } catch let error as FileTreeError where Self.isOfReplacedFile(error) {
+                    throw FileTreeError.changedWhileRead(path: GoPath.text(file.path))
+                }
             }
+        }
+    }
+
+    /// What opening or reading gives when the entry was removed, or is of another kind by now.
+    private static func isOfReplacedFile(_ error: FileTreeError) -> Bool {
+        switch error {
+        case .throughLink: true
+        case .system(_, _, let code): [.noSuchFileOrDirectory, .notDirectory, .isDirectory].contains(code)
+        default: false
+        }
+    }
+
+    private func notingChange<Value>(_ body: () throws -> Value) throws -> Value {
+        do { return try body() } catch FileTreeError.changedWhileRead(let path) {
+            onChange(path)
+            throw FileTreeError.changedWhileRead(path: path)
         }
     }
 
@@ -81,6 +116,7 @@ package struct DirectoryFiles: FileContents {
                 entries.append(link)
             case .file:
                 guard let identity = found.identity, found.digest != nil || !isHashed else { throw changed(path) }
+                if let digest = found.digest { byteCounts.withLock { $0[digest] = Int(identity.byteCount) } }
                 entries.append(
                     Entry(
                         path: path, kind: .file, permissions: identity.mode & 0o7777,

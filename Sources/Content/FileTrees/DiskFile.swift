@@ -9,15 +9,19 @@ enum DiskFile {
     private static let bufferBytes = 128 * 1_024
 
     /// Hands out exactly `byteCount` bytes, or throws.
+    ///
+    /// - Parameter mayHaveMore: what follows them is not looked at.
     static func read(
-        _ file: FileDescriptor, path: String, byteCount: Int, _ take: (RawSpan) throws -> Void
+        _ file: FileDescriptor, path: String, byteCount: Int, mayHaveMore: Bool = false,
+        _ take: (RawSpan) throws -> Void
     ) throws {
         var buffer = [UInt8](repeating: 0, count: min(bufferBytes, byteCount + 1))
         var rest = byteCount
-        while true {
+        while rest > 0 || !mayHaveMore {
             let count: Int
             do {
-                count = try unsafe buffer.withUnsafeMutableBytes { try unsafe file.read(into: $0) }
+                let read = try unsafe buffer.withUnsafeMutableBytes { try unsafe file.read(into: $0) }
+                count = mayHaveMore ? min(read, rest) : read
             } catch let error as Errno {
                 throw DiskFolder.failure("reading", path, error)
             }
@@ -30,6 +34,13 @@ enum DiskFile {
 }
 
 extension DiskFolder {
+    /// The first bytes of a file below, reached without following links.
+    borrowing func readStart(of path: PathBytes, byteCount: Int, _ take: (RawSpan) throws -> Void) throws {
+        let file = try file(path)
+        defer { try? file.close() }
+        try DiskFile.read(file, path: GoPath.text(path), byteCount: byteCount, mayHaveMore: true, take)
+    }
+
     /// The bytes of a regular file below, reached without following links.
     package borrowing func bytes(of path: PathBytes, limitBytes: Int) throws -> [UInt8] {
         let name = self.path + "/" + GoPath.text(path)

@@ -13,9 +13,13 @@ import Registry
 import Reports
 import SSH
 import Stages
+import Synchronization
 import SystemPackage
 
 package struct DockerBuild {
+    /// Builds of one command, when files of a context change during each.
+    private static let attemptsMax = 3
+
     private let request: DockerBuildRequest
     private let outputs: OutputPlan
     private let parts: NodeParts
@@ -28,8 +32,27 @@ package struct DockerBuild {
         request.platforms.isEmpty ? [NodeParts.platform] : request.platforms
     }
 
+    /// Files are hashed at the start and read when their step runs. If one has changed by then, the build starts over, and
+    /// finds the steps that were done in the cache.
     package func run() async throws -> WrittenOutputs {
-        let opened = try await open()
+        let changed = Mutex<String?>(nil)
+        let opened = try await open { path in changed.withLock { $0 = path } }
+        var attempt = 1
+        while true {
+            do { return try await build(opened) } catch {
+                guard let path = changed.withLock({ $0.take() }), !parts.signals.isStopped else { throw error }
+                guard attempt < Self.attemptsMax else {
+                    throw UsageError(
+                        "\(path): the build context changed during each of \(attempt) attempts. Stop what writes to "
+                            + "this file, or list it in .dockerignore")
+                }
+                parts.report(.warning("\(path) changed during the build: starting over"))
+                attempt += 1
+            }
+        }
+    }
+
+    private func build(_ opened: OpenedProject) async throws -> WrittenOutputs {
         let flags = BuildOptions(
             parallel: true, parallelTasksLimit: 0, keepGoing: false, checkBuiltImages: false, finalImagesOnly: false,
             publishTimeout: "1m", noCache: request.noCache, noCacheFilter: request.noCacheFilter)
@@ -47,7 +70,7 @@ package struct DockerBuild {
         }.value()
     }
 
-    private func open() async throws -> OpenedProject {
+    private func open(onChange: @escaping @Sendable (String) -> Void) async throws -> OpenedProject {
         let directory = FilePath(FileManager.default.currentDirectoryPath)
         if let source = request.ssh.first(where: \.paths.isEmpty),
             ProcessInfo.processInfo.environment["SSH_AUTH_SOCK", default: ""].isEmpty
@@ -62,7 +85,11 @@ package struct DockerBuild {
         }
         parts.signals.call { opening.cancel() }
         let sources = try await opening.value
-        return OpenedProject(image(named: sources.dockerfile.name), sources, sshAgents: agents, in: directory)
+        var directories = sources.directories
+        for name in directories.keys { directories[name]?.onChange = onChange }
+        return OpenedProject(
+            image(named: sources.dockerfile.name), dockerfile: sources.dockerfile.bytes, directories: directories,
+            sshAgents: agents, in: directory)
     }
 
     private func image(named dockerfile: String) -> DockerfileImage {

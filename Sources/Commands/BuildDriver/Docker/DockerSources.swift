@@ -61,7 +61,8 @@ struct DockerSources: Sendable {
         if let piped {
             (dockerfile, ownIgnore) = (piped, nil)
         } else if let path {
-            (dockerfile, ownIgnore) = (try named(path), try namedIfPresent(path + ignoreName))
+            dockerfile = try named(path)
+            ownIgnore = try namedIfPresent(dockerfile.name + ignoreName)
         } else {
             dockerfile = try Self.dockerfile(nil, in: root, called: root.string)
             ownIgnore = try file(dockerfile.name + ignoreName, in: root)
@@ -75,10 +76,15 @@ struct DockerSources: Sendable {
     }
 
     private static func dockerfile(_ path: String?, in root: FilePath, called place: String) throws -> File {
-        for name in path.map({ [PathText.relative($0)] }) ?? ["Dockerfile", "dockerfile"] {
+        for name in spellings(of: PathText.relative(path ?? "Dockerfile")) {
             if let file = try file(name, in: root) { return file }
         }
         throw UsageError("\(path ?? "Dockerfile") was not found in \(place): name the Dockerfile with --file")
+    }
+
+    /// As in BuildKit, `dockerfile` stands in for a missing `Dockerfile`.
+    private static func spellings(of path: String) -> [String] {
+        ("/" + path).hasSuffix("/Dockerfile") ? [path, path.dropLast("Dockerfile".count) + "dockerfile"] : [path]
     }
 
     /// Links are followed as long as they stay in `root`.
@@ -87,8 +93,8 @@ struct DockerSources: Sendable {
             return try GitProjectFiles(directory: root).read(name).map { File(name: name, bytes: $0) }
         } catch GitError.linkLeavesRepository(_, let target) {
             throw UsageError(
-                "\(name) is a link to \(target), which is outside the build context. Copy the file into the context; a "
-                    + "Dockerfile may also be named with --file")
+                "\(name) is a link to \(target), which is absolute or leaves the build context. Use a relative link "
+                    + "inside it, or a copy; a Dockerfile may also be named with --file")
         }
     }
 
@@ -102,17 +108,17 @@ struct DockerSources: Sendable {
     }
 
     private static func named(_ path: String) throws -> File {
-        guard let file = try namedIfPresent(path) else {
-            throw UsageError("--file=\(path): no such file. A relative path begins in the current directory")
+        for name in spellings(of: path) {
+            if let file = try namedIfPresent(name) { return file }
         }
-        return file
+        throw UsageError("--file=\(path): no such file. A relative path begins in the current directory")
     }
 
     /// It may be anywhere, and may be a pipe.
     private static func namedIfPresent(_ path: String) throws -> File? {
         do {
             return File(
-                name: GoPath.clean(path), bytes: try Kernel.readAll(Handle.open(path: path), limit: fileBytesMax))
+                name: path, bytes: try Kernel.readAll(Handle.open(path: path), limit: fileBytesMax))
         } catch let error as SystemError {
             if error.reason == .noSuchFileOrDirectory || error.reason == .notDirectory { return nil }
             throw UsageError("cannot read \(path): \(error.reason)")

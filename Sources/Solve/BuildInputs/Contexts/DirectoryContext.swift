@@ -9,6 +9,8 @@ import Tasks
 package struct DirectorySpec: Sendable {
     let root: FilePath
     let ignore: IgnorePatterns
+    /// Gets the path of a file that changed during the build, which then fails.
+    package var onChange: @Sendable (String) -> Void = { _ in }
 
     package init(_ root: FilePath, ignore: IgnorePatterns = IgnorePatterns()) {
         (self.root, self.ignore) = (root, ignore)
@@ -23,7 +25,7 @@ final class DirectoryContext: ContextListing, Sendable {
     private let selections = Memo<ContextKey, (context: ShippedContext, name: String)>()
 
     init(_ spec: DirectorySpec, hasher: TreeHasher) {
-        (files, ignore) = (DirectoryFiles(spec.root, hasher: hasher), IgnoreFile(spec.ignore))
+        (files, ignore) = (DirectoryFiles(spec.root, hasher: hasher, onChange: spec.onChange), IgnoreFile(spec.ignore))
     }
 
     /// The `ContextName` of what `patterns` can read.
