@@ -114,11 +114,7 @@ package struct LayerReader {
     ) throws -> UnpackedLayer {
         let plain = try Compression.undone(source, allowed: Compression.ofLayers, limits: limits)
         let counter = TarCounter()
-        let hashed = unsafe ByteSource { buffer in
-            let count = try unsafe plain.read(buffer)
-            unsafe counter.take(UnsafeRawBufferPointer(rebasing: buffer[..<count]))
-            return count
-        }
+        let hashed = counter.counting(plain)
         try root.file().setMetadata(owner: 0, group: 0, permissions: Self.topPermissions, attributes: [])
         let unpacker = Unpacker(root: root, form: .layer, limits: limits, checkpoint: checkpoint)
         let entryCount = try ReadAhead.reading(hashed) { source in

@@ -109,6 +109,15 @@ final class TarCounter {
         byteCount += Int64(bytes.count)
     }
 
+    /// Takes all that is read from `source`.
+    func counting(_ source: ByteSource) -> ByteSource {
+        unsafe ByteSource { [self] buffer in
+            let count = try unsafe source.read(buffer)
+            unsafe take(UnsafeRawBufferPointer(rebasing: buffer[..<count]))
+            return count
+        }
+    }
+
     func finish() -> BlobDigest {
         guard let hasher = hasher.take() else { preconditionFailure("a layer is finished once") }
         return BlobDigest(finishing: hasher)

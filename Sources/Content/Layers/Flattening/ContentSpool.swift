@@ -26,11 +26,7 @@ final class ContentSpool {
     ) throws -> [(entry: TarEntry, offset: Int64)] {
         let plain = try Compression.undone(source, allowed: Compression.ofLayers, limits: limits)
         let counter = TarCounter()
-        let hashed = unsafe ByteSource { buffer in
-            let count = try unsafe plain.read(buffer)
-            unsafe counter.take(UnsafeRawBufferPointer(rebasing: buffer[..<count]))
-            return count
-        }
+        let hashed = counter.counting(plain)
         let (reader, start) = (try TarReader(hashed, limits: limits), end)
         var entries: [(entry: TarEntry, offset: Int64)] = []
         while let entry = try reader.next() {
