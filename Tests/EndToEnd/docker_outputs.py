@@ -6,7 +6,7 @@ import subprocess
 import tarfile
 from pathlib import Path
 
-from cleanups import age, clean, layers
+import cleanups
 from docker_world import STAMP, Builder, Directory, assert_error
 from image_contents import layer_entries
 from images import HandMade, entry, link, tar
@@ -145,12 +145,12 @@ def test_results_are_cache_for_host_cleanup(world):
     first = builder.image(directory)['/stamp']
     both = builder.directory('FROM scratch\nCOPY file /\n', {'file': 'one'})
     builder.build(both, f'--platform={HOST},{FOREIGN}', '-o', 'type=cacheonly')
-    age(world.store)
-    clean(world, '--budget=1GiB')
+    cleanups.age(world.store)
+    cleanups.clean(world, '--budget=1GiB')
     assert builder.image(directory)['/stamp'] == first
-    age(world.store)
-    said = clean(world, '--budget=0B')
-    assert not layers(world) and 'root' not in said['kept'], said
+    cleanups.age(world.store)
+    said = cleanups.clean(world, '--budget=0B')
+    assert not cleanups.layers(world) and 'root' not in said['kept'], said
     assert builder.image(directory)['/stamp'] != first
     builder.build(both, f'--platform={HOST},{FOREIGN}', '-o', '../out')
     assert [path.read_text() for path in Path(world.path('out')).glob('*/file')] == ['one', 'one']
