@@ -11,57 +11,26 @@ import Testing
 
 @Suite(.tags(.io), .enabled(if: geteuid() == 0, "needs root")) struct `The content name of sources` {
     @Test(.tags(.slow)) func `differs whenever the copied files differ`() {
-        var differences = 0
-        let seeds = Seeds.first(30)
-        Seeds.check(seeds) { seed in
-            do { return try violation(seed, &differences) } catch { return "\(error)" }
+        SelectionProperty.check(seedCount: 30) { check in
+            let (project, other) = (try ContextProject(), try ContextProject(context: "other"))
+            defer { withExtendedLifetime((project, other)) {} }
+            return try check(
+                SelectionProperty(
+                    scratch: project.scratch.path,
+                    open: { state in
+                        let context = try project.context(state)
+                        return { try Self.select($0, in: context) }
+                    }, writeWhole: { try $0.visible().write(into: $1) },
+                    openElsewhere: { try other.context($0, isDev: false).contentName(patterns:) }))
         }
-        #expect(seeds.count < 10 || differences > seeds.count, "too few edits changed a result")
     }
 
-    /// Follows one context through single edits. The expected results come from the whole context.
-    private func violation(_ seed: UInt64, _ differences: inout Int) throws -> String? {
-        var random = RandomContext(numbers: SeededNumbers(seed: seed))
-        var state = random.state()
-        let sources = (0..<8).map { _ in random.sources(in: state) }
-        let excludes = random.ignorePatterns()
-        let project = try ContextProject()
-        let (whole, part) = (project.scratch.path + "/whole", project.scratch.path + "/part")
-        func results(_ patterns: [String], _ directory: String) throws -> [[String]] {
-            try Use.allCases.map { try $0.outcome(patterns, of: directory, in: project.scratch.path) }
-                + [Use.copy.outcome(patterns, of: directory, in: project.scratch.path, excludes: excludes)]
-        }
-        var known: [[String]: (name: String, results: [[String]])] = [:]
-        var context = try project.context(state)
-        for step in 0..<6 {
-            if step > 0 {
-                state = random.edited(state)
-                context = try project.context(state)
-            }
-            try state.visible().write(into: whole)
-            for patterns in sources {
-                let (name, expected) = (try context.contentName(patterns: patterns), try results(patterns, whole))
-                let place = "\(patterns) in \(state)"
-                if let before = known[patterns], before.results != expected {
-                    differences += 1
-                    if before.name == name { return "the same name for \(before.results) and \(expected): \(place)" }
-                }
-                known[patterns] = (name, expected)
-                let selected = try SelectedFiles(patterns, of: context.context)
-                try selected.write(into: FilePath(part))
-                defer { try? Kernel.removeTree(FileName(part)) }
-                if try results(patterns, part) != expected { return "the selected files are not enough: \(place)" }
-                let entries = try selected.shipped().files.map(\.entry)
-                if ShippedContext(key: .sources(patterns), entries: entries, folders: []).name != name {
-                    return "a node would compute another name: \(place)"
-                }
-            }
-        }
-        let other = try ContextProject(context: "other")
-        defer { withExtendedLifetime(other) {} }
-        let elsewhere = try other.context(state, isDev: false)
-        return try sources.first { try elsewhere.contentName(patterns: $0) != known[$0]?.name }
-            .map { "another name in another project: \($0) in \(state)" }
+    private static func select(_ patterns: [String], in context: ImageContext) throws -> SelectionProperty.Selected {
+        let selected = try SelectedFiles(patterns, of: context.context)
+        return SelectionProperty.Selected(
+            name: try context.contentName(patterns: patterns),
+            shipped: ShippedContext(key: .sources(patterns), entries: try selected.shipped().files.map(\.entry)),
+            write: selected.write)
     }
 
     @Test func `stays when a file changes that the sources do not take`() throws {

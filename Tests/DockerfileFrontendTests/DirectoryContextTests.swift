@@ -54,46 +54,27 @@ private struct DirectoryState {
     }
 
     @Test(.tags(.slow)) func `has another name whenever the copied files differ`() {
-        var differences = 0
-        let seeds = Seeds.first(60)
-        Seeds.check(seeds) { seed in
-            do { return try violation(seed, &differences) } catch { return "\(error)" }
-        }
-        #expect(seeds.count < 10 || differences > seeds.count, "too few edits changed a result")
+        let property = SelectionProperty(
+            scratch: scratch.path,
+            open: { state in
+                let context = try open(state)
+                return { try Self.select($0, in: context) }
+            }, writeWhole: { try DirectoryState(state: $0).write(into: $1, isFiltered: true) },
+            openElsewhere: { state in
+                let context = try open(state, as: "other")
+                try #require(unsafe chmod(scratch.path + "/other", 0o700) == 0)
+                return context.name(of:)
+            })
+        SelectionProperty.check(seedCount: 60) { try $0(property) }
     }
 
-    private func violation(_ seed: UInt64, _ differences: inout Int) throws -> String? {
-        var random = RandomContext(numbers: SeededNumbers(seed: seed))
-        var state = random.state()
-        let sources = (0..<8).map { _ in random.sources(in: state) }
-        let (whole, part) = (scratch.path + "/whole", scratch.path + "/part")
-        func results(_ patterns: [String], _ directory: String) throws -> [[String]] {
-            try Use.allCases.map { try $0.outcome(patterns, of: directory, in: scratch.path) }
-        }
-        var known: [[String]: (name: String, results: [[String]])] = [:]
-        for step in 0..<6 {
-            if step > 0 { state = random.edited(state) }
-            let context = try open(state)
-            try DirectoryState(state: state).write(into: whole, isFiltered: true)
-            for patterns in sources {
-                let (name, expected) = (try context.name(of: patterns), try results(patterns, whole))
-                let place = "\(patterns) in \(state)"
-                if let before = known[patterns], before.results != expected {
-                    differences += 1
-                    if before.name == name { return "the same name for \(before.results) and \(expected): \(place)" }
-                }
-                known[patterns] = (name, expected)
-                try context.write(patterns, into: FilePath(part))
-                defer { try? Kernel.removeTree(FileName(part)) }
-                if case let found = try results(patterns, part), found != expected {
-                    return "the selected files give \(found), not \(expected): \(place)"
-                }
-            }
-        }
-        let elsewhere = try open(state, as: "other")
-        try #require(unsafe chmod(scratch.path + "/other", 0o700) == 0)
-        return try sources.first { try elsewhere.name(of: $0) != known[$0]?.name }
-            .map { "another name in another directory: \($0) in \(state)" }
+    private static func select(_ patterns: [String], in context: DirectoryContext) throws -> SelectionProperty.Selected
+    {
+        let (files, folders) = try context.shipped(patterns)
+        return SelectionProperty.Selected(
+            name: try context.name(of: patterns),
+            shipped: ShippedContext(key: .sources(patterns), entries: files.map(\.entry), folders: folders),
+            write: { try context.write(patterns, into: $0) })
     }
 
     @Test func `keeps a directory whose files are all ignored`() throws {
