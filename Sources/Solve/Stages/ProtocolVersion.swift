@@ -17,21 +17,22 @@ package enum ProtocolVersion {
     }
 
     private static func required(for work: StageWork) -> UInt32 {
-        for case .directory in work.sourceKeys { return 6 }
         switch work {
-        case .run(let run) where run.hostname != nil: return 5
-        case .copy(let copy) where copy.isRevised || !copy.sourceOrder.isEmpty: return 5
         case .run(let run):
             let hasGateway = run.hosts.contains { $0.hasSuffix(":" + RunWork.hostGateway) }
-            return run.mounts.map(required).reduce(hasGateway ? 3 : 1, max)
+            return run.mounts.map(required).reduce(run.hostname != nil ? 5 : hasGateway ? 3 : 1, max)
         case .stapel(let stapel): return stapel.protocolVersion
-        case .copy(let copy): return copy.repositories.isEmpty ? 1 : 4
+        case .copy(let copy):
+            if case .directory = copy.source { return 6 }
+            if copy.isRevised || !copy.sourceOrder.isEmpty { return 5 }
+            return copy.repositories.isEmpty ? 1 : 4
         case .config, .base, .makeDirectory, .collect: return 1
         }
     }
 
     private static func required(for mount: RunMount) -> UInt32 {
         switch mount {
+        case .bind(.directory, _, _, _), .cache(_, .directory?, _, _, _, _, _, _, _): 6
         case .bind, .cache, .tmpfs, .secret: 1
         case .temporary, .hostPath, .ssh: 4
         }
