@@ -232,8 +232,8 @@ let modules: [Target] = [
     module(
         "DockerOutputs", in: .commands,
         uses: [
-            "BlobStore", "CommandSupport", "Digests", "Dockerfiles", "Fetching", "GoCompat", "Images", "Layers",
-            "Linux", "Publishing", "Reports", .system,
+            "BlobStore", "CommandSupport", "Digests", "Dockerfiles", "GoCompat", "Images", "Layers", "Linux",
+            "Publishing", "Reports", .system,
         ]),
     module(
         "DockerFlags", in: .commands,

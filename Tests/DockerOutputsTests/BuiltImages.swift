@@ -90,7 +90,7 @@ final class BuiltImages {
         let supply = LayerSupply(store: store, registry: client, published: repo)
         let export = ImageExport(store: store, client: client, supply: supply, images: repo) { _ in }
         return try await OutputPlan(flags, platforms: platforms)
-            .write(record, sourceDate: sourceDate, export: export, supply: supply, store: store, threads: Self.threads)
+            .write(record, sourceDate: sourceDate, export: export, store: store, threads: Self.threads)
     }
 
     // MARK: Files below `root`

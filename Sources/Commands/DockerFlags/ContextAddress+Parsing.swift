@@ -1,6 +1,7 @@
 // The operand of `docker build` and the values of `--build-context`, told apart as buildx and BuildKit do.
 import CommandSupport
 import DockerfileStages
+import GoCompat
 import Images
 import Publishing
 
@@ -40,7 +41,7 @@ extension NamedContextAddress {
     static func all(_ texts: [String], on host: CallerHost) throws -> [String: NamedContextAddress] {
         var contexts: [String: NamedContextAddress] = [:]
         for text in texts {
-            guard case (let name, let value?) = text.cutAtEquals else {
+            guard case (let name, let value?) = goCut(text, at: "=") else {
                 throw UsageError("--build-context needs a name: write NAME=PATH, NAME=URL or NAME=docker-image://IMAGE")
             }
             let role = "--build-context \(name):"

@@ -1,6 +1,7 @@
 // The values of `--secret` and `--ssh`. Errors quote no value of a secret's field: it may be the secret, by mistake.
 import CommandSupport
 import Dockerfiles
+import GoCompat
 import Projects
 import Stages
 
@@ -40,7 +41,7 @@ enum CredentialFlags {
     static func ssh(_ texts: [String], on host: CallerHost) throws -> [SSHSource] {
         var sources: [SSHSource] = []
         for text in texts {
-            let (name, list) = text.cutAtEquals
+            let (name, list) = goCut(text, at: "=")
             let id = name.isEmpty ? SSHSource.defaultID : name
             // `default=$SSH_AUTH_SOCK` with an empty variable is `default` in BuildKit.
             let paths =

@@ -74,7 +74,7 @@ private struct FlagScanner {
     }
 
     private mutating func long(_ word: Scalars) throws(DockerSyntaxError) {
-        let (name, value) = String(word).cutAtEquals
+        let (name, value) = goCut(String(word), at: "=")
         asksForHelp = name == "--help"
         guard !asksForHelp else { return }
         guard let flag = DockerFlagTable.rows.first(where: { $0.name == name }) else {
@@ -112,13 +112,5 @@ private struct FlagScanner {
 
     private func unknown(_ name: String, advice: String?) -> DockerSyntaxError {
         DockerSyntaxError(description: "unknown flag \(name); " + (advice ?? "see weft docker build --help"))
-    }
-}
-
-extension String {
-    /// What stands before and after the first `=`; the value is nil without one.
-    var cutAtEquals: (name: String, value: String?) {
-        guard let equals = unicodeScalars.firstIndex(of: "=") else { return (self, nil) }
-        return (String(unicodeScalars[..<equals]), String(unicodeScalars[equals...].dropFirst()))
     }
 }

@@ -1,6 +1,7 @@
 // From the values of docker's flags, as written, to a `DockerBuildRequest`.
 import CommandSupport
 import Dockerfiles
+import GoCompat
 import Images
 import Projects
 
@@ -50,7 +51,7 @@ package struct RequestFlags: Sendable {
     private func arguments(on host: CallerHost) throws -> [Projects.BuildArgument] {
         let epoch = "SOURCE_DATE_EPOCH"
         var values = host.setting(epoch).map { [epoch: $0] } ?? [:]
-        for (name, written) in buildArguments.map(\.cutAtEquals) {
+        for (name, written) in buildArguments.map({ goCut($0, at: "=") }) {
             guard !name.isEmpty else { throw UsageError("--build-arg has no name: write NAME=VALUE or NAME") }
             if let value = written ?? host.environment[name] { values[name] = value }
         }

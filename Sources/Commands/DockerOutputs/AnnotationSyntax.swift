@@ -1,5 +1,6 @@
 // The two spellings of an annotation: `--annotation [LEVELS:]KEY=VALUE`, and the attribute `annotation[-LEVEL].KEY`.
 import CommandSupport
+import GoCompat
 import Images
 import Publishing
 
@@ -8,8 +9,11 @@ enum AnnotationSyntax {
 
     static func annotations(ofFlag text: String) throws(UsageError) -> [ImageAnnotation] {
         let place = "--annotation \(text)"
-        guard let (name, value) = text.cut(at: "=") else { throw UsageError("\(place): expected [LEVELS:]KEY=VALUE") }
-        let (levels, key) = name.cut(at: ":") ?? ("manifest", name)
+        guard case (let name, let value?) = goCut(text, at: "=") else {
+            throw UsageError("\(place): expected [LEVELS:]KEY=VALUE")
+        }
+        let (head, tail) = goCut(name, at: ":")
+        let (levels, key) = tail.map { (head, $0) } ?? ("manifest", name)
         return try levels.split(separator: ",", omittingEmptySubsequences: false).map { level throws(UsageError) in
             try annotation(String(level), key, value, in: place)
         }
@@ -18,23 +22,22 @@ enum AnnotationSyntax {
     static func isAttribute(_ key: String) -> Bool { [".", "-", "["].contains { key.hasPrefix(prefix + $0) } }
 
     static func annotation(ofAttribute name: String, value: String) throws(UsageError) -> ImageAnnotation {
-        let rest = String(name.dropFirst(prefix.count))
-        let (level, key) = rest.cut(at: ".") ?? (rest, "")
+        let (level, key) = goCut(name.dropFirst(prefix.count), at: ".")
         let spelled = level.hasPrefix("-") ? String(level.dropFirst()) : "manifest" + level
-        return try annotation(spelled, key, value, in: "--output attribute \(name)")
+        return try annotation(spelled, key ?? "", value, in: "--output attribute \(name)")
     }
 
     /// - Parameter text: `LEVEL` or `LEVEL[PLATFORM]`.
     private static func annotation(
         _ text: String, _ key: String, _ value: String, in place: String
     ) throws(UsageError) -> ImageAnnotation {
-        let bracket = text.cut(at: "[")
-        guard let level = ImageAnnotation.Level(rawValue: bracket?.before ?? text) else {
+        let bracket = goCut(text, at: "[")
+        guard let level = ImageAnnotation.Level(rawValue: bracket.before) else {
             let known = ImageAnnotation.Level.allCases.map(\.rawValue).joined(separator: ", ")
             throw UsageError("\(place): the level \"\(text)\" is unknown: use one of \(known)")
         }
         guard !key.isEmpty else { throw UsageError("\(place): the annotation has no key") }
-        guard let inner = bracket?.after else {
+        guard let inner = bracket.after else {
             return ImageAnnotation(level: level, platform: nil, key: key, value: value)
         }
         guard inner.hasSuffix("]"), let platform = try? Platform(String(inner.dropLast())) else {
@@ -57,13 +60,5 @@ enum AnnotationSyntax {
             throw UsageError(
                 "the annotation \(annotation.key) is for \(platform), which is not built: add it to --platform")
         }
-    }
-}
-
-extension String {
-    /// Go's `strings.Cut`. By scalars: a combining mark after the separator would make one Character with it.
-    func cut(at separator: Unicode.Scalar) -> (before: String, after: String)? {
-        guard let index = unicodeScalars.firstIndex(of: separator) else { return nil }
-        return (String(unicodeScalars[..<index]), String(unicodeScalars[index...].dropFirst()))
     }
 }

@@ -1,7 +1,6 @@
 // The outputs of one `weft docker build`: checked before the build, written after it.
 package import BlobStore
 import CommandSupport
-package import Fetching
 import Glibc
 package import Images
 package import Linux
@@ -44,9 +43,9 @@ package struct OutputPlan: Sendable {
         return names.first?.repository.path.split(separator: "/").last.map(String.init)
     }
 
-    /// May be called again if the build starts over. Layers are fetched by `export`, which must be made of `supply`.
+    /// May be called again if the build starts over.
     package func write(
-        _ record: ImageRecord, sourceDate: Int64?, export: ImageExport, supply: LayerSupply, store: Store,
+        _ record: ImageRecord, sourceDate: Int64?, export: ImageExport, store: Store,
         threads: BlockingThreads
     ) async throws -> WrittenOutputs {
         let writer = OutputWriter(

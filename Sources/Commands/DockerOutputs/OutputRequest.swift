@@ -1,5 +1,6 @@
 // What the output flags ask for together, checked without looking at the host.
 import CommandSupport
+import GoCompat
 import Images
 import Publishing
 
@@ -18,9 +19,9 @@ struct OutputRequest: Sendable {
         imageIDFile = flags.imageIDFile.flatMap { $0.isEmpty ? nil : StreamDestination(path: $0) }
         metadataFile = flags.metadataFile.flatMap { $0.isEmpty ? nil : StreamDestination(path: $0) }
         for text in flags.labels {
-            let (key, value) = text.cut(at: "=") ?? (text, "")
+            let (key, value) = goCut(text, at: "=")
             guard !key.isEmpty else { throw UsageError("--label \(text): the label has no key: write KEY=VALUE") }
-            labels[key] = value
+            labels[key] = value ?? ""
         }
         var annotations: [ImageAnnotation] = []
         for text in flags.annotations where !text.isEmpty {

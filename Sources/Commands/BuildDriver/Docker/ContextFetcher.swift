@@ -75,9 +75,7 @@ struct ContextFetcher: Sendable {
         do {
             _ = try DiskFolder(FilePath(path))
         } catch FileTreeError.system(_, _, let code) {
-            let hint =
-                code == .notDirectory ? ". Name a directory; an archive or a Dockerfile is read with `- < FILE`" : ""
-            throw UsageError("\(name): cannot open the directory \(path): \(code)\(hint)")
+            throw UsageError("\(name): cannot open the directory \(path): \(code)")
         }
         return FilePath(path)
     }

@@ -65,7 +65,7 @@ package struct DockerBuild {
         return try await session.build([], copyingTo: nil) { [outputs, parts] records, supply in
             guard let record = records.first else { throw UsageError("the image was not built") }
             return try await outputs.write(
-                record, sourceDate: date, export: try parts.export(of: opened.project, from: supply), supply: supply,
+                record, sourceDate: date, export: try parts.export(of: opened.project, from: supply),
                 store: parts.store, threads: parts.threads)
         }.value()
     }

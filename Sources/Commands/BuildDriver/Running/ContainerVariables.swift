@@ -1,5 +1,6 @@
 // The variables that `--env-file` and `--env` give a container, by docker's rules.
 import CommandSupport
+import GoCompat
 import Images
 
 package struct ContainerVariables: Sendable {
@@ -16,7 +17,7 @@ package struct ContainerVariables: Sendable {
 
     /// A name alone takes the caller's value, and unsets the variable if there is none.
     package mutating func add(_ variable: String) {
-        let (name, value) = DockerOption.cut(variable[...], at: "=")
+        let (name, value) = goCut(variable, at: "=")
         names.insert(name)
         list[name] = value ?? inherited[name]
     }
@@ -33,7 +34,7 @@ package struct ContainerVariables: Sendable {
             }
             let line = text.drop(while: \.isWhitespace)
             if line.isEmpty || line.hasPrefix("#") { continue }
-            let (name, value) = DockerOption.cut(line, at: "=")
+            let (name, value) = goCut(line, at: "=")
             guard !name.isEmpty, !name.contains(where: \.isWhitespace) else {
                 throw UsageError("\(place): the name is empty or has a space: write NAME=VALUE, without export")
             }

@@ -65,11 +65,11 @@ package struct DockerMount: Sendable, Equatable {
 
     /// `TARGET[:OPTION,…]`
     static func tmpfs(_ option: DockerOption) throws -> DockerMount {
-        let (target, list) = DockerOption.cut(try option.value()[...], at: ":")
+        let (target, list) = goCut(try option.value(), at: ":")
         var size: Int64?
         var isReadOnly = false
         for field in (list ?? "").split(separator: ",") {
-            switch DockerOption.cut(field, at: "=") {
+            switch goCut(field, at: "=") {
             case ("size", let value): size = try bytes(value, option)
             case ("ro", nil), ("rw", nil): isReadOnly = field == "ro"
             case ("exec", nil), ("nosuid", nil), ("nodev", nil): break

@@ -31,7 +31,7 @@ struct DockerOption {
             )
         }
         if word.hasPrefix("--") {
-            let (name, value) = cut(word.dropFirst(2), at: "=")
+            let (name, value) = goCut(word.dropFirst(2), at: "=")
             let given = value ?? (booleans.contains(name) ? "true" : words.popFirst())
             return [DockerOption(name: name, spelling: "--" + name, given: given)]
         }
@@ -47,12 +47,6 @@ struct DockerOption {
             options.append(DockerOption(name: name, spelling: "-\(letter)", given: given))
         }
         return options
-    }
-
-    /// What is before and after the first `separator`; the second is nil without one.
-    static func cut(_ text: Substring, at separator: Unicode.Scalar) -> (String, String?) {
-        let parts = text.unicodeScalars.split(separator: separator, maxSplits: 1, omittingEmptySubsequences: false)
-        return (String(Substring(parts[0])), parts.dropFirst().first.map { String(Substring($0)) })
     }
 
     func value() throws -> String {
