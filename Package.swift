@@ -51,6 +51,7 @@ let modules: [Target] = [
     module(
         "Transport", in: .network,
         uses: ["HTTP2", "HTTPMessages", "RPC", "TLS", .httpTypes, .logging, .nioCore, .nioHTTP1, .nioPosix]),
+    module("GRPC", in: .network, uses: ["HTTPMessages", "Wire"]),
 
     // Solve: stages, their inputs, and the machines that plan and schedule them.
     module("Scheduling", in: .solve),
@@ -113,7 +114,7 @@ let modules: [Target] = [
         ]),
 
     // Publish: repos, ledgers and locks.
-    module("Etcd", in: .publish, uses: ["HTTP2", "Linux", "TLS", "Wire", .httpTypes, .nioCore, .nioPosix, .system]),
+    module("Etcd", in: .publish, uses: ["GRPC", "HTTP2", "Linux", "TLS", .httpTypes, .nioCore, .nioPosix, .system]),
     module("Ledgers", in: .publish, uses: ["Digests", "Etcd", "Images", "Linux", .system]),
     module(
         "Kubernetes", in: .publish,
@@ -349,7 +350,7 @@ let modules: [Target] = [
     .target(
         name: "EtcdTesting", dependencies: ["Etcd", "TestSupport", .system], path: "Tests/EtcdTesting",
         swiftSettings: .house),
-    tests(of: "Etcd", with: ["EtcdTesting", .system]),
+    tests(of: "Etcd", with: ["EtcdTesting", "GRPC", .system]),
     .target(
         name: "LedgerTesting", dependencies: ["Digests", "Ledgers"], path: "Tests/LedgerTesting",
         swiftSettings: .house),

@@ -1,4 +1,5 @@
 // Transactions as etcd reads them, and its answers as values: golden bytes, of Google's own protobuf and of etcd 3.4.23.
+import GRPC
 import Testing
 
 @testable import Etcd
@@ -99,7 +100,7 @@ import Testing
     @Test func `answers without end in depth are none`() {
         func nested(_ count: Int) -> [UInt8] {
             (0..<count).reduce([]) { inner, _ in
-                RequestFields.message { $0.message(3) { $0.data(4, present: inner) } }
+                ProtoWriter.message { $0.message(3) { $0.data(4, present: inner) } }
             }
         }
         #expect(WrittenTransaction(nested(40)[...]) != nil)

@@ -6,7 +6,7 @@ import Synchronization
 package import SystemPackage
 
 /// No link is followed below the root, and nothing is opened that a matcher rejects.
-package final class DirectoryFiles: FileContents {
+package final class DirectoryFiles: DirectoryListing {
     package struct Entry: Sendable {
         package enum Kind: Sendable { case directory, file, link, fifo }
 

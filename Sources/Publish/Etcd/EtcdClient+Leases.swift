@@ -1,4 +1,5 @@
 // Leases: keys that go when nobody keeps them.
+import GRPC
 
 package struct EtcdLease: Hashable, Sendable {
     package let id: Int64
@@ -12,7 +13,7 @@ package struct EtcdLease: Hashable, Sendable {
 extension EtcdClient {
     /// `id` 0: etcd chooses one.
     package func grantLease(seconds: Int64, id: Int64 = 0) async throws -> EtcdLease {
-        let body = RequestFields.message { fields in
+        let body = ProtoWriter.message { fields in
             fields.number(1, seconds)
             fields.number(2, id)
         }
@@ -47,15 +48,15 @@ extension EtcdClient {
         return lease.seconds > 0 ? lease : nil
     }
 
-    private static func naming(_ id: Int64) -> [UInt8] { RequestFields.message { $0.number(1, id) } }
+    private static func naming(_ id: Int64) -> [UInt8] { ProtoWriter.message { $0.number(1, id) } }
 }
 
-private struct WrittenLease: AnswerMessage {
+private struct WrittenLease: ProtoMessage {
     var header: WrittenHeader?
     var id: Int64 = 0
     var seconds: Int64 = 0
 
-    mutating func take(_ field: AnswerField) throws(NoAnswer) {
+    mutating func take(_ field: ProtoField) throws(MalformedMessage) {
         switch field.tag {
         case 1: header = try field.message()
         case 2: id = try field.number()

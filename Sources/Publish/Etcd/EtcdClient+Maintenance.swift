@@ -1,4 +1,6 @@
 // How a member is, and its alarms. These calls are about one member: its endpoint is named.
+import GRPC
+
 package struct MemberStatus: Hashable, Sendable {
     package let member: UInt64
     package let version: String
@@ -40,7 +42,7 @@ extension EtcdClient {
     }
 
     package func disarm(_ alarm: EtcdAlarm) async throws {
-        let body = RequestFields.message { fields in
+        let body = ProtoWriter.message { fields in
             // `DEACTIVATE`
             fields.number(1, Int64(2))
             fields.number(2, alarm.member)
@@ -57,7 +59,7 @@ extension EtcdClient {
     }
 }
 
-private struct WrittenStatus: AnswerMessage {
+private struct WrittenStatus: ProtoMessage {
     var header: WrittenHeader?
     var version = ""
     var databaseBytes: Int64 = 0
@@ -67,7 +69,7 @@ private struct WrittenStatus: AnswerMessage {
     var isLearner = false
     var errors: [String] = []
 
-    mutating func take(_ field: AnswerField) throws(NoAnswer) {
+    mutating func take(_ field: ProtoField) throws(MalformedMessage) {
         switch field.tag {
         case 1: header = try field.message()
         case 2: version = try field.text()
@@ -90,13 +92,13 @@ private struct WrittenStatus: AnswerMessage {
     }
 }
 
-private struct WrittenAlarm: AnswerMessage {
+private struct WrittenAlarm: ProtoMessage {
     private static let kinds = ["NONE", "NOSPACE", "CORRUPT"]
 
     var member: UInt64 = 0
     var kind: UInt64 = 0
 
-    mutating func take(_ field: AnswerField) throws(NoAnswer) {
+    mutating func take(_ field: ProtoField) throws(MalformedMessage) {
         switch field.tag {
         case 1: member = try field.number()
         case 2: kind = try field.number()
@@ -112,11 +114,11 @@ private struct WrittenAlarm: AnswerMessage {
     static func number(of kind: String) -> UInt64 { kinds.firstIndex(of: kind).map(UInt64.init) ?? UInt64(kind) ?? 0 }
 }
 
-private struct WrittenAlarms: AnswerMessage {
+private struct WrittenAlarms: ProtoMessage {
     /// etcd 3.4 gives no header with them.
     var all: [EtcdAlarm] = []
 
-    mutating func take(_ field: AnswerField) throws(NoAnswer) {
+    mutating func take(_ field: ProtoField) throws(MalformedMessage) {
         if field.tag == 2 { all.append(try field.message(WrittenAlarm.self).alarm) }
     }
 }

@@ -1,4 +1,5 @@
 // Who is a member of the cluster, and how that changes.
+import GRPC
 
 package struct EtcdPeer: Hashable, Sendable {
     package let id: UInt64
@@ -19,7 +20,7 @@ extension EtcdClient {
     }
 
     package func addMember(peerURLs: [String], asLearner: Bool) async throws -> EtcdPeer {
-        let body = RequestFields.message { fields in
+        let body = ProtoWriter.message { fields in
             for url in peerURLs { fields.data(1, present: url.utf8) }
             fields.flag(2, asLearner)
         }
@@ -40,7 +41,7 @@ extension EtcdClient {
 
     /// Changes where the other members reach one.
     package func updateMember(_ id: UInt64, peerURL: String) async throws {
-        let body = RequestFields.message { fields in
+        let body = ProtoWriter.message { fields in
             fields.number(1, id)
             fields.data(2, present: peerURL.utf8)
         }
@@ -52,17 +53,17 @@ extension EtcdClient {
         try await perform(EtcdCall("member promote", "Cluster/MemberPromote", Self.naming(id), isWrite: true))
     }
 
-    private static func naming(_ id: UInt64) -> [UInt8] { RequestFields.message { $0.number(1, id) } }
+    private static func naming(_ id: UInt64) -> [UInt8] { ProtoWriter.message { $0.number(1, id) } }
 }
 
-private struct WrittenMember: AnswerMessage {
+private struct WrittenMember: ProtoMessage {
     var id: UInt64 = 0
     var name = ""
     var peerURLs: [String] = []
     var clientURLs: [String] = []
     var isLearner = false
 
-    mutating func take(_ field: AnswerField) throws(NoAnswer) {
+    mutating func take(_ field: ProtoField) throws(MalformedMessage) {
         switch field.tag {
         case 1: id = try field.number()
         case 2: name = try field.text()
@@ -78,11 +79,11 @@ private struct WrittenMember: AnswerMessage {
     }
 }
 
-private struct WrittenMembers: AnswerMessage {
+private struct WrittenMembers: ProtoMessage {
     var header: WrittenHeader?
     var peers: [EtcdPeer] = []
 
-    mutating func take(_ field: AnswerField) throws(NoAnswer) {
+    mutating func take(_ field: ProtoField) throws(MalformedMessage) {
         switch field.tag {
         case 1: header = try field.message()
         case 2: peers.append(try field.message(WrittenMember.self).peer)
@@ -93,10 +94,10 @@ private struct WrittenMembers: AnswerMessage {
     var all: [EtcdPeer]? { header.map { _ in peers } }
 }
 
-private struct WrittenAddition: AnswerMessage {
+private struct WrittenAddition: ProtoMessage {
     var member: WrittenMember?
 
-    mutating func take(_ field: AnswerField) throws(NoAnswer) {
+    mutating func take(_ field: ProtoField) throws(MalformedMessage) {
         if field.tag == 2 { member = try field.message() }
     }
 }

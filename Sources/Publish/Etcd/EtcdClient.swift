@@ -1,4 +1,5 @@
 // A client of etcd v3: several endpoints, and the truth about what became of a write.
+import GRPC
 import Synchronization
 
 /// Reads are asked again at the next endpoint when one fails. Writes only when they were certainly not done: whether one
@@ -58,7 +59,7 @@ package final class EtcdClient: Sendable {
 
     /// Forgets the history before `revision`; false when it was forgotten already. Done twice it is done once.
     package func compact(before revision: Int64) async throws -> Bool {
-        let body = RequestFields.message { fields in
+        let body = ProtoWriter.message { fields in
             fields.number(1, revision)
             // `physical`: answered when it is gone from the database, too. Who defragments sooner keeps most of it.
             fields.flag(2, true)

@@ -1,9 +1,10 @@
 // Transactions and reads as etcd reads them.
+import GRPC
 
 extension Transaction {
-    package var request: [UInt8] { RequestFields.message { write(to: &$0) } }
+    package var request: [UInt8] { ProtoWriter.message { write(to: &$0) } }
 
-    fileprivate func write(to fields: inout RequestFields) {
+    fileprivate func write(to fields: inout ProtoWriter) {
         for compare in compares { fields.message(1) { compare.write(to: &$0) } }
         for operation in success { fields.message(2) { operation.write(to: &$0) } }
         for operation in failure { fields.message(3) { operation.write(to: &$0) } }
@@ -11,7 +12,7 @@ extension Transaction {
 }
 
 extension Transaction.Compare {
-    fileprivate func write(to fields: inout RequestFields) {
+    fileprivate func write(to fields: inout ProtoWriter) {
         fields.number(1, result.rawValue)
         fields.number(2, targetNumber)
         fields.data(3, keys.key)
@@ -35,7 +36,7 @@ extension Transaction.Compare {
 }
 
 extension Transaction.Operation {
-    fileprivate func write(to fields: inout RequestFields) { fields.data(tag, present: request) }
+    fileprivate func write(to fields: inout ProtoWriter) { fields.data(tag, present: request) }
 
     private var tag: UInt64 {
         switch self {
@@ -48,7 +49,7 @@ extension Transaction.Operation {
 
     /// What it is as a call of its own.
     var request: [UInt8] {
-        RequestFields.message { fields in
+        ProtoWriter.message { fields in
             switch self {
             case .get(let get): get.write(to: &fields)
             case .put(let key, let value, let lease):
@@ -65,7 +66,7 @@ extension Transaction.Operation {
 }
 
 extension Get {
-    fileprivate func write(to fields: inout RequestFields) {
+    fileprivate func write(to fields: inout ProtoWriter) {
         fields.data(1, keys.key)
         fields.data(2, keys.end)
         fields.number(3, limit)

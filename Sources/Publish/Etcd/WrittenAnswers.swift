@@ -1,10 +1,11 @@
 // etcd's answers to reads and transactions as they are written, and how they become values.
+import GRPC
 
-struct WrittenHeader: AnswerMessage {
+struct WrittenHeader: ProtoMessage {
     var member: UInt64 = 0
     var revision: Int64 = 0
 
-    mutating func take(_ field: AnswerField) throws(NoAnswer) {
+    mutating func take(_ field: ProtoField) throws(MalformedMessage) {
         switch field.tag {
         case 2: member = try field.number()
         case 3: revision = try field.number()
@@ -14,15 +15,15 @@ struct WrittenHeader: AnswerMessage {
 }
 
 /// Of an answer that says nothing else, or nothing that is asked for.
-struct WrittenDone: AnswerMessage {
+struct WrittenDone: ProtoMessage {
     var header: WrittenHeader?
 
-    mutating func take(_ field: AnswerField) throws(NoAnswer) {
+    mutating func take(_ field: ProtoField) throws(MalformedMessage) {
         if field.tag == 1 { header = try field.message() }
     }
 }
 
-struct WrittenPair: AnswerMessage {
+struct WrittenPair: ProtoMessage {
     var key: [UInt8] = []
     var value: [UInt8] = []
     var createRevision: Int64 = 0
@@ -30,7 +31,7 @@ struct WrittenPair: AnswerMessage {
     var version: Int64 = 0
     var lease: Int64 = 0
 
-    mutating func take(_ field: AnswerField) throws(NoAnswer) {
+    mutating func take(_ field: ProtoField) throws(MalformedMessage) {
         switch field.tag {
         case 1: key = try field.data()
         case 2: createRevision = try field.number()
@@ -49,13 +50,13 @@ struct WrittenPair: AnswerMessage {
     }
 }
 
-struct WrittenRange: AnswerMessage {
+struct WrittenRange: ProtoMessage {
     var header: WrittenHeader?
     var pairs: [KeyValue] = []
     var hasMore = false
     var count: Int64 = 0
 
-    mutating func take(_ field: AnswerField) throws(NoAnswer) {
+    mutating func take(_ field: ProtoField) throws(MalformedMessage) {
         switch field.tag {
         case 1: header = try field.message()
         case 2: pairs.append(try field.message(WrittenPair.self).pair)
@@ -70,11 +71,11 @@ struct WrittenRange: AnswerMessage {
     }
 }
 
-struct WrittenDeletion: AnswerMessage {
+struct WrittenDeletion: ProtoMessage {
     var header: WrittenHeader?
     var count: Int64 = 0
 
-    mutating func take(_ field: AnswerField) throws(NoAnswer) {
+    mutating func take(_ field: ProtoField) throws(MalformedMessage) {
         switch field.tag {
         case 1: header = try field.message()
         case 2: count = try field.number()
@@ -83,11 +84,11 @@ struct WrittenDeletion: AnswerMessage {
     }
 }
 
-struct WrittenTransaction: AnswerMessage {
-    private struct Part: AnswerMessage {
+struct WrittenTransaction: ProtoMessage {
+    private struct Part: ProtoMessage {
         var answer: TransactionAnswer.Part?
 
-        mutating func take(_ field: AnswerField) throws(NoAnswer) {
+        mutating func take(_ field: ProtoField) throws(MalformedMessage) {
             switch field.tag {
             case 1: answer = .got(try field.message(WrittenRange.self).answer)
             case 2: answer = .put
@@ -102,13 +103,13 @@ struct WrittenTransaction: AnswerMessage {
     var succeeded = false
     var parts: [TransactionAnswer.Part] = []
 
-    mutating func take(_ field: AnswerField) throws(NoAnswer) {
+    mutating func take(_ field: ProtoField) throws(MalformedMessage) {
         switch field.tag {
         case 1: header = try field.message()
         case 2: succeeded = try field.flag()
         case 3:
             // One of a kind that is not known here answers nothing that was asked.
-            guard let answer = try field.message(Part.self).answer else { throw NoAnswer() }
+            guard let answer = try field.message(Part.self).answer else { throw MalformedMessage() }
             parts.append(answer)
         default: break
         }
