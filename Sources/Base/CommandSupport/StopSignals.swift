@@ -31,6 +31,11 @@ package final class StopSignals: @unchecked Sendable {
         }
     }
 
+    private init(sources: [any DispatchSourceSignal]) { self.sources = sources }
+
+    /// Watches no signal: for one of a server's builds, which only `stop` ends.
+    package static func manual() -> StopSignals { StopSignals(sources: []) }
+
     // Safety: the handler is looked at as a number, and never called.
     private static var ignoresHangUps: Bool {
         var action = sigaction()

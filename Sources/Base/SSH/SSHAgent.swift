@@ -1,4 +1,5 @@
-// One agent of a command: the user's running one, or key files in an ssh-agent that starts at the first request.
+// One agent of a command: the user's running one, a remote caller's, or key files in an ssh-agent started on demand.
+import Dispatch
 import Glibc
 package import Linux
 import Synchronization
@@ -6,6 +7,7 @@ import Synchronization
 package final class SSHAgent: Sendable {
     enum Source: Sendable {
         case socket(String)
+        case forwarded(@Sendable (_ request: [[UInt8]]) async throws -> [UInt8])
         /// A key that can't be loaded is an error.
         case keys([SSHKey])
         /// A key that can't be loaded is left out with a warning: the build may not need it.
@@ -30,7 +32,7 @@ package final class SSHAgent: Sendable {
     init(_ source: Source, host: SSHHost) {
         (self.source, self.host) = (source, host)
         switch source {
-        case .socket, .unusable: break
+        case .socket, .forwarded, .unusable: break
         case .keys(let keys), .defaultKeys(let keys): state.withLock { $0.keys = keys }
         }
     }
@@ -58,6 +60,7 @@ package final class SSHAgent: Sendable {
     func exchange(_ request: [[UInt8]], stop: StopSignal) throws -> [UInt8] {
         // The relay of a node has checked it, too, but a node is not trusted with that.
         guard AgentProtocol.allows(request) else { return AgentProtocol.failure }
+        if case .forwarded(let exchange) = source { return try Self.wait(stop: stop) { try await exchange(request) } }
         let process = try started()
         do {
             let file = if case .socket(let path) = source { try Self.open(path) } else { process?.socket }
@@ -73,6 +76,30 @@ package final class SSHAgent: Sendable {
             let name = if case .socket(let path) = source { "the SSH agent at \(path)" } else { "ssh-agent" }
             throw SSHAgentError("no reply from \(name): \(error)")
         }
+    }
+
+    /// Blocks a thread that is not the concurrency runtime's.
+    private static func wait(
+        stop: StopSignal, for reply: @escaping @Sendable () async throws -> [UInt8]
+    ) throws -> [UInt8] {
+        let done = DispatchSemaphore(value: 0)
+        let result = Mutex<Result<[UInt8], any Error>?>(nil)
+        let task = Task {
+            do {
+                let bytes = try await reply()
+                result.withLock { $0 = .success(bytes) }
+            } catch { result.withLock { $0 = .failure(error) } }
+            done.signal()
+        }
+        defer { task.cancel() }
+        let deadline = ContinuousClock.now + timeout
+        while done.wait(timeout: .now() + .milliseconds(100)) == .timedOut, .now < deadline {
+            var raised = pollfd(fd: stop.handle.raw, events: Int16(POLLIN), revents: 0)
+            // Safety: the call only fills in `raised`.
+            if unsafe poll(&raised, 1, 0) > 0 { throw CancellationError() }
+        }
+        guard let result = result.withLock({ $0 }) else { throw SSHAgentError("no reply from the caller's SSH agent") }
+        return try result.get()
     }
 
     static func open(_ socket: String) throws(SystemError) -> Handle {

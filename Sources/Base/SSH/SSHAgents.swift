@@ -6,6 +6,8 @@ package import SystemPackage
 
 /// Nothing is looked for or started until it is asked for.
 package final class SSHAgents: Sendable {
+    package typealias ForwardedExchange = @Sendable (_ id: String, _ request: [[UInt8]]) async throws -> [UInt8]
+
     /// werf's.
     private static let defaultKeyNames = ["id_rsa", "id_dsa"]
     private static let secretBytes = 32
@@ -22,6 +24,7 @@ package final class SSHAgents: Sendable {
     private let host: SSHHost
     private let projectDirectory: FilePath
     private let secretFile: FilePath?
+    private let forwarding: (caller: String, exchange: ForwardedExchange)?
     private let state = Mutex(State())
 
     /// - Parameters:
@@ -35,7 +38,15 @@ package final class SSHAgents: Sendable {
             : Self.source(of: keys, host) { argument throws(SSHAgentError) in try SSHKey(argument: argument, host: host)
             }
         if case .unusable(let error) = self.keys { host.warn("whatever uses the SSH agent will fail: \(error)") }
-        (self.host, self.projectDirectory, self.secretFile) = (host, projectDirectory, secretFile)
+        (self.host, self.projectDirectory, self.secretFile, forwarding) = (host, projectDirectory, secretFile, nil)
+    }
+
+    /// The agents of a remote caller, and none of this host. An agent's paths are its id alone.
+    ///
+    /// - Parameter caller: goes into the ids, so that callers share no step that used an agent.
+    package init(of caller: String, host: SSHHost, secretFile: FilePath?, exchange: @escaping ForwardedExchange) {
+        (keys, self.host, projectDirectory, self.secretFile) = (nil, host, "/", secretFile)
+        forwarding = (caller, exchange)
     }
 
     /// Whether the command line names keys.
@@ -63,6 +74,7 @@ package final class SSHAgents: Sendable {
         switch agent(at: paths)?.source {
         case nil: return nil
         case .socket: break
+        case .forwarded: words += ["forwarded", forwarding?.caller ?? ""]
         case .unusable: words.append("")
         case .keys(let keys), .defaultKeys(let keys): words += keys.map { BlobDigest(of: $0.bytes).hex }
         }
@@ -81,6 +93,9 @@ package final class SSHAgents: Sendable {
     }
 
     private func choose(_ paths: [String]) -> SSHAgent.Source? {
+        if let exchange = forwarding?.exchange {
+            return .forwarded { try await exchange(paths.first ?? "default", $0) }
+        }
         let paths = paths.map { projectDirectory.pushing(FilePath(host.expanding($0))).string }
         guard paths.isEmpty else { return source(at: paths) }
         if let keys { return keys }

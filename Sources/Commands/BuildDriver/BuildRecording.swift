@@ -19,13 +19,30 @@ final class RecordTap: Sendable {
     private static let earlyWarningsMax = 100
 
     private let state = Mutex<(recorder: BuildRecorder?, earlyWarnings: [BuildEvent])>((nil, []))
+    private let secrets = Mutex<Set<[UInt8]>>([])
 
     var current: BuildRecorder? { state.withLock { $0.recorder } }
 
-    func note(_ event: BuildEvent) {
+    /// Notes each event, and then reports it.
+    func passing(to report: @escaping @Sendable (BuildEvent) -> Void) -> @Sendable (BuildEvent) -> Void {
+        { event in
+            self.note(event)
+            report(event)
+        }
+    }
+
+    private func note(_ event: BuildEvent) {
         if let current { return current.note(event) }
         guard case .warning = event else { return }
         state.withLock { if $0.earlyWarnings.count < Self.earlyWarningsMax { $0.earlyWarnings.append(event) } }
+    }
+
+    /// For a remote caller's secrets, which are asked for after the record has begun, and are the only ones of its build.
+    func hide(_ secret: [UInt8]) {
+        secrets.withLock { secrets in
+            secrets.insert(secret)
+            current?.replaceMask(by: SecretMask(values: Array(secrets)))
+        }
     }
 
     func connect(_ recorder: BuildRecorder?) {

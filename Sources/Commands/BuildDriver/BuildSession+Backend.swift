@@ -49,7 +49,7 @@ extension BuildSession {
     ) async throws -> BuildOutcome {
         let client = try parts.openMesh()
         if let client { return try await client.run { try await withMesh(client, reading, mode, body) } }
-        if let obstacle = parts.obstacle, mode == .build { throw LocalExecution.missingMesh(obstacle) }
+        if mode == .build { try parts.requireLocalExecution() }
         let supply = try parts.supply(opened.project)
         let (runner, repo) = (parts.runner(reading.sources.inputs, supply), try parts.repo(opened, supply))
         let here = NodeArrival(

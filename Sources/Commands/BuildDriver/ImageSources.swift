@@ -41,9 +41,10 @@ struct ImageSources {
             commit: opened.git?.tree, directories: opened.directories,
             hashes: try BlobHashes(cacheDirectory: directory), hasher: hasher, downloads: parts.remotes,
             repositories: AddedRepositories(
-                opened.remotes(store: parts.store.root), threads: parts.threads, scratch: parts.remotes.makeDirectory,
+                opened.remotes, threads: parts.threads, scratch: parts.remotes.makeDirectory,
                 warn: warn),
-            sshAgents: opened.sshAgents, environment: environment)
+            sshAgents: opened.sshAgents, environment: environment,
+            requested: opened.caller.map { RequestedInputs($0, onSecret: parts.recordTap.hide) })
         gitResults = StoredTexts(path: directory.appending("mappings"))
         mappings =
             try opened.git?.mappingSources(

@@ -1,6 +1,6 @@
 // Says why no node works for a build, at its start and while it runs, and decides whether the client builds instead.
 import CommandSupport
-import MeshAccess
+package import MeshAccess
 import NodeState
 import Reports
 import Settings
@@ -8,7 +8,7 @@ import Solver
 
 extension NodeParts {
     /// Nil where the build has no mesh.
-    func openMesh() throws -> MeshClient? {
+    package func openMesh() throws -> MeshClient? {
         let client = try MeshClient.open(flags.mesh, logger) { [report] in report(.warning($0)) }
         guard client != nil || !flags.requireMesh else {
             throw UsageError(

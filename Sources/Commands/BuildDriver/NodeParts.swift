@@ -20,29 +20,32 @@ import Scheduling
 import Settings
 import Stages
 import SystemPackage
+import Tasks
 
 /// Everything that a build on this node needs beside the project.
 package struct NodeParts {
     package let store: Store
-    package let client: RegistryClient
-    let remotes: RemoteFiles
-    package let flags: RepoOptions
+    package private(set) var client: RegistryClient
+    private(set) var remotes: RemoteFiles
+    package private(set) var flags: RepoOptions
     package let threads: BlockingThreads
-    package let signals: StopSignals
+    package private(set) var signals: StopSignals
     package let logger: Logger
     /// Why this host cannot run steps; nil when it can.
-    let obstacle: String?
+    private(set) var obstacle: String?
     let others: OtherRepos
     let lockPlace: LockPlace
     private let networks: BuildNetworks
     private let watchdog: StepWatchdog
     package let runtimes: RuntimeChoice
     /// Nil: each image's own.
-    let backendNetwork: BackendNetwork?
+    private(set) var backendNetwork: BackendNetwork?
     private let compression: CompressionSetting?
-    let recordTap = RecordTap()
+    private(set) var recordTap = RecordTap()
+    private let runners: NodeRunner.Shared
+    private let layerGate = KeyedFlights<BlobDigest>()
     /// Shared by everything that reports.
-    package let report: @Sendable (BuildEvent) -> Void
+    package private(set) var report: @Sendable (BuildEvent) -> Void
 
     static let platform = OpenedProject.hostPlatform
 
@@ -53,10 +56,7 @@ package struct NodeParts {
         _ flags: RepoOptions, network: String? = nil, compression: CompressionOptions = CompressionOptions(),
         isReadOnly: Bool = false, report: @escaping @Sendable (BuildEvent) -> Void
     ) throws {
-        let report: @Sendable (BuildEvent) -> Void = { [recordTap] event in
-            recordTap.note(event)
-            report(event)
-        }
+        let report = recordTap.passing(to: report)
         self.compression = try compression.setting()
         lockPlace = try LockPlace(flags)
         backendNetwork = BackendNetwork(network, ProcessInfo.processInfo.environment)
@@ -74,19 +74,17 @@ package struct NodeParts {
         let preferred = ProcessInfo.processInfo.environment["WEFT_OCI_RUNTIME"]
         runtimes = RuntimeChoice(preferred: preferred, watchdog: watchdog) { report(.warning($0)) }
         // What may throw comes first: a client must be closed.
-        var configuration = RegistryConfiguration.ofCommand(
-            dockerConfig: flags.dockerConfig, allowsPlainHTTP: flags.insecureRegistry,
-            skipsTLSVerification: flags.skipTlsVerifyRegistry
-        ) { report(.warning($0)) }
-        configuration.dockerHubMirrors = flags.containerRegistryMirror
+        var configuration = Self.registries(flags) { report(.warning($0)) }
         for mirror in flags.containerRegistryMirror where mirror.hasPrefix("http://") {
             report(
                 .warning(
                     "--container-registry-mirror=\(mirror) is not used: the flag takes HTTPS mirrors only. Put it into "
                         + "`registry-mirrors` of /etc/docker/daemon.json"))
         }
+        // Cache repos report their troubles themselves.
+        let warn = exchange(&configuration.warn, with: { _ in })
         others = try OtherRepos(flags, configuration, report: report)
-        configuration.warn = { report(.warning($0)) }
+        configuration.warn = warn
         client = RegistryClient(configuration.withIdentity(ofMesh: flags.mesh))
         if !isReadOnly {
             if let repository = try? RepositoryName(flags.repo) { client.expectPush(to: repository) }
@@ -95,9 +93,49 @@ package struct NodeParts {
         }
         remotes = RemoteFiles(store: store, sharing: client)
         threads = BlockingThreads()
+        runners = NodeRunner.Shared(store: store)
+    }
+
+    /// Runs one of a server's builds, with registry access, files and a stop of its own.
+    ///
+    /// - Parameter isConfined: no step runs on this host, and no registry sees the server's certificate.
+    package func serving<Value>(
+        credentials: any CredentialSource, isConfined: Bool, stop: StopSignals,
+        report: @escaping @Sendable (BuildEvent) -> Void, _ build: (NodeParts) async throws -> Value
+    ) async throws -> Value {
+        var parts = self
+        (parts.signals, parts.recordTap, parts.backendNetwork) = (stop, RecordTap(), nil)
+        parts.report = parts.recordTap.passing(to: report)
+        var configuration = Self.registries(flags) { [report = parts.report] in report(.warning($0)) }
+        configuration.credentials = credentials
+        parts.client = RegistryClient(isConfined ? configuration : configuration.withIdentity(ofMesh: flags.mesh))
+        parts.remotes = RemoteFiles(store: store, sharing: parts.client)
+        if isConfined {
+            (parts.flags.requireMesh, parts.obstacle) = (true, "steps of callers over tcp:// run on nodes only")
+        }
+        let result: Result<Value, any Error>
+        do { result = .success(try await build(parts)) } catch { result = .failure(error) }
+        try? await parts.client.shutdown()
+        await withTaskExecutorPreference(threads) { [remotes = parts.remotes] in await Self.remove(remotes) }
+        return try result.get()
+    }
+
+    @concurrent private static func remove(_ files: RemoteFiles) async { files.removeAll() }
+
+    private static func registries(_ flags: RepoOptions, warn: @escaping @Sendable (String) -> Void)
+        -> RegistryConfiguration
+    {
+        var configuration = RegistryConfiguration.ofCommand(
+            dockerConfig: flags.dockerConfig, allowsPlainHTTP: flags.insecureRegistry,
+            skipsTLSVerification: flags.skipTlsVerifyRegistry, warn: warn)
+        (configuration.dockerHubMirrors, configuration.warn) = (flags.containerRegistryMirror, warn)
+        return configuration
     }
 
     package var ownStateRoot: String { RuntimeState.root(of: store.work.path) }
+
+    /// For a build without a mesh.
+    package func requireLocalExecution() throws { if let obstacle { throw LocalExecution.missingMesh(obstacle) } }
 
     var isLocal: Bool { flags.repo == ":local" }
 
@@ -139,7 +177,7 @@ package struct NodeParts {
         var supply = LayerSupply(
             store: store, registry: client, published: try ownStages(project), elsewhere: elsewhere,
             caches: others.caches, uploads: uploads, syncsInBackground: true)
-        supply.compression = compression
+        (supply.compression, supply.gate) = (compression, layerGate)
         return supply
     }
 
@@ -218,7 +256,7 @@ package struct NodeParts {
         NodeRunner(
             store: store, supply: supply, runtimes: runtimes, inputs: inputs, threads: threads,
             stateRoot: ownStateRoot,
-            policy: StepPolicy(network: .ownOrHost(networks), limits: StepLimits()))
+            policy: StepPolicy(network: .ownOrHost(networks), limits: StepLimits()), shared: runners)
     }
 
     package func close() async {

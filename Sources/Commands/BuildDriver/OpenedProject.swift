@@ -17,7 +17,10 @@ package struct OpenedProject {
     let files: ProjectFileSet
     /// The build contexts of `weft docker build`, by the names of `ContentSource.directory`.
     let directories: [String: DirectorySpec]
-    private let directory: FilePath
+    /// Has the other build contexts, and the secrets.
+    private(set) var caller: (any RemoteInputs)?
+    /// The clones of remote repositories: in the project's repository, or else in the store.
+    let remotes: RemoteCache
     let sshAgents: SSHAgents?
     /// Nil for `weft docker build`.
     let git: ProjectRepository?
@@ -34,16 +37,17 @@ package struct OpenedProject {
     /// One image, without git and without werf.yaml.
     init(
         _ image: DockerfileImage, dockerfile: [UInt8], directories: [String: DirectorySpec], sshAgents: SSHAgents,
-        in directory: FilePath
+        clones: RemoteCache, caller: (any RemoteInputs)?
     ) {
         // The names of such images cover all their inputs, so directories need not be kept apart.
         project = Project(name: LocalImages.dockerProject, images: [.dockerfile(image)])
         files = ProjectFileSet(all: OneFile(path: image.dockerfilePath, bytes: dockerfile))
-        (self.directories, self.directory, self.sshAgents, git) = (directories, directory, sshAgents, nil)
+        (self.directories, self.sshAgents, git) = (directories, sshAgents, nil)
+        (remotes, self.caller) = (clones, caller)
     }
 
     private init(_ project: Project, _ files: ProjectFileSet, _ git: ProjectRepository) {
-        (self.project, self.files, self.git, directory) = (project, files, git, git.repository.projectDirectory)
+        (self.project, self.files, self.git, remotes) = (project, files, git, git.repository.remotes)
         (directories, sshAgents) = ([:], git.repository.sshAgents)
     }
 
@@ -66,11 +70,6 @@ package struct OpenedProject {
 
     /// After the command has written its files, so that later commands know them as weft's own.
     package func recordOutputs() { git?.outputs.record() }
-
-    /// The clones of remote repositories: in the project's repository, or else in the store.
-    func remotes(store: FilePath) -> RemoteCache {
-        git?.repository.remotes ?? RemoteCache(GitProgram(sshAgents: sshAgents), in: store, projectDirectory: directory)
-    }
 
     /// Runs `body` as `SeenChanges.reading` does.
     func reading<Value>(_ body: () throws -> Value) throws -> Value {

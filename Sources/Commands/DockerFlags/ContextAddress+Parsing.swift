@@ -38,7 +38,7 @@ extension NamedContextAddress {
     }
 
     /// Of several values for one name, the last counts.
-    static func all(_ texts: [String], on host: CallerHost) throws -> [String: NamedContextAddress] {
+    package static func all(_ texts: [String], on host: CallerHost) throws -> [String: NamedContextAddress] {
         var contexts: [String: NamedContextAddress] = [:]
         for text in texts {
             guard case (let name, let value?) = goCut(text, at: "=") else {

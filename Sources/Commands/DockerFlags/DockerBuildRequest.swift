@@ -13,6 +13,8 @@ package enum ContextAddress: Sendable, Equatable {
     case git(String)
     /// An archive or a Dockerfile, over HTTP or HTTPS.
     case url(String)
+    /// A directory of a remote caller, by the caller's name for it.
+    case caller(String)
 }
 
 /// What `--build-context` puts in the place of a name.
@@ -45,6 +47,9 @@ package struct DockerBuildRequest: Sendable, Equatable {
     package var noCache = false
     /// Names of stages that are built without the cache.
     package var noCacheFilter: [String] = []
+
+    /// Those that linked builds inherit. `--label` of `weft docker build` belongs to its outputs.
+    package var labels: [String: String] = [:]
 
     package init(context: ContextAddress) { self.context = context }
 }

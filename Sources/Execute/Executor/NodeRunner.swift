@@ -26,9 +26,20 @@ package struct NodeRunner: StageRunner {
     let hostCheck: OnceValue<Void>
     let flights: KeyedFlights<StepFlight>
 
+    /// What the runners of one process share, so that equal steps of its builds run once.
+    package struct Shared: Sendable {
+        let mountPoints = MountPoints()
+        let hostCheck = OnceValue<Void>()
+        let flights = KeyedFlights<StepFlight>()
+        let temporaries: TemporaryDirectories
+
+        package init(store: Store) { temporaries = TemporaryDirectories(store: store) }
+    }
+
     package init(
         store: Store, supply: LayerSupply, runtimes: RuntimeChoice, inputs: any StageInputs,
-        threads: BlockingThreads, stateRoot: String, policy: StepPolicy = .owner, witness: (any StepWitness)? = nil
+        threads: BlockingThreads, stateRoot: String, policy: StepPolicy = .owner, witness: (any StepWitness)? = nil,
+        shared: Shared? = nil
     ) {
         self.store = store
         self.supply = supply
@@ -38,11 +49,10 @@ package struct NodeRunner: StageRunner {
         memory = StepMemory(store: store, witness: witness)
         self.threads = threads
         self.stateRoot = stateRoot
-        mountPoints = MountPoints()
-        temporaries = TemporaryDirectories(store: store)
         freeSpace = store.freeSpace
-        hostCheck = OnceValue()
-        flights = KeyedFlights()
+        let shared = shared ?? Shared(store: store)
+        (mountPoints, temporaries) = (shared.mountPoints, shared.temporaries)
+        (hostCheck, flights) = (shared.hostCheck, shared.flights)
     }
 
     private init(_ other: NodeRunner, inputs: any StageInputs, policy: StepPolicy, scope: StepScope) {

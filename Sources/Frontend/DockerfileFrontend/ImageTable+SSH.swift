@@ -24,6 +24,7 @@ extension ImageTable {
     /// Asks for the passphrases that steps may need, before any step prints. Gives a warning for each RUN whose image has
     /// no agent.
     package func prepareSSH() -> [String] {
+        guard inputs.requested == nil else { return [] }
         var warnings: Set<String> = []
         for (number, image) in images.enumerated() {
             guard let image = image.dockerfile else { continue }

@@ -65,8 +65,13 @@ extension ProjectSource: Frontend {
 
     /// Has no label of werf's. Its bases and downloads are resolved in every build, since its name depends on them.
     private func dockerImage(_ recipe: ImageRecipe, image: Int) async throws -> Expansion {
-        let lowered = try await lower(recipe, bases(of: recipe, image: image), image: image)
-        let stage = lowered.dockerImage(titled: Self.title(recipe.image), for: recipe.platform)
+        let bases = try await bases(of: recipe, image: image)
+        let remote = RemoteImageInputs(images.inputs, image: image)
+        let recipe = try await remote?.completing(recipe, bases: bases) ?? recipe
+        let lowered = try await lower(recipe, bases, image: image)
+        try await remote?.noteMaterials(of: lowered, bases, from: self.bases, target: recipe.platform)
+        let stage = lowered.dockerImage(
+            titled: Self.title(recipe.image), for: recipe.platform, labels: recipe.image.docker?.labels ?? [:])
         return Expansion(
             stages: lowered.stages + [stage], next: .done(last: StageIndex(image: image, number: lowered.stages.count)))
     }

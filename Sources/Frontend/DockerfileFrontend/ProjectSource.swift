@@ -68,7 +68,10 @@ package struct ProjectSource: Sendable {
             let missing = try DockerfileLowering.missingBases(recipe, known: known)
             if missing.isEmpty { return known }
             for name in missing {
-                known[name] = try await bases.image(named: name.name, for: name.platform ?? recipe.platform)
+                let platform = name.platform ?? recipe.platform
+                let linked = try await images.inputs.requested?.caller
+                    .linkedImage(named: name.name, for: platform, target: recipe.platform)
+                known[name] = try await bases.image(named: linked ?? name.name, for: platform)
             }
         }
         throw BuildingError(

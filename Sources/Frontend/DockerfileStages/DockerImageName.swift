@@ -5,7 +5,8 @@ package import Stages
 
 extension LoweredImage {
     /// Collects the steps. Their keys cover the files; the base's manifest, the changes and the history cover the rest.
-    package func dockerImage(titled title: StageTitle, for platform: Platform) -> Stage {
+    package func dockerImage(titled title: StageTitle, for platform: Platform, labels: [String: String] = [:]) -> Stage
+    {
         var (steps, base): ([NameWord], BlobDigest?) = ([], nil)
         var hasher = InputHasher("docker image")
         hasher.add(platform.description)
@@ -16,11 +17,14 @@ extension LoweredImage {
             hasher.add(optional: stage.history)
         }
         hasher.add(base)
+        let changes = labels.sorted { $0.key < $1.key }.map { ConfigChange.label(name: $0.key, value: $0.value) }
+        if !changes.isEmpty { hasher.add(changes) }
         let config = hasher.finish()
         let rule = NameRule(
             platform: platform.nameInDigests, keyword: "weft-image",
             inputs: [.labelled("config", config.description), NameInput("steps", words: steps)])
         var stage = Stage(title: title, publicity: .published, parent: last, work: .collect, rule: rule)
+        stage.labels = labels.mapValues(StageLabel.text)
         stage.selection = Selection(inputs: config, base: base)
         // A step keeps its key when `--no-cache` runs it again, perhaps for another image.
         stage.selection.coversLayers = true

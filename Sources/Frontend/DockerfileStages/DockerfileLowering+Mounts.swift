@@ -42,7 +42,8 @@ extension DockerfileLowering {
     /// BuildKit's default is 0600 for root. Here that holds once an owner is written; without one, every user may connect.
     private func ssh(_ mount: Dockerfiles.RunMount, _ target: String) -> Stages.RunMount? {
         let id = mount.id.isEmpty ? SSHSource.defaultID : mount.id
-        let agent = recipe.image.sshSources.first { $0.id == id }.flatMap(recipe.sshAgent)
+        let agent =
+            recipe.assumesCredentials ? id : recipe.image.sshSources.first { $0.id == id }.flatMap(recipe.sshAgent)
         guard agent != nil || mount.isRequired else { return nil }
         return .ssh(
             agent: agent ?? Stages.RunMount.missingSSHAgent, target: target,

@@ -96,6 +96,13 @@ package struct DockerfileLowering {
         return lowered
     }
 
+    /// The stages as they would be with every secret and SSH agent, to learn what they read. Their names mean nothing.
+    package static func survey(_ recipe: ImageRecipe, bases: [BaseName: BaseImage]) throws -> LoweredImage {
+        var recipe = recipe
+        recipe.assumesCredentials = true
+        return try lower(recipe, bases: bases, names: NoContextNames(), imageNumber: 0)
+    }
+
     /// Dockerfile stages that the target needs, itself included, in the order of the file.
     func needed() throws(StagingError) -> [Int] {
         var needed: Set<Int> = []
@@ -217,4 +224,5 @@ struct NoContextNames: ContextNames {
     func stagedChecksum(globs: [String]) -> String { "" }
     func stagedChecksum(paths: [String]) -> String { "" }
     func contentName(patterns: [String]) -> String { "" }
+    func contentName(directory: String, patterns: [String]) -> String { "" }
 }

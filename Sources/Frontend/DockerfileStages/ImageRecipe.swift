@@ -5,7 +5,7 @@ package import Projects
 package import Stages
 
 package struct ImageRecipe: Sendable {
-    package let image: DockerfileImage
+    package var image: DockerfileImage
     package let dockerfile: Dockerfile
     package let platforms: ImagePlatforms
     /// Values that dependencies give to build arguments; they go before `args`.
@@ -15,6 +15,8 @@ package struct ImageRecipe: Sendable {
     package let noCache: NoCache
     /// The id of the agent that one of `image.sshSources` names, if there is one. No digest or input record depends on it.
     let sshAgent: @Sendable (SSHSource) -> String?
+    /// Every secret and SSH agent counts as given, and an agent has the id that the Dockerfile has for it.
+    var assumesCredentials = false
 
     package init(
         image: DockerfileImage, dockerfile: Dockerfile, platforms: ImagePlatforms,
@@ -45,7 +47,7 @@ package struct ImageRecipe: Sendable {
     /// Where files come from without `--from`.
     var context: ContentSource { image.docker == nil ? .context : .directory(ContentSource.mainDirectory) }
 
-    func hasSecret(_ id: String) -> Bool { image.secrets.contains { $0.id == id } }
+    func hasSecret(_ id: String) -> Bool { assumesCredentials || image.secrets.contains { $0.id == id } }
 
     /// The platform as digests have it: linux/amd64 stays out.
     var platformInDigests: String? { platform.nameInDigests }

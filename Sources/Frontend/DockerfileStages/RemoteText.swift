@@ -26,7 +26,7 @@ package enum RemoteText {
     }
 
     /// For an image's history: the user and password of a web address often hold a token.
-    static func withoutCredentials(_ text: String) -> String {
+    package static func withoutCredentials(_ text: String) -> String {
         guard let host = webHost(text) else { return text }
         return text.prefix { $0 != "/" } + "//" + text[host.startIndex...]
     }

@@ -30,10 +30,13 @@ package struct RepositoryAddress {
             try address.set(address.decoded(key), address.decoded(value))
         }
         var source = try address.source(url: String(url))
-        if let host = RemoteText.webHost(text) {
-            source.tokenSecret = ["GIT_AUTH_TOKEN.\(host)", "GIT_AUTH_TOKEN"].first(where: secrets.map(\.id).contains)
-        }
+        source.tokenSecret = tokenSecrets(of: text).first(where: secrets.map(\.id).contains)
         return source
+    }
+
+    /// The ids of the secrets that may log in to a repository; the first that is given counts.
+    package static func tokenSecrets(of address: String) -> [String] {
+        RemoteText.webHost(address).map { ["GIT_AUTH_TOKEN.\($0)", "GIT_AUTH_TOKEN"] } ?? []
     }
 
     private func source(url: String) throws(StagingError) -> RepositorySource {

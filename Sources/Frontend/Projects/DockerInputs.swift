@@ -9,7 +9,9 @@ package struct DockerInputs: Sendable, Equatable {
     }
 
     /// Mounts get these agents and no others.
-    package let ssh: [SSHSource]
+    package var ssh: [SSHSource]
+    /// Go into the image itself, so that an image on top of it inherits them.
+    package var labels: [String: String] = [:]
     private let contexts: [String: NamedContext]
 
     package init(contexts: [String: NamedContext], ssh: [SSHSource]) {

@@ -19,7 +19,6 @@ package final class BuildRecorder: Sendable {
     let id: String
     let clock: MeshClock
     private let start: Duration
-    private let mask: SecretMask
     private let backlog: @Sendable () -> Int
     private let state: Mutex<State>
 
@@ -31,7 +30,7 @@ package final class BuildRecorder: Sendable {
         backlog: @escaping @Sendable () -> Int = { 0 }, spool: () -> FilePath
     ) {
         self.backlog = backlog
-        (id, self.clock, start, self.mask) = (summary.id, clock, clock.now(), mask)
+        (id, self.clock, start) = (summary.id, clock, clock.now())
         var first = State(summary: summary, stages: StageTable(mask: mask), log: LogWriter(mask: mask))
         for stream in RecordStream.allCases { first.spools[stream] = StreamSpool(at: spool()) }
         for image in images { first.spools[.stages]?.append(EntryFrames.frame(image)) }
@@ -50,6 +49,9 @@ package final class BuildRecorder: Sendable {
         }
     }
 
+    /// For secrets that become known during the build.
+    package func replaceMask(by mask: SecretMask) { state.withLock { ($0.stages.mask, $0.log.mask) = (mask, mask) } }
+
     /// Replaces the solver's reason with a more exact one.
     package func explainMiss(of title: StageTitle, _ reason: String) {
         state.withLock { $0.add($0.stages.explainMiss(of: title, reason)) }
@@ -64,7 +66,7 @@ package final class BuildRecorder: Sendable {
 
     package func finish(_ outcome: BuildSummary.Outcome, error: String) {
         state.withLock { state in
-            (state.summary.outcome, state.summary.error) = (outcome, mask.masked(error))
+            (state.summary.outcome, state.summary.error) = (outcome, state.log.mask.masked(error))
             state.summary.milliseconds = UInt32(clamping: now)
         }
     }

@@ -7,7 +7,7 @@ struct LogWriter {
     private static let lineBytesMax = 64 << 10
     private static let tailLinesMax = 20
 
-    private let mask: SecretMask
+    var mask: SecretMask
     private let bytesMax: Int
     private var byteCount = 0
     /// Beyond the limit, the last lines of each running stage: they are written if it fails.

@@ -15,7 +15,7 @@ struct StageTable {
         var spans = SpanList()
     }
 
-    private let mask: SecretMask
+    var mask: SecretMask
     private var rows: [String: Row] = [:]
     private(set) var counts = BuildCounts()
     private var stateCounts: [StageEntry.State: Int] = [:]

@@ -27,6 +27,7 @@ package struct MeshClient {
     package let links: PeerLinks
     package let verdicts: StepVerdicts
     private let denials: DenialNews
+    package let denied: DeniedPeers
     /// The fingerprint of its authority: two meshes never have the same.
     package let mesh: String
 
@@ -43,6 +44,7 @@ package struct MeshClient {
         mesh = authority.fingerprint
         let memory = FilePath(settings.certificate).removingLastComponent().appending(DeniedPeers.memoryName)
         let denied = DeniedPeers(authority, memory: settings.isFromEnvironment ? nil : memory, logger: logger)
+        self.denied = denied
         renewal = try CertificateRenewal(settings.tls, denied, logger)
         try renewal.settle()
         files = MeshFiles(settings.tls)

@@ -27,6 +27,9 @@ package final class InputTable: Sendable {
     package let gitContexts = GitContexts()
     package let downloads: RemoteFiles
     package let sshAgents: SSHAgents?
+    /// Nil unless the build is a remote caller's.
+    package let requested: RequestedInputs?
+    private let hasher: TreeHasher
     private let images: [Image]
     private let directories: [String: DirectoryContext]
     private let hashes: BlobHashes
@@ -39,8 +42,9 @@ package final class InputTable: Sendable {
     package init(
         _ images: [Image], commit: ProjectTree?, directories: [String: DirectorySpec], hashes: BlobHashes,
         hasher: TreeHasher, downloads: RemoteFiles, repositories: AddedRepositories, sshAgents: SSHAgents?,
-        environment: [String: String]
+        environment: [String: String], requested: RequestedInputs? = nil
     ) {
+        (self.requested, self.hasher) = (requested, hasher)
         source = commit.map { ContextSource($0, hashes: hashes, hasher: hasher) }
         self.directories = directories.mapValues { DirectoryContext($0, hasher: hasher) }
         (self.images, self.hashes, self.downloads, self.repositories) = (images, hashes, downloads, repositories)
@@ -63,13 +67,24 @@ package final class InputTable: Sendable {
         }
     }
 
+    /// Gets from a remote caller what the steps of an image read; see `RequestedInputs.request`.
+    package func request(for works: [StageWork], tokens: [String], of image: Int) async throws -> RequestedInputs
+        .Granted?
+    {
+        try await requested?.request(
+            for: works, tokens: tokens, of: image, known: Set(directories.keys), hasher: hasher)
+    }
+
+    /// Of a repository that was added and fetched.
+    package func commit(of source: RepositorySource) -> String? { repositories.commit(of: source) }
+
     /// Makes a repository of ADD the files of `ContextKey.git(use.source.id)`.
     ///
     /// - Parameter isNeeded: fetches it now; otherwise that is done when a step asks for it.
     package func add(_ use: RepositoryUse, of image: Int, isNeeded: Bool) async throws {
         let token = images[image].secrets.first { $0.id == use.source.tokenSecret }
-        try await repositories.add(use, to: gitContexts, isNeeded: isNeeded) { [environment] in
-            try token?.bytes(environment: environment)
+        try await repositories.add(use, to: gitContexts, isNeeded: isNeeded) { [environment, requested] in
+            try use.source.tokenSecret.flatMap { requested?.secret($0) } ?? token?.bytes(environment: environment)
         }
     }
 
@@ -101,7 +116,7 @@ package final class InputTable: Sendable {
             let (files, folders) =
                 switch key {
                 case .sources(let patterns): try SelectedFiles(patterns, of: context(of: order.stage.image)).shipped()
-                case .directory(let name, let patterns): try directory(name).shipped(patterns)
+                case .directory(let name, let patterns): try directory(name, of: order.stage).shipped(patterns)
                 case .git(let id): try gitContexts.context(id).shipped(hashes)
                 case .download: throw Self.notAContext(key)
                 }
@@ -131,8 +146,10 @@ package final class InputTable: Sendable {
         }
     }
 
-    private func directory(_ name: String) throws -> DirectoryContext {
-        guard let directory = directories[name] else { throw BuildingError("there is no build context \"\(name)\"") }
+    private func directory(_ name: String, of stage: StageIndex) throws -> DirectoryContext {
+        guard let directory = directories[name] ?? requested?.directory(name, of: stage.image) else {
+            throw BuildingError("there is no build context \"\(name)\"")
+        }
         return directory
     }
 
@@ -146,7 +163,7 @@ extension InputTable: StageInputs {
     package func writeContext(of stage: StageIndex, _ key: ContextKey, into directory: FilePath) throws {
         switch key {
         case .sources(let patterns): try SelectedFiles(patterns, of: context(of: stage.image)).write(into: directory)
-        case .directory(let name, let patterns): try self.directory(name).write(patterns, into: directory)
+        case .directory(let name, let patterns): try self.directory(name, of: stage).write(patterns, into: directory)
         case .git(let id): try gitContexts.context(id).write(into: directory)
         case .download: throw Self.notAContext(key)
         }
@@ -155,7 +172,7 @@ extension InputTable: StageInputs {
     package func contextName(of stage: StageIndex, _ key: ContextKey) throws -> String {
         switch key {
         case .sources(let patterns): try context(of: stage.image).name(of: patterns)
-        case .directory(let name, let patterns): try directory(name).name(of: patterns)
+        case .directory(let name, let patterns): try directory(name, of: stage).name(of: patterns)
         case .git(let id): try gitContexts.context(id).name(hashes)
         case .download: throw Self.notAContext(key)
         }
@@ -167,7 +184,7 @@ extension InputTable: StageInputs {
     }
 
     package func secret(_ id: String, of stage: StageIndex) throws -> [UInt8]? {
-        try images[stage.image].secrets.first { $0.id == id }?.bytes(environment: environment)
+        try requested?.secret(id) ?? images[stage.image].secrets.first { $0.id == id }?.bytes(environment: environment)
     }
 
     package func sshExchange(_ id: String) throws -> SSHExchange {

@@ -41,6 +41,12 @@ package final class BaseImages: Sendable {
         return index ?? image.manifest.config.digest
     }
 
+    /// What the registry has under `name`: the digest of its index, or else of its manifest.
+    package func rootDigest(named name: String, for platform: Platform) async throws -> BlobDigest {
+        let (image, index) = try await resolved(name, platform)
+        return index ?? image.manifestDigest
+    }
+
     private func resolved(_ name: String, _ platform: Platform) async throws -> (image: BaseImage, index: BlobDigest?) {
         try await flights.run(name) {
             var (index, images): (BlobDigest?, [Platform: BaseImage]) = (nil, [:])

@@ -7,7 +7,7 @@ package import Registry
 package import Reports
 package import Stages
 import Synchronization
-import Tasks
+package import Tasks
 
 /// Where the layers of a published stage come from.
 package protocol PublishedLayers: Sendable {
@@ -57,7 +57,8 @@ package struct LayerSupply: Sendable {
     package var compression: CompressionSetting?
     let publishedPlaces = PublishedPlaces()
     private let syncsInBackground: Bool
-    private let gate = KeyedFlights<BlobDigest>()
+    /// Builds of one process share it, so that a layer is fetched and unpacked once.
+    package var gate = KeyedFlights<BlobDigest>()
     package let broken = BrokenStages()
 
     /// Bytes of one blob that are fetched; a greater one is refused before it fills the disk.

@@ -40,6 +40,7 @@ package final class RemoteFiles: Sendable {
     private let source: HTTPSource
     private let flights = KeyedFlights<Key>()
     private let known = Mutex<[Key: FetchedFile]>([:])
+    private let directories = Mutex<[FilePath]>([])
 
     package init(store: Store, sharing client: RegistryClient) {
         self.store = store
@@ -60,7 +61,13 @@ package final class RemoteFiles: Sendable {
     package func makeDirectory() throws -> FilePath {
         let directory = store.work.temporaryPath("remote")
         try HostFolder.make(directory)
+        directories.withLock { $0.append(directory) }
         return directory
+    }
+
+    /// For a process that outlives the build. Blocks.
+    package func removeAll() {
+        for directory in directories.withLock({ exchange(&$0, with: []) }) { HostFolder.removeTree(directory) }
     }
 
     private func fetch(_ key: Key) async throws -> FetchedFile {

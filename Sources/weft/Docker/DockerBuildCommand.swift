@@ -57,7 +57,7 @@ struct DockerBuildCommand: AsyncParsableCommand {
         }
         let written: WrittenOutputs
         do {
-            written = try await DockerBuild(request, outputs: outputs, parts: parts).run()
+            written = try await DockerBuild(request, named: outputs.displayName, parts: parts).run(writing: outputs)
         } catch {
             console.end(failure: "\(error)")
             await parts.close()

@@ -2,6 +2,7 @@
 import BuildInputs
 import CommandSupport
 import DockerFlags
+import DockerfileFrontend
 import DockerfileStages
 import Fetching
 import FileTrees
@@ -20,6 +21,8 @@ import SystemPackage
 struct ContextFetcher: Sendable {
     enum Main {
         case local(FilePath)
+        /// A remote caller's, which is asked for when the steps are known.
+        case withCaller
         case fetched(FilePath)
         /// A file that is no archive, and an empty directory as its context.
         case dockerfile(FilePath, context: FilePath)
@@ -29,12 +32,13 @@ struct ContextFetcher: Sendable {
     private static let pollMilliseconds: Int32 = 100
 
     private let request: DockerBuildRequest
+    private let caller: (any BuildCaller)?
     private let downloads: RemoteFiles
     private let repositories: AddedRepositories
     private let threads: BlockingThreads
 
-    init(_ request: DockerBuildRequest, remotes: RemoteCache, _ parts: NodeParts) {
-        (self.request, downloads, threads) = (request, parts.remotes, parts.threads)
+    init(_ request: DockerBuildRequest, remotes: RemoteCache, caller: (any BuildCaller)?, _ parts: NodeParts) {
+        (self.request, self.caller, downloads, threads) = (request, caller, parts.remotes, parts.threads)
         repositories = AddedRepositories(remotes, threads: threads, scratch: downloads.makeDirectory) {
             [report = parts.report] in report(.warning($0))
         }
@@ -43,26 +47,30 @@ struct ContextFetcher: Sendable {
     func main() async throws -> Main {
         switch request.context {
         case .directory(let path): return .local(try Self.directory(path, called: "the build context"))
+        case .caller: return .withCaller
         case .git(let address):
             let keeps = request.arguments.first { $0.name == "BUILDKIT_CONTEXT_KEEP_GIT_DIR" }.flatMap {
                 goBool($0.value)
             }
-            return .fetched(try await checkOut(address, keepsGitDirectory: keeps, place: "docker build"))
+            return .fetched(
+                try await checkOut(
+                    address, as: ContentSource.mainDirectory, keepsGitDirectory: keeps, place: "docker build"))
         case .url(let address):
-            let file = try await downloads.file(address, checksum: nil)
+            let file = try await download(address, as: ContentSource.mainDirectory)
             return try await unpacked(file.folder.appending(file.name))
         case .standardInput: return try await unpacked(try await standardInput())
         }
     }
 
-    /// As in BuildKit, a file of the web is not unpacked, and is called `context`.
-    func named(_ name: String, at address: ContextAddress) async throws -> FilePath {
+    /// As in BuildKit, a file of the web is not unpacked, and is called `context`. Nil for a remote caller's directory.
+    func named(_ name: String, at address: ContextAddress) async throws -> FilePath? {
         let flag = "--build-context \(name)"
         switch address {
         case .directory(let path): return try Self.directory(path, called: flag)
-        case .git(let address): return try await checkOut(address, keepsGitDirectory: nil, place: flag)
+        case .caller: return nil
+        case .git(let address): return try await checkOut(address, as: name, keepsGitDirectory: nil, place: flag)
         case .url(let address):
-            let (file, directory) = (try await downloads.file(address, checksum: nil), try downloads.makeDirectory())
+            let (file, directory) = (try await download(address, as: name), try downloads.makeDirectory())
             // ADD may need the same download under its own name.
             try FileManager.default.linkItem(
                 atPath: file.folder.appending(file.name).string, toPath: directory.appending("context").string)
@@ -80,18 +88,37 @@ struct ContextFetcher: Sendable {
         return FilePath(path)
     }
 
-    private func checkOut(_ address: String, keepsGitDirectory: Bool?, place: String) async throws -> FilePath {
+    private func download(_ address: String, as name: String) async throws -> FetchedFile {
+        try caller?.checkFetch(of: address)
+        let file = try await downloads.file(address, checksum: nil)
+        caller?.note(context: .download(address: RemoteText.withoutCredentials(address), file.digest), named: name)
+        return file
+    }
+
+    private func checkOut(_ address: String, as name: String, keepsGitDirectory: Bool?, place: String) async throws
+        -> FilePath
+    {
         let source = try RepositoryAddress.source(
             address, checksum: nil,
             keepsGitDirectory: keepsGitDirectory, secrets: request.secrets, place: place, subject: "the git URL")
-        let token = request.secrets.first { $0.id == source.tokenSecret }
-        return try await repositories.checkOut(
-            source, token: try token?.bytes(environment: ProcessInfo.processInfo.environment))
+        try caller?.checkFetch(of: source.url)
+        var token = try request.secrets.first { $0.id == source.tokenSecret }?
+            .bytes(environment: ProcessInfo.processInfo.environment)
+        for id in RepositoryAddress.tokenSecrets(of: address) where token == nil {
+            token = try await caller?.secret(id)
+        }
+        let directory = try await repositories.checkOut(source, token: token)
+        caller?.note(context: source.material(at: repositories.commit(of: source)), named: name)
+        return directory
     }
 
     /// Saves it in a file: an archive is told by its first bytes, which a pipe gives only once.
     func standardInput() async throws -> FilePath {
         let (directory, name) = (try downloads.makeDirectory(), "input")
+        if let caller {
+            try await caller.saveInput(to: directory.appending(name))
+            return directory.appending(name)
+        }
         try await threads.run {
             let input = try Handle.duplicate(of: .standardInput)
             let file = try Kernel.makeFile(try FileName(name), at: try Handle.open(path: directory.string))

@@ -1,4 +1,4 @@
-// One `weft docker build`: a project of one image in the local repo, and its outputs (DockerBuild.md).
+// One build with Docker's rules: a project of one image in the local repo, and its outputs (DockerBuild.md).
 import BlobStore
 import BuildInputs
 import CommandSupport
@@ -9,37 +9,53 @@ import Git
 import GoCompat
 package import Images
 import Projects
+package import Publishing
 import Registry
-import Reports
-import SSH
+package import Reports
 import Stages
 import Synchronization
 import SystemPackage
 
 package struct DockerBuild {
+    /// May be called again if the build starts over.
+    package typealias Delivery<Value> = @Sendable (ImageRecord, _ sourceDate: Int64?, ImageExport) async throws -> Value
+
     /// Builds of one command, when files of a context change during each.
     private static let attemptsMax = 3
 
     private let request: DockerBuildRequest
-    private let outputs: OutputPlan
+    private let displayName: String?
+    private let caller: (any BuildCaller)?
     private let parts: NodeParts
 
-    package init(_ request: DockerBuildRequest, outputs: OutputPlan, parts: NodeParts) {
-        (self.request, self.outputs, self.parts) = (request, outputs, parts)
+    /// - Parameter caller: nil when the user of this process asks.
+    package init(
+        _ request: DockerBuildRequest, named name: String?, for caller: (any BuildCaller)? = nil, parts: NodeParts
+    ) {
+        (self.request, displayName, self.caller, self.parts) = (request, name, caller, parts)
     }
 
     package static func platforms(of request: DockerBuildRequest) -> [Platform] {
         request.platforms.isEmpty ? [NodeParts.platform] : request.platforms
     }
 
+    package func run(writing outputs: OutputPlan) async throws -> WrittenOutputs {
+        try await run(pushingTo: outputs.pushRepositories) { [parts] record, date, export in
+            try await outputs.write(
+                record, sourceDate: date, export: export, store: parts.store, threads: parts.threads)
+        }
+    }
+
     /// Files are hashed at the start and read when their step runs. If one has changed by then, the build starts over, and
     /// finds the steps that were done in the cache.
-    package func run() async throws -> WrittenOutputs {
+    package func run<Value: Sendable>(pushingTo repositories: [RepositoryName], then deliver: @escaping Delivery<Value>)
+        async throws -> Value
+    {
         let changed = Mutex<String?>(nil)
         let opened = try await open { path in changed.withLock { $0 = path } }
         var attempt = 1
         while true {
-            do { return try await build(opened) } catch {
+            do { return try await build(opened, repositories, deliver) } catch {
                 guard let path = changed.withLock({ $0.take() }), !parts.signals.isStopped else { throw error }
                 guard attempt < Self.attemptsMax else {
                     throw UsageError(
@@ -52,36 +68,35 @@ package struct DockerBuild {
         }
     }
 
-    private func build(_ opened: OpenedProject) async throws -> WrittenOutputs {
+    private func build<Value: Sendable>(
+        _ opened: OpenedProject, _ repositories: [RepositoryName], _ deliver: @escaping Delivery<Value>
+    ) async throws -> Value {
         let flags = BuildOptions(
             parallel: true, parallelTasksLimit: 0, keepGoing: false, checkBuiltImages: false, finalImagesOnly: false,
             publishTimeout: "1m", noCache: request.noCache, noCacheFilter: request.noCacheFilter)
         let session = BuildSession(opened: opened, parts: parts, flags: flags)
-        for repository in outputs.pushRepositories {
+        for repository in repositories {
             parts.client.expectPush(to: repository)
             try session.waitOutOutages(of: repository)
         }
         let date = try session.sourceDates(of: opened.project.images.map(\.name)).values.first
-        return try await session.build([], copyingTo: nil) { [outputs, parts] records, supply in
+        return try await session.build([], copyingTo: nil) { [parts] records, supply in
             guard let record = records.first else { throw UsageError("the image was not built") }
-            return try await outputs.write(
-                record, sourceDate: date, export: try parts.export(of: opened.project, from: supply),
-                store: parts.store, threads: parts.threads)
+            return try await deliver(record, date, try parts.export(of: opened.project, from: supply))
         }.value()
     }
 
     private func open(onChange: @escaping @Sendable (String) -> Void) async throws -> OpenedProject {
-        let directory = FilePath(FileManager.default.currentDirectoryPath)
         if let source = request.ssh.first(where: \.paths.isEmpty),
             ProcessInfo.processInfo.environment["SSH_AUTH_SOCK", default: ""].isEmpty
         {
             throw UsageError(
                 "--ssh \(source.id): SSH_AUTH_SOCK is not set. Start an agent, or write --ssh \(source.id)=KEY")
         }
-        let agents = SSHAgents(ofCommand: [], in: directory, store: parts.flags)
-        let remotes = RemoteCache(GitProgram(sshAgents: agents), in: parts.store.root, projectDirectory: directory)
-        let opening = Task { [request, parts] in
-            try await DockerSources(request, from: ContextFetcher(request, remotes: remotes, parts))
+        let git = try GitAccess(for: caller, parts)
+        let opening = Task { [request, caller, parts] in
+            try await DockerSources(
+                request, from: ContextFetcher(request, remotes: git.clones, caller: caller, parts), caller: caller)
         }
         parts.signals.call { opening.cancel() }
         let sources = try await opening.value
@@ -89,7 +104,7 @@ package struct DockerBuild {
         for name in directories.keys { directories[name]?.onChange = onChange }
         return OpenedProject(
             image(named: sources.dockerfile.name), dockerfile: sources.dockerfile.bytes, directories: directories,
-            sshAgents: agents, in: directory)
+            sshAgents: git.agents, clones: git.clones, caller: caller)
     }
 
     private func image(named dockerfile: String) -> DockerfileImage {
@@ -109,12 +124,13 @@ package struct DockerBuild {
             contexts[name] = if case .image(let reference) = address { .image(reference) } else { .directory(name) }
         }
         image.docker = DockerInputs(contexts: contexts, ssh: request.ssh)
+        image.docker?.labels = request.labels
         return image
     }
 
     /// For the log, and for the scheduler's estimates. It is in no key.
     private var name: String {
-        if let name = outputs.displayName { return name }
+        if let displayName { return displayName }
         guard case .directory(let path) = request.context, let last = FilePath(path).lastComponent else {
             return "image"
         }

@@ -23,10 +23,18 @@ struct DockerSources: Sendable {
     /// By the names of `ContentSource.directory`.
     private(set) var directories: [String: DirectorySpec] = [:]
 
-    init(_ request: DockerBuildRequest, from fetcher: ContextFetcher) async throws {
-        let piped = request.dockerfile == "-" ? try Self.unnamed(at: await fetcher.standardInput()) : nil
-        let main: DirectorySpec
+    init(_ request: DockerBuildRequest, from fetcher: ContextFetcher, caller: (any BuildCaller)?) async throws {
+        let piped =
+            if let caller {
+                try await caller.dockerfile().map(File.init)
+            } else {
+                request.dockerfile == "-" ? try Self.unnamed(at: await fetcher.standardInput()) : nil
+            }
+        let main: DirectorySpec?
         switch try await fetcher.main() {
+        case .withCaller:
+            guard let piped else { throw UsageError("the caller sent no Dockerfile") }
+            (dockerfile, main) = (piped, nil)
         case .local(let root):
             (dockerfile, main) = try Self.local(root, dockerfile: request.dockerfile, piped: piped)
         case .fetched(let root):
@@ -34,21 +42,22 @@ struct DockerSources: Sendable {
             main = DirectorySpec(root)
             if let piped {
                 dockerfile = piped
-            } else if let path = request.dockerfile, path.hasPrefix("/") {
+            } else if let path = request.dockerfile, path.hasPrefix("/"), caller == nil {
                 dockerfile = try Self.named(path)
             } else {
                 dockerfile = try Self.dockerfile(request.dockerfile, in: root, called: "the build context")
             }
         case .dockerfile(let path, let empty):
-            guard request.dockerfile == nil else {
+            guard request.dockerfile == nil || caller != nil else {
                 throw UsageError(
                     "the build context is a Dockerfile and no archive, so --file can't name another: remove it")
             }
-            (dockerfile, main) = (try Self.unnamed(at: path), DirectorySpec(empty))
+            (dockerfile, main) = (try piped ?? Self.unnamed(at: path), DirectorySpec(empty))
         }
+        try caller?.check(dockerfile: dockerfile.bytes, named: dockerfile.name)
         directories[ContentSource.mainDirectory] = main
         for case (let name, .files(let address)) in request.namedContexts.sorted(by: { $0.key < $1.key }) {
-            let root = try await fetcher.named(name, at: address)
+            guard let root = try await fetcher.named(name, at: address) else { continue }
             let ignore: File? = if case .directory = address { try Self.file(Self.ignoreName, in: root) } else { nil }
             directories[name] = try Self.spec(root, ignore: ignore)
         }

@@ -9,6 +9,19 @@ package struct Directives: Sendable, Equatable {
     package internal(set) var escape = EscapeToken.backslash
 
     package init() {}
+
+    /// Those at the top of a file that may be no Dockerfile, up to the first that is wrong. As in BuildKit, they may follow a
+    /// shebang line.
+    package init(atTopOf bytes: [UInt8]) {
+        var reader = DirectiveReader()
+        let text = bytes.starts(with: [0xEF, 0xBB, 0xBF]) ? bytes.dropFirst(3) : bytes[...]
+        // There are three directives.
+        let lines = text.split(separator: 0x0A, maxSplits: 4, omittingEmptySubsequences: false).prefix(4)
+        for line in lines.dropFirst(text.starts(with: "#!".utf8) ? 1 : 0) {
+            guard (try? reader.read(line.prefix { $0 != 0x0D }.trimmingLeadingSpace())) != nil else { break }
+        }
+        self = reader.directives
+    }
 }
 
 package enum EscapeToken: String, Sendable, Equatable {

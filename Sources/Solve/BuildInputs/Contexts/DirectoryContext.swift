@@ -1,5 +1,5 @@
 // A build context in a directory, with Docker's rules: all mode bits, empty directories, and no git.
-import FileTrees
+package import FileTrees
 import Git
 package import GoCompat
 import Stages
@@ -7,25 +7,39 @@ package import SystemPackage
 import Tasks
 
 package struct DirectorySpec: Sendable {
-    let root: FilePath
+    enum Files {
+        case disk(FilePath)
+        case listed(any DirectoryListing)
+    }
+
+    let files: Files
     let ignore: IgnorePatterns
     /// Gets the path of a file that changed during the build, which then fails.
     package var onChange: @Sendable (String) -> Void = { _ in }
 
     package init(_ root: FilePath, ignore: IgnorePatterns = IgnorePatterns()) {
-        (self.root, self.ignore) = (root, ignore)
+        (files, self.ignore) = (.disk(root), ignore)
+    }
+
+    package init(_ listing: any DirectoryListing, ignore: IgnorePatterns) {
+        (files, self.ignore) = (.listed(listing), ignore)
     }
 }
 
 /// Lists only the directories that sources lead to, and hashes only the files that they take. That happens once in a build
 /// for each list of sources, so a step gets the files that its key was made of, or fails.
 final class DirectoryContext: ContextListing, Sendable {
-    private let files: DirectoryFiles
+    private let files: any DirectoryListing
     private let ignore: IgnoreFile
     private let selections = Memo<ContextKey, (context: ShippedContext, name: String)>()
 
     init(_ spec: DirectorySpec, hasher: TreeHasher) {
-        (files, ignore) = (DirectoryFiles(spec.root, hasher: hasher, onChange: spec.onChange), IgnoreFile(spec.ignore))
+        ignore = IgnoreFile(spec.ignore)
+        files =
+            switch spec.files {
+            case .disk(let root): DirectoryFiles(root, hasher: hasher, onChange: spec.onChange)
+            case .listed(let listing): listing
+            }
     }
 
     /// The `ContextName` of what `patterns` can read.

@@ -1,7 +1,9 @@
 // The git repositories that ADD copies in one build, or that are its contexts.
+import FileTrees
 package import Git
 package import Linux
 package import Stages
+import Synchronization
 package import SystemPackage
 import Tasks
 
@@ -11,6 +13,7 @@ package final class AddedRepositories: Sendable {
     private let scratch: @Sendable () throws -> FilePath
     private let warn: @Sendable (String) -> Void
     private let opened = Memo<RepositorySource, GitContext>()
+    private let commits = Mutex<[RepositorySource: String]>([:])
 
     /// - Parameter scratch: makes a directory that lasts as long as the build.
     package init(
@@ -22,12 +25,20 @@ package final class AddedRepositories: Sendable {
 
     /// Fetches the repository, and writes its files into a directory that lasts as long as the build.
     package func checkOut(_ source: RepositorySource, token: [UInt8]?) async throws -> FilePath {
-        try await threads.run { [remotes, scratch, warn] in
+        try await threads.run { [self] in
             let directory = try scratch()
-            try AddedRepository(source, in: remotes, token: token, subject: "the build context")
-                .context(scratch: scratch, warn: warn).write(into: directory)
+            try context(of: source, token: token, subject: "the build context").write(into: directory)
             return directory
         }
+    }
+
+    /// Nil until the repository was fetched.
+    package func commit(of source: RepositorySource) -> String? { commits.withLock { $0[source] } }
+
+    private func context(of source: RepositorySource, token: [UInt8]?, subject: String) throws -> GitContext {
+        let added = try AddedRepository(source, in: remotes, token: token, subject: subject)
+        commits.withLock { $0[source] = added.repository.head.hex }
+        return try added.context(scratch: scratch, warn: warn)
     }
 
     /// Registers the repository under the id of its source.
@@ -36,10 +47,8 @@ package final class AddedRepositories: Sendable {
     func add(
         _ use: RepositoryUse, to contexts: GitContexts, isNeeded: Bool, token: @escaping @Sendable () throws -> [UInt8]?
     ) async throws {
-        let make: @Sendable () throws -> GitContext = { [opened, remotes, scratch, warn] in
-            try opened.value(for: use.source) {
-                try AddedRepository(use.source, in: remotes, token: token()).context(scratch: scratch, warn: warn)
-            }
+        let make: @Sendable () throws -> GitContext = { [self] in
+            try opened.value(for: use.source) { try context(of: use.source, token: token(), subject: "ADD") }
         }
         contexts.register(use.source.id, make)
         guard isNeeded else { return }

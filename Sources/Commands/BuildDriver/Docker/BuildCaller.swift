@@ -1,0 +1,18 @@
+// The caller of a build that `weft docker serve` runs. No path or variable of the server's host counts for it.
+package import BuildInputs
+package import SystemPackage
+
+package protocol BuildCaller: RemoteInputs {
+    var name: String { get }
+    /// The caller is not the server's owner: git gets none of the owner's configuration, keys or clones.
+    var isConfined: Bool { get }
+    /// Nil when it is in a context that the server fetches.
+    func dockerfile() async throws -> (name: String, bytes: [UInt8])?
+    /// Saves what the caller has read from its standard input.
+    func saveInput(to file: FilePath) async throws
+    func exchange(_ request: [[UInt8]], withAgent id: String) async throws -> [UInt8]
+    /// Gets the Dockerfile before it is parsed, wherever it came from.
+    func check(dockerfile: [UInt8], named name: String) throws
+    /// A context that the server fetched; `name` is that of `ContentSource.directory`.
+    func note(context material: BuildMaterial, named name: String)
+}

@@ -1,0 +1,26 @@
+// A caller on another host or in another process, who gives a build its inputs on request.
+package import Digests
+package import Images
+
+/// What a build read from elsewhere, for its provenance.
+package enum BuildMaterial: Hashable, Sendable {
+    /// The digest is what the name stood for: an index or a manifest.
+    case image(ImageReference, Platform, BlobDigest)
+    /// Addresses have no password.
+    case git(address: String, commit: String)
+    case download(address: String, BlobDigest)
+}
+
+package protocol RemoteInputs: Sendable {
+    /// The name in the local repo of the image that `name` stands for, once the caller's other build has made it. Nil when
+    /// `name` is no link to another build.
+    func linkedImage(named name: String, for platform: Platform, target: Platform) async throws -> String?
+    /// Has at least the files that `sources` can read. `name` is that of `ContentSource.directory`.
+    func directory(_ name: String, sources: [String]) async throws -> DirectorySpec
+    func secret(_ id: String) async throws -> [UInt8]?
+    func hasSSHAgent(_ id: String) async throws -> Bool
+    /// Throws unless this host may fetch the file or repository for the caller.
+    func checkFetch(of address: String) throws
+    /// - Parameter blobs: the layers of an image.
+    func note(_ material: BuildMaterial, blobs: [BlobDigest], target: Platform)
+}
