@@ -4,14 +4,20 @@ import DockerFlags
 
 struct DockerCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "docker", abstract: "Build a Dockerfile with docker's flags, without git or werf.yaml.",
-        subcommands: [DockerBuildCommand.self])
+        commandName: "docker", abstract: "Build Dockerfiles with docker's flags or clients, without werf.yaml.",
+        subcommands: [DockerBuildCommand.self, DockerServeCommand.self])
 
     /// Docker's names for `docker build`.
     private static let buildPaths = [["build"], ["buildx", "build"], ["image", "build"], ["builder", "build"]]
 
     /// Nil for another command. werf's flags and variables, which `FlagResolver` adds, do not apply here.
     static func read(_ arguments: [String], environment: [String: String]) throws -> FlagResolver.Outcome? {
+        if arguments.starts(with: ["docker", "serve"]) {
+            let given = Set(arguments.filter { $0.hasPrefix("--") }.map { String($0.prefix { $0 != "=" }) })
+            let inherited = EnvironmentFlags.arguments(
+                of: DockerHostFlags.environment.filter { $0.flag != "--docker-config" }, in: environment, given: given)
+            return FlagResolver.Outcome(arguments: arguments.prefix(2) + inherited + arguments.dropFirst(2))
+        }
         guard arguments.first == configuration.commandName,
             let path = buildPaths.first(where: { arguments.dropFirst().starts(with: $0) })
         else { return nil }

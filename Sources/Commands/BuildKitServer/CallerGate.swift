@@ -1,0 +1,49 @@
+// Who may call over tcp://: clients of the server's mesh that have the class with which it builds.
+import CommandSupport
+import GRPC
+import HTTPMessages
+import MeshAccess
+import PKI
+import PeerConnections
+import Settings
+import SystemPackage
+import TLS
+
+struct CallerGate: Sendable {
+    private let options: ServerOptions.Network
+    private let authority: String
+    private let buildClass: String
+    private let denied: DeniedPeers
+
+    init(_ options: ServerOptions.Network, mesh: MeshClient) {
+        (self.options, authority) = (options, mesh.settings.authority)
+        (buildClass, denied) = (mesh.settings.buildClass, mesh.denied)
+    }
+
+    /// From the files as they are now.
+    func tlsSettings() throws -> TLSSettings {
+        func read(_ path: String) throws -> [UInt8] { Array(try CertificateFiles.read(FilePath(path)).utf8) }
+        let identity = TLSSettings.Identity(certificates: try read(options.certificate), key: try read(options.key))
+        return TLSSettings(side: .server, protocols: ["h2"], identity: identity, authorities: try read(authority))
+    }
+
+    /// A connection may outlast its certificate, so each call is checked.
+    @Sendable func admit(_ caller: Caller) throws -> CallerRights {
+        guard let certificate = caller.certificate, let peer = try? CertifiedPeer(der: certificate) else {
+            throw GRPCStatus(
+                .unauthenticated, "the caller has no certificate of the mesh: get one with `weft mesh join`")
+        }
+        if let refusal = denied.refusal(of: certificate) { throw GRPCStatus(.permissionDenied, refusal) }
+        guard peer.validity(at: Clock.seconds) == .valid else {
+            throw GRPCStatus(.unauthenticated, "the certificate of \(peer.name) has expired: renew it")
+        }
+        guard peer.classes.contains(buildClass) else {
+            throw GRPCStatus(
+                .permissionDenied,
+                "this server builds with the class `\(buildClass)`, which the certificate of \(peer.name) lacks: use a "
+                    + "server of your own class")
+        }
+        return CallerRights(
+            name: "\(peer.role.rawValue)/\(peer.name)", isConfined: true, fetches: .hosts(options.fetchHosts))
+    }
+}

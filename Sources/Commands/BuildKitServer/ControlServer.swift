@@ -1,0 +1,64 @@
+// Runs `weft docker serve`: listens until a signal comes, then stops its builds.
+package import BuildDriver
+import CommandSupport
+import GRPC
+import MeshAccess
+import Reports
+import TLS
+import Transport
+
+package struct ControlServer: Sendable {
+    /// Between two readings of the TLS files.
+    private static let reloadInterval = Duration.seconds(30)
+
+    private let options: ServerOptions
+    private let parts: NodeParts
+
+    package init(_ options: ServerOptions, parts: NodeParts) { (self.options, self.parts) = (options, parts) }
+
+    /// - Parameter ready: gets the command that makes this server a builder of buildx, once it listens.
+    package func run(ready: @escaping @Sendable (_ command: String) -> Void) async throws {
+        // Each build opens the mesh anew; a config that none could use is refused here.
+        let mesh = try parts.openMesh()
+        if mesh == nil { try parts.requireLocalExecution() }
+        switch options {
+        case .socket(let path):
+            let owner = CallerRights(name: "owner", isConfined: false, fetches: .any)
+            let service = GRPCService(ControlService(parts) { _ in owner })
+            await serve(
+                try await Listener.bind(socket: path, service: service, limits: .grpc, logger: parts.logger), ready)
+        case .network(let network):
+            guard let mesh else {
+                throw UsageError(
+                    "tcp:// needs a mesh, whose CA vouches for callers: name its client config with --mesh")
+            }
+            // Its links bring news of revoked certificates.
+            try await mesh.run { try await serve(network, CallerGate(network, mesh: mesh), ready) }
+        }
+    }
+
+    private func serve(_ network: ServerOptions.Network, _ gate: CallerGate, _ ready: (String) -> Void) async throws {
+        let tls = try CurrentTLSContext(try gate.tlsSettings())
+        let listener = try await Listener.bind(
+            address: network.host, port: network.port, tls: tls,
+            service: GRPCService(ControlService(parts, admit: gate.admit)),
+            limits: .grpc, logger: parts.logger)
+        async let _: Void = reload(tls, from: gate)
+        await serve(listener, ready)
+    }
+
+    private func serve(_ listener: Listener, _ ready: (String) -> Void) async {
+        ready(options.createCommand(port: listener.port))
+        let running = Task { await listener.run() }
+        parts.signals.call { running.cancel() }
+        await running.value
+    }
+
+    private func reload(_ tls: CurrentTLSContext, from gate: CallerGate) async {
+        while (try? await Task.sleep(for: Self.reloadInterval)) != nil {
+            do { try tls.replace(by: try gate.tlsSettings()) } catch {
+                parts.report(.warning("the earlier certificate stays in use: \(error)"))
+            }
+        }
+    }
+}

@@ -1,0 +1,127 @@
+// What the options of `dockerfile.v0` ask for, checked. No option names a file or a variable of the server.
+import CommandSupport
+package import DockerFlags
+import DockerfileStages
+import Dockerfiles
+import GoCompat
+package import Images
+import Stages
+
+package struct FrontendRequest: Sendable {
+    /// No registry has this name (RFC 2606).
+    private static let linkPrefix = "target.invalid/link-"
+    private static let optionsMax = 100_000
+    private static let refused = [
+        "requestid": "--call and --check", "shm-size": "--shm-size", "ulimit": "--ulimit",
+        "contextsubdir": "the option contextsubdir", "hostname": "the option hostname",
+    ]
+    private static let ignored: Set = [
+        "cgroup-parent", "memory", "memswap", "cpushares", "cpuperiod", "cpuquota", "cpusetcpus", "cpusetmems",
+    ]
+    /// Read here or by `ClientOutputs`, or without effect on weft.
+    private static let known: Set = [
+        "filename", "target", "platform", "no-cache", "add-hosts", "force-network-mode", "context", "contextkey",
+        "dockerfilekey", "multi-platform", "image-resolve-mode", "frontend.caps", "source", "cmdline", "cache-from",
+        "cache-imports", "build-arg", "label", "attest", "vcs", "local-sessionid", "sharedkey", "input-metadata",
+        "input",
+    ]
+
+    package private(set) var build: DockerBuildRequest
+    let options: [String: String]
+    /// The refs of other builds, by the image names that stand for them in `build.namedContexts`.
+    private(set) var links: [String: String] = [:]
+    package private(set) var warnings: [String] = []
+
+    package init(_ solve: GatewaySolve, platform: Platform) throws {
+        try Self.check(solve)
+        options = solve.options
+        let host = CallerHost(environment: [:], workingDirectory: "/", platform: platform) { _ in false }
+        var flags = RequestFlags(context: "-")
+        flags.buildArguments = Self.group("build-arg", of: options).map { "\($0)=\($1)" }
+        (flags.target, flags.network) = (
+            options["target"].flatMap { $0.isEmpty ? nil : $0 }, options["force-network-mode"]
+        )
+        (flags.platforms, flags.addHost) = (Self.list(options["platform"]), Self.list(options["add-hosts"]))
+        (flags.noCache, flags.noCacheFilter) = (options["no-cache"] == "", Self.list(options["no-cache"]))
+        build = try flags.request(on: host)
+        (build.dockerfile, build.labels) = (options["filename"], Self.group("label", of: options))
+        build.context = try mainContext()
+        for (name, value) in Self.group("context", of: options).sorted(by: { $0.key < $1.key }) {
+            guard !name.isEmpty else { throw UsageError("a named build context has no name: write NAME=SOURCE") }
+            build.namedContexts[name] = try context(name, value, solve.inputs, on: host)
+        }
+        for key in options.keys.sorted() where !Self.known.contains(goCut(key, at: ":").0) {
+            warnings.append(
+                "the option \(key) is ignored" + (Self.ignored.contains(key) ? ": nodes set the limits of steps" : ""))
+        }
+    }
+
+    /// The address of the context that the client reads from its standard input.
+    var upload: String? { options["context"].flatMap { $0.hasPrefix("http://buildkit-session/") ? $0 : nil } }
+
+    /// The client's directory with the Dockerfile; nil when that is in a context that the server fetches.
+    var dockerfileDirectory: String? {
+        options["dockerfilekey"] ?? (options["context", default: ""].isEmpty ? "dockerfile" : nil)
+    }
+
+    /// Refuses the frontend of a `# syntax=` line unless it is Docker's own, which weft implements. A mirror's prefix is allowed.
+    package static func check(syntax: String, place: String) throws {
+        let path = (try? ImageReference(String(syntax.prefix { !$0.isWhitespace })))?.repository.path ?? ""
+        if ["/docker/dockerfile", "/docker/dockerfile-upstream"].contains(where: ("/" + path).hasSuffix) { return }
+        throw UsageError(
+            "\(place): weft does not support the frontend \(syntax). It builds Dockerfiles itself: use docker/dockerfile, "
+                + "or a BuildKit builder for this image")
+    }
+
+    private static func check(_ solve: GatewaySolve) throws {
+        guard !solve.hasDefinition, !solve.name.isEmpty, !solve.inputs.values.contains("") else {
+            throw UsageError(
+                "weft does not support raw LLB, which buildx also sends for --file with a URL: build a Dockerfile, or "
+                    + "use a BuildKit builder")
+        }
+        guard solve.options.count <= optionsMax else { throw UsageError("a build may have \(optionsMax) options") }
+        if solve.name != "dockerfile.v0" {
+            try check(
+                syntax: solve.name == "gateway.v0" ? solve.options["source", default: ""] : solve.name,
+                place: "BUILDKIT_SYNTAX")
+        }
+        for (key, name) in refused.sorted(by: { $0.key < $1.key }) where solve.options[key] != nil {
+            throw UsageError("weft does not support \(name): build without, or use a BuildKit builder")
+        }
+    }
+
+    private static func list(_ text: String?) -> [String] { text.map { $0.isEmpty ? [] : [$0] } ?? [] }
+
+    /// The options `PREFIX:NAME`, by name.
+    private static func group(_ prefix: String, of options: [String: String]) -> [String: String] {
+        var found: [String: String] = [:]
+        for (key, value) in options {
+            if case (prefix, let name?) = goCut(key, at: ":") { found[name] = value }
+        }
+        return found
+    }
+
+    private func mainContext() throws -> ContextAddress {
+        guard let text = options["context"], !text.isEmpty else { return .caller(options["contextkey"] ?? "context") }
+        if upload != nil { return .standardInput }
+        if RemoteText.isRepository(text) { return .git(text) }
+        if RemoteText.isFile(text) { return .url(text) }
+        throw UsageError("the build context is no address of a git repository or an archive: write it with its scheme")
+    }
+
+    private mutating func context(
+        _ name: String, _ value: String, _ inputs: [String: String], on host: CallerHost
+    ) throws -> NamedContextAddress? {
+        switch goCut(value, at: ":") {
+        case ("local", let directory?): return .files(.caller(directory))
+        case ("input", let key?):
+            guard let ref = inputs[key] else {
+                throw UsageError("the context \(name) names an input that was not sent")
+            }
+            let image = Self.linkPrefix + String(links.count)
+            links[image] = ref
+            return .image(image)
+        default: return try NamedContextAddress.all(["\(name)=\(value)"], on: host).values.first
+        }
+    }
+}

@@ -1,0 +1,92 @@
+// Messages of `moby.buildkit.v1.Control`; field numbers are those of BuildKit's control.proto.
+import CommandSupport
+package import DockerOutputs
+package import GRPC
+import Images
+
+package struct ControlSolve: ProtoMessage, Sendable {
+    package private(set) var ref = ""
+    private(set) var session = ""
+    /// Empty from buildx, which names the frontend in a gateway call.
+    private(set) var frontend = GatewaySolve()
+    package private(set) var exporters: [ClientExporter] = []
+    private(set) var hasCacheOptions = false
+    private(set) var hasPolicy = false
+    private(set) var usesProxyNetwork = false
+    /// Clients before BuildKit 0.13 have one exporter, in fields of its own; later ones repeat their first there.
+    private var oldExporter = ClientExporter()
+
+    package init() {}
+
+    var allExporters: [ClientExporter] { exporters.isEmpty && !oldExporter.type.isEmpty ? [oldExporter] : exporters }
+
+    package mutating func take(_ field: ProtoField) throws(MalformedMessage) {
+        switch field.tag {
+        case 1: ref = try field.text()
+        case 2: frontend.hasDefinition = try !field.bytes().isEmpty
+        case 3: oldExporter.type = try field.text()
+        case 4: try field.addEntry(to: &oldExporter.attributes)
+        case 5: session = try field.text()
+        case 6: frontend.name = try field.text()
+        case 7: try field.addEntry(to: &frontend.options)
+        case 8: hasCacheOptions = try !field.bytes().isEmpty
+        case 12, 15: if try !field.bytes().isEmpty { hasPolicy = true }
+        case 13: exporters.append(try field.message(Exporter.self).value)
+        case 17: usesProxyNetwork = try field.flag()
+        default: break
+        }
+    }
+
+    private struct Exporter: ProtoMessage {
+        var value = ClientExporter()
+
+        mutating func take(_ field: ProtoField) throws(MalformedMessage) {
+            if field.tag == 1 { value.type = try field.text() }
+            if field.tag == 2 { try field.addEntry(to: &value.attributes) }
+        }
+    }
+}
+
+/// `StatusRequest` and `EvaluateRequest`.
+struct RefMessage: ProtoMessage {
+    private(set) var ref = ""
+
+    mutating func take(_ field: ProtoField) throws(MalformedMessage) { if field.tag == 1 { ref = try field.text() } }
+}
+
+/// What the server says of itself.
+struct WorkerInfo: Sendable {
+    /// Tools choose their flags by BuildKit's version. 0.13 is the first with several exporters.
+    private static let version = "v0.13.0+weft." + Program.version
+
+    /// The first is the default of builds.
+    let platforms: [Platform]
+
+    var listWorkersResponse: [UInt8] { ProtoWriter.message { $0.message(1, write) } }
+    var infoResponse: [UInt8] { ProtoWriter.message { $0.message(1, Self.writeVersion) } }
+
+    /// A `WorkerRecord`.
+    func write(to record: inout ProtoWriter) {
+        record.text(1, "weft")
+        for platform in platforms {
+            record.message(3) { fields in
+                fields.text(1, platform.architecture)
+                fields.text(2, platform.os)
+                fields.text(3, platform.variant ?? "")
+            }
+        }
+        record.message(5, Self.writeVersion)
+    }
+
+    private static func writeVersion(to fields: inout ProtoWriter) {
+        fields.text(1, "weft")
+        fields.text(2, version)
+    }
+}
+
+extension ProtoField {
+    func addEntry(to map: inout [String: String]) throws(MalformedMessage) {
+        let (key, value) = try textEntry()
+        map[key] = value
+    }
+}

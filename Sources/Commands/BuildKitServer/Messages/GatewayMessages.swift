@@ -1,0 +1,131 @@
+// Messages of `moby.buildkit.v1.frontend.LLBBridge`; field numbers are those of BuildKit's gateway.proto and ops.proto.
+import Digests
+package import GRPC
+
+package struct GatewaySolve: ProtoMessage, Sendable {
+    var name = ""
+    var options: [String: String] = [:]
+    /// Raw LLB.
+    var hasDefinition = false
+    private(set) var hasPolicy = false
+    /// By the key of each input, the ref of the build that it stands for; empty for other LLB.
+    private(set) var inputs: [String: String] = [:]
+
+    package init() {}
+
+    package mutating func take(_ field: ProtoField) throws(MalformedMessage) {
+        switch field.tag {
+        case 1: hasDefinition = try !field.bytes().isEmpty
+        case 2: name = try field.text()
+        case 3: try field.addEntry(to: &options)
+        case 13:
+            let (key, value) = try field.entry()
+            inputs[key] = try value?.message(ResultLink.self).ref ?? ""
+        case 15: hasPolicy = true
+        default: break
+        }
+    }
+}
+
+/// A build's result as an LLB `Definition`, which bake hands back unread when another target links to it: one source op that
+/// names the build, and the final op that refers to it.
+struct ResultLink: ProtoMessage {
+    private static let scheme = "weft-build://"
+
+    private var identifiers: [String] = []
+
+    var ref: String? {
+        guard identifiers.count == 2, identifiers[0].hasPrefix(Self.scheme) else { return nil }
+        return String(identifiers[0].dropFirst(Self.scheme.count))
+    }
+
+    mutating func take(_ field: ProtoField) throws(MalformedMessage) {
+        if field.tag == 1 { identifiers.append(try field.message(Operation.self).identifier) }
+    }
+
+    /// The gateway's `SolveResponse`. One ref stands for all platforms.
+    static func solveResponse(ref: String) -> [UInt8] {
+        let source = ProtoWriter.message { $0.message(3) { $0.text(1, scheme + ref) } }
+        let digest = BlobDigest(of: source).description
+        let definition = ProtoWriter.message { fields in
+            fields.data(1, source)
+            fields.message(1) { $0.message(1) { $0.text(1, digest) } }
+            // A client takes a definition without metadata for none.
+            fields.message(2) { entry in
+                entry.text(1, digest)
+                entry.data(2, present: [])
+            }
+        }
+        return ProtoWriter.message { response in
+            response.message(3) { result in
+                result.message(3) { fields in
+                    fields.text(1, ref)
+                    fields.data(2, definition)
+                }
+            }
+        }
+    }
+
+    private struct Operation: ProtoMessage {
+        var identifier = ""
+
+        mutating func take(_ field: ProtoField) throws(MalformedMessage) {
+            if field.tag == 3 { identifier = try field.message(RefMessage.self).ref }
+        }
+    }
+}
+
+package struct GatewayReturn: ProtoMessage {
+    /// Why the client gave the build up.
+    private(set) var failure: GRPCStatus?
+
+    package init() {}
+
+    package mutating func take(_ field: ProtoField) throws(MalformedMessage) {
+        guard field.tag == 2 else { return }
+        let status = try field.message(Status.self)
+        failure = GRPCStatus(status.code == .ok ? .unknown : status.code, status.message)
+    }
+
+    private struct Status: ProtoMessage {
+        var code = GRPCStatus.Code.unknown
+        var message = ""
+
+        mutating func take(_ field: ProtoField) throws(MalformedMessage) {
+            if field.tag == 1 {
+                code = GRPCStatus.Code(rawValue: Int(clamping: try field.number() as Int64)) ?? .unknown
+            }
+            if field.tag == 2 { message = try field.text() }
+        }
+    }
+}
+
+enum Capabilities {
+    private static let gateway = [
+        "solve.base", "return", "returnmap", "proto.refarray", "reference.output", "frontend.inputs",
+        "gateway.evaluate",
+        "importcaches",
+    ]
+    /// Without those of caches, buildx drops `cache-from` and `cache-to` of their types, and no note could be given.
+    private static let llb = ["exporter.multiple", "exporter.image.attestations", "cache.gha", "cache.s3"]
+
+    static let debuggerRefusal =
+        "weft does not support `buildx debug`: with a werf.yaml, use `weft build --introspect-error`"
+
+    static func pongResponse(_ worker: WorkerInfo) -> [UInt8] {
+        ProtoWriter.message { response in
+            for (tag, id) in gateway.map({ (UInt64(1), $0) }) + llb.map({ (2, $0) }) {
+                response.message(tag) { capability in
+                    capability.text(1, id)
+                    capability.flag(2, true)
+                }
+            }
+            // The client shows the reason of a disabled capability.
+            response.message(1) { capability in
+                capability.text(1, "gateway.exec")
+                capability.text(5, debuggerRefusal)
+            }
+            response.message(3, worker.write)
+        }
+    }
+}

@@ -1,0 +1,70 @@
+// Values that concurrent calls wait for: BuildKit's clients make the calls of one build in any order.
+import GRPC
+import Synchronization
+import Tasks
+
+/// Set once, for any number of waiters.
+final class Promise<Value: Sendable>: Sendable {
+    private let table = Rendezvous<Bool, Value>()
+
+    /// False when there is a value already.
+    @discardableResult
+    func fulfil(_ value: Value) -> Bool { table.add(value, as: true) }
+
+    var current: Value? { table[true] }
+    var isFulfilled: Bool { table.count > 0 }
+
+    func value() async throws -> Value { try await table.value(of: true) }
+
+    /// Nil after `limit`, or when the task is cancelled.
+    func value(within limit: Duration) async -> Value? { await table.value(of: true, within: limit) }
+}
+
+final class Rendezvous<Key: Hashable & Sendable, Value: Sendable>: Sendable {
+    private struct State {
+        var values: [Key: Value] = [:]
+        var waiters: [Key: [OnceAnswer<Value?>]] = [:]
+    }
+
+    private let state = Mutex(State())
+
+    var count: Int { state.withLock { $0.values.count } }
+
+    subscript(key: Key) -> Value? { state.withLock { $0.values[key] } }
+
+    /// False when the key is taken.
+    func add(_ value: Value, as key: Key) -> Bool {
+        let waiters: [OnceAnswer<Value?>]? = state.withLock { state in
+            guard state.values[key] == nil else { return nil }
+            state.values[key] = value
+            return state.waiters.removeValue(forKey: key) ?? []
+        }
+        for waiter in waiters ?? [] { waiter.give(value) }
+        return waiters != nil
+    }
+
+    func remove(_ key: Key) { _ = state.withLock { $0.values.removeValue(forKey: key) } }
+
+    func value(of key: Key) async throws -> Value {
+        let answer = OnceAnswer<Value?>()
+        state.withLock { state in
+            if let value = state.values[key] {
+                answer.give(value)
+            } else {
+                state.waiters[key, default: []].append(answer)
+            }
+        }
+        if let value = await answer.value(ifCancelled: nil) { return value }
+        state.withLock { state in
+            let others = state.waiters[key]?.filter { $0 !== answer } ?? []
+            state.waiters[key] = others.isEmpty ? nil : others
+        }
+        throw CancellationError()
+    }
+
+    /// Nil after `limit`, or when the task is cancelled.
+    func value(of key: Key, within limit: Duration) async -> Value? {
+        if let value = self[key] { return value }
+        return try? await Deadline.within(limit, otherwise: CancellationError()) { try await self.value(of: key) }
+    }
+}

@@ -1,0 +1,146 @@
+// One `Control.Solve`, from the gateway call that says what to build to the outputs (Buildx.md#protocol).
+import BuildDriver
+import BuildKitSession
+import CommandSupport
+import DockerOutputs
+import GRPC
+import Images
+import Reports
+import Sandbox
+
+final class ServedBuild: Sendable {
+    /// What the server has for builds.
+    struct Host: Sendable {
+        let parts: NodeParts
+        let rights: CallerRights
+        let findSession: @Sendable (_ id: String) async throws -> ClientSession
+    }
+
+    private struct Plan: Sendable {
+        let request: FrontendRequest
+        let links: [String: Promise<BuiltImage>]
+    }
+
+    /// For a client's last calls, which would otherwise find no build and hide its result behind their own errors.
+    private static let lateCallTimeMax = Duration.seconds(5)
+
+    let progress: ProgressStream
+    /// Fulfilled before the outputs are written.
+    let image = Promise<BuiltImage>()
+    private let solve: ControlSolve
+    /// Nil when the client returns without one, as it does to learn the capabilities.
+    private let plan = Promise<Plan?>()
+    /// The client's failure, if it has one.
+    private let returned = Promise<GRPCStatus?>()
+    private let stop = StopSignals.manual()
+
+    init(_ solve: ControlSolve) { (self.solve, progress) = (solve, ProgressStream(ref: solve.ref)) }
+
+    // MARK: Gateway calls
+
+    /// Returns at once, as BuildKit does: bake starts a target only when those that it links to have answered.
+    func start(_ call: GatewaySolve, linked: (_ ref: String) -> ServedBuild?) throws {
+        guard !solve.hasPolicy, !call.hasPolicy, !solve.usesProxyNetwork else {
+            throw UsageError(
+                "weft does not support build policies: pass --policy disabled=true, or use a BuildKit builder")
+        }
+        let request = try FrontendRequest(call, platform: HostPlatforms.host)
+        let links = try request.links.mapValues { ref in
+            // One that has not started could link back to this one.
+            guard let build = linked(ref), build.isStarted else {
+                throw UsageError("a linked target has ended or failed")
+            }
+            return build.image
+        }
+        guard plan.fulfil(Plan(request: request, links: links)) else {
+            throw UsageError("weft does not support a second frontend call in one build, as `buildx debug` makes it")
+        }
+    }
+
+    private var isStarted: Bool { plan.isFulfilled }
+
+    func evaluate() async throws { if case .failed(let status) = try await image.value() { throw status } }
+
+    func end(failure: GRPCStatus?) {
+        returned.fulfil(failure)
+        plan.fulfil(nil)
+        if failure != nil { stop.stop() }
+    }
+
+    // MARK: The build
+
+    /// Gives the exporters' response. Cancelling stops the build as Ctrl-C would, and waits until it has cleaned up.
+    func run(on host: Host) async throws -> [String: String] {
+        // In a task of its own: a cancelled one could not tell the nodes to stop, nor complete the build's record.
+        let task = Task { try await response(on: host) }
+        let result = await withTaskCancellationHandler {
+            await task.result
+        } onCancel: {
+            end(failure: GRPCStatus(.cancelled, "context canceled"))
+        }
+        var failure: GRPCStatus?
+        if case .failure(let error) = result { failure = error as? GRPCStatus ?? GRPCStatus(.unknown, "\(error)") }
+        image.fulfil(.failed(failure ?? GRPCStatus(.notFound, "the build has no result")))
+        progress.finish(error: failure?.message)
+        _ = await returned.value(within: Self.lateCallTimeMax)
+        await progress.hasReader.value(within: Self.lateCallTimeMax)
+        return try result.get()
+    }
+
+    private func response(on host: Host) async throws -> [String: String] {
+        if !solve.frontend.name.isEmpty || solve.frontend.hasDefinition {
+            // No gateway calls follow.
+            returned.fulfil(nil)
+            try start(solve.frontend) { _ in nil }
+        }
+        guard let plan = try await plan.value() else {
+            if let failure = try await returned.value() { throw failure }
+            return [:]
+        }
+        let platforms = DockerBuild.platforms(of: plan.request.build)
+        let session = try await host.findSession(solve.session)
+        let caller = SessionCaller(
+            plan.request, rights: host.rights, session: session, links: plan.links, progress: progress,
+            facts: FactCollector(
+                ref: solve.ref, options: plan.request.options, platforms: platforms, builder: HostPlatforms.host),
+            findSession: host.findSession)
+        do {
+            let outputs = try ClientOutputs(
+                solve.allExporters, options: plan.request.options, platforms: platforms, client: caller)
+            for warning in plan.request.warnings + outputs.warnings + cacheNote { progress.note(.warning(warning)) }
+            return try await host.parts.serving(
+                credentials: session.credentials, isConfined: caller.isConfined, stop: stop, report: progress.note
+            ) { try await build(plan.request, for: caller, outputs, parts: $0) }
+        } catch {
+            if let failure = returned.current ?? nil { throw failure }
+            var status = GRPCStatus(.unknown, "\(error)")
+            status.details = caller.excerpt?.detail(at: progress.failedPlace ?? status.message).map { [$0] } ?? []
+            throw status
+        }
+    }
+
+    private var cacheNote: [String] {
+        solve.hasCacheOptions
+            ? ["cache-from and cache-to are ignored: weft keeps the cache on the server and its mesh"] : []
+    }
+
+    /// The outputs are written while the build still holds its layers on the nodes.
+    private func build(
+        _ request: FrontendRequest, for caller: SessionCaller, _ outputs: ClientOutputs, parts: NodeParts
+    ) async throws -> [String: String] {
+        let build = DockerBuild(request.build, named: outputs.displayName, for: caller, parts: parts)
+        return try await build.run(pushingTo: outputs.pushRepositories) { [self] record, date, export in
+            let facts = caller.facts.finished
+            image.fulfil(.built(record, facts))
+            // bake returns a failure for this target when another one fails.
+            if let failure = try await returned.value() { throw failure }
+            if outputs.isEmpty { return [:] }
+            return try await progress.showing(outputs.title) {
+                let (response, summary) = try await outputs.write(
+                    record, sourceDate: date, facts: facts, export: export, store: parts.store, threads: parts.threads)
+                for line in summary { progress.log(line, in: outputs.title) }
+                return response
+            }
+        }
+    }
+}

@@ -1,0 +1,145 @@
+// A BuildKit client as the caller of one build: its sessions give the inputs and take the outputs.
+import BuildDriver
+import BuildInputs
+import BuildKitSession
+import CommandSupport
+import DockerFlags
+import DockerOutputs
+import Dockerfiles
+import Git
+import GoCompat
+import Images
+import Stages
+import Synchronization
+import SystemPackage
+
+/// Who calls, and what the server allows them.
+struct CallerRights: Sendable {
+    let name: String
+    let isConfined: Bool
+    let fetches: FetchPolicy
+}
+
+final class SessionCaller: BuildCaller, OutputClient {
+    private static let ignoreName = ".dockerignore"
+
+    private let request: FrontendRequest
+    private let rights: CallerRights
+    private let session: ClientSession
+    private let findSession: @Sendable (_ id: String) async throws -> ClientSession
+    private let links: [String: Promise<BuiltImage>]
+    private let progress: ProgressStream
+    let facts: FactCollector
+    private let source = Mutex<SourceExcerpt?>(nil)
+    /// `DOCKERFILE.dockerignore`, which goes before the main context's own.
+    private let ownIgnore = Mutex<IgnorePatterns?>(nil)
+
+    /// - Parameter links: by the names of `FrontendRequest.links`.
+    init(
+        _ request: FrontendRequest, rights: CallerRights, session: ClientSession, links: [String: Promise<BuiltImage>],
+        progress: ProgressStream, facts: FactCollector,
+        findSession: @escaping @Sendable (String) async throws -> ClientSession
+    ) {
+        (self.request, self.rights, self.session, self.links) = (request, rights, session, links)
+        (self.progress, self.facts, self.findSession) = (progress, facts, findSession)
+    }
+
+    var name: String { rights.name }
+    var isConfined: Bool { rights.isConfined }
+    /// Nil until the Dockerfile is known.
+    var excerpt: SourceExcerpt? { source.withLock { $0 } }
+
+    /// bake serves a directory that several targets use in a session of its own.
+    private func session(of directory: String) async throws -> ClientSession {
+        facts.note(directory: directory)
+        guard let id = request.options["local-sessionid:" + directory] else { return session }
+        return try await findSession(id)
+    }
+
+    // MARK: Inputs
+
+    func dockerfile() async throws -> (name: String, bytes: [UInt8])? {
+        guard let directory = request.dockerfileDirectory else { return nil }
+        let name = request.build.dockerfile ?? "Dockerfile"
+        let spellings = name == "Dockerfile" ? [name, "dockerfile"] : [name]
+        return try await progress.showing("[internal] load build definition from \(name)") {
+            let files = try await session(of: directory).files(spellings + [name + Self.ignoreName], in: directory)
+            guard let bytes = spellings.lazy.compactMap({ files[$0] }).first else {
+                throw UsageError("the Dockerfile \(name) was not found: name it with --file")
+            }
+            let ignore = try files[name + Self.ignoreName].map {
+                try IgnorePatterns.parse($0, name: name + Self.ignoreName)
+            }
+            ownIgnore.withLock { $0 = ignore }
+            return (name, bytes)
+        }
+    }
+
+    func check(dockerfile: [UInt8], named name: String) throws {
+        source.withLock { $0 = SourceExcerpt(name: name, bytes: dockerfile) }
+        // BUILDKIT_SYNTAX goes before the file's own line.
+        guard request.options["source"] == nil, let syntax = Directives(atTopOf: dockerfile).syntax else { return }
+        try FrontendRequest.check(syntax: syntax, place: name)
+    }
+
+    func saveInput(to file: FilePath) async throws {
+        try await progress.showing("[internal] load remote build context") {
+            try await session.download(request.upload ?? "", to: file)
+        }
+    }
+
+    func directory(_ name: String, sources: [String]) async throws -> DirectorySpec {
+        let isMain = name == ContentSource.mainDirectory
+        guard
+            case .files(.caller(let directory))? = isMain
+                ? .files(request.build.context) : request.build.namedContexts[name]
+        else { throw UsageError("there is no build context \"\(name)\"") }
+        let title = isMain ? "[internal] load build context" : "[context \(name)] load from client"
+        return try await progress.showing(title) {
+            let session = try await session(of: directory)
+            var ignore = isMain ? ownIgnore.withLock { $0 } : nil
+            if ignore == nil, let bytes = try await session.files([Self.ignoreName], in: directory)[Self.ignoreName] {
+                ignore = try IgnorePatterns.parse(bytes, name: Self.ignoreName)
+            }
+            let listing = try await session.context(
+                directory, sources: sources, ignore: ignore ?? IgnorePatterns(),
+                sharedKey: isMain ? nil : request.options["sharedkey:localdir:" + name]
+            ) { [progress] in progress.transferred($0, in: title) }
+            return DirectorySpec(listing, ignore: ignore ?? IgnorePatterns())
+        }
+    }
+
+    func linkedImage(named name: String, for platform: Platform, target: Platform) async throws -> String? {
+        guard let link = links[name] else { return nil }
+        let (image, materials) = try await link.value().image(for: platform)
+        facts.inherit(materials, target: target)
+        return image
+    }
+
+    func secret(_ id: String) async throws -> [UInt8]? { try await session.secret(id) }
+    func hasSSHAgent(_ id: String) async throws -> Bool { try await session.hasAgent(id) }
+
+    func exchange(_ request: [[UInt8]], withAgent id: String) async throws -> [UInt8] {
+        try await session.exchange(request, withAgent: id)
+    }
+
+    func checkFetch(of address: String) throws { try rights.fetches.check(address) }
+
+    func note(_ material: BuildMaterial, blobs: [BlobDigest], target: Platform) {
+        facts.note(material, blobs: blobs, target: target)
+    }
+
+    func note(context material: BuildMaterial, named name: String) {
+        facts.note(context: material, isMain: name == ContentSource.mainDirectory)
+    }
+
+    // MARK: Outputs
+
+    func send(file: FilePath, to exporter: Int, metadata: [String: String]) async throws {
+        try await session.send(file: file, to: exporter, metadata: metadata)
+    }
+
+    func send(directory: FilePath, to exporter: Int) async throws {
+        try await session.send(directory: directory, to: exporter)
+    }
+}

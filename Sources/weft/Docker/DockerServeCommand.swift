@@ -1,0 +1,62 @@
+// `weft docker serve`: a builder for unmodified `docker buildx`, bake and Compose.
+import ArgumentParser
+import BuildDriver
+import BuildKitServer
+import CommandSupport
+import Reports
+
+struct DockerServeCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "serve",
+        abstract: "Be the builder of docker buildx, bake and Compose.",
+        discussion: """
+            Answers BuildKit's control API, and prints the command that adds it to buildx. Builds on this host, or on \
+            the mesh with this host's identity, until Ctrl-C or SIGTERM.
+
+            EXAMPLES
+              weft docker serve --listen unix:///run/weft.sock
+              weft docker serve --listen tcp://0.0.0.0:7411 --tls-cert tls.crt --tls-key tls.key
+            """)
+
+    @Option(
+        help: ArgumentHelp(
+            "unix://PATH, for this user alone; or tcp://ADDRESS:PORT, for clients of the mesh.", valueName: "address"))
+    var listen: String
+
+    @Option(help: ArgumentHelp("The server's certificate, for tcp://.", valueName: "file"), completion: .file())
+    var tlsCert: String?
+
+    @Option(help: ArgumentHelp("The server's key, for tcp://.", valueName: "file"), completion: .file())
+    var tlsKey: String?
+
+    @Option(
+        help: ArgumentHelp(
+            "Host from which contexts and sources of ADD are fetched for callers over tcp://, or * for any; may be "
+                + "repeated.", valueName: "host[:port]"))
+    var allowFetch: [String] = []
+
+    @OptionGroup(title: "Mesh, store and registries") var host: DockerHostFlags
+
+    func validate() throws {
+        guard host.credentials.dockerConfig == nil else {
+            throw ValidationError("--docker-config has no effect here: registry credentials come from each caller")
+        }
+    }
+
+    func run() async throws {
+        let options = try ServerOptions(listen: listen, certificate: tlsCert, key: tlsKey, fetchHosts: allowFetch)
+        let parts = try NodeParts(host.options) { event in
+            if case .warning(let text) = event { Failure.note("Warning: " + text) }
+        }
+        do {
+            try await ControlServer(options, parts: parts).run { command in
+                Failure.note("Listening. To build here, run:")
+                Output.line(command)
+            }
+        } catch {
+            await parts.close()
+            throw error
+        }
+        await parts.close()
+    }
+}
