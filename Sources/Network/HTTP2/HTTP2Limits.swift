@@ -8,6 +8,8 @@ package struct HTTP2Limits: Sendable {
     package var headerCountMax = 100
     /// The same, from which on not only the request is refused (431) but the connection ends.
     package var headerBlockBytesMax = 64 << 10
+    /// Bytes of one head that we send; a stream with a larger one fails. The default is libnghttp2's.
+    package var sentHeaderBytesMax = 64 << 10
     /// CONTINUATION frames of one head.
     package var continuationsMax = 8
     /// Bytes of one frame that we accept, and of one that we send where the peer accepts it.

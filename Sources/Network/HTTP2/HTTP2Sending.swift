@@ -46,6 +46,19 @@ extension HTTP2Session {
         _ = unsafe nghttp2_session_resume_data(session, id.number)
     }
 
+    /// Ends the body; `trailers` follow its last byte.
+    package func finish(_ id: StreamID, trailers: HTTPFields?) {
+        guard let stream = streams[id.number], !stream.outbound.isFinished else { return }
+        if let trailers, !trailers.isEmpty { stream.trailers = FieldLines(trailers: trailers) }
+        send(id, [], isLast: true)
+    }
+
+    /// Not before the last DATA frame is made: libnghttp2 sends heads ahead of data. False when there are none.
+    func submitTrailers(stream number: Int32) -> Bool {
+        guard var lines = streams[number]?.trailers.take() else { return false }
+        return unsafe lines.withNameValues { unsafe nghttp2_submit_trailer(session, number, $0, $1) } == 0
+    }
+
     /// Bytes of the body that wait to be sent.
     package func waitingBytes(of id: StreamID) -> Int { streams[id.number]?.outbound.byteCount ?? 0 }
 

@@ -19,6 +19,8 @@ import CNghttp2
         /// Of its body.
         var sentBytes: Int64 = 0
         var outbound = OutboundQueue()
+        /// Follow the last byte of `outbound`.
+        var trailers: FieldLines?
         var hasAskedForMore = false
         var isDeferred = false
 

@@ -31,6 +31,8 @@ struct FieldLines {
         add(head.headerFields)
     }
 
+    init(trailers: HTTPFields) { add(trailers) }
+
     private mutating func add(_ fields: HTTPFields) {
         for field in fields where !Self.forbidden.contains(field.name.canonicalName) {
             // Of this one a single value means the same everywhere.

@@ -95,11 +95,14 @@ extension HTTP2Session {
     /// Bodies are not copied by libnghttp2: it asks how much there is, and later for the frame to be written.
     var bodyProvider: nghttp2_data_provider {
         unsafe nghttp2_data_provider(source: nghttp2_data_source(fd: 0)) { _, stream, _, length, flags, _, context in
-            guard let next = unsafe HTTP2Session.from(context)?.nextData(stream: stream, atMost: length) else {
-                return Int(NGHTTP2_ERR_DEFERRED.rawValue)
-            }
+            guard let session = unsafe HTTP2Session.from(context),
+                let next = session.nextData(stream: stream, atMost: length)
+            else { return Int(NGHTTP2_ERR_DEFERRED.rawValue) }
             if next.count > 0 { unsafe flags?.pointee |= NGHTTP2_DATA_FLAG_NO_COPY.rawValue }
             if next.isLast { unsafe flags?.pointee |= NGHTTP2_DATA_FLAG_EOF.rawValue }
+            if next.isLast, session.submitTrailers(stream: stream) {
+                unsafe flags?.pointee |= NGHTTP2_DATA_FLAG_NO_END_STREAM.rawValue
+            }
             return next.count
         }
     }
@@ -116,6 +119,10 @@ extension HTTP2Session {
         unsafe nghttp2_option_set_no_closed_streams(pointer, 1)
         unsafe nghttp2_option_set_max_outbound_ack(pointer, limits.waitingAcknowledgementsMax)
         unsafe nghttp2_option_set_max_continuations(pointer, limits.continuationsMax)
+        unsafe nghttp2_option_set_max_send_header_block_length(pointer, limits.sentHeaderBytesMax)
+        // libnghttp2 counts resets too, and allows 1000 by default: ours must be the limit that is met.
+        unsafe nghttp2_option_set_stream_reset_rate_limit(
+            pointer, UInt64(clamping: limits.resetsMax) + 1000, UInt64(clamping: limits.resetsPerSecond) + 33)
     }
 
     deinit { unsafe nghttp2_option_del(pointer) }

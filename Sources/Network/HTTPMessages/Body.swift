@@ -1,4 +1,5 @@
 // A body on its way: pieces of bytes from one writer to one reader, with as much between them as `roomMax` and no more.
+package import HTTPTypes
 import Synchronization
 
 /// The way of back-pressure: `write` waits while more than `roomMax` bytes are unread, and whoever moves bytes over a
@@ -55,6 +56,7 @@ package final class Body: Sendable {
         var reader = Reader.none
         var writers: [CheckedContinuation<Void, Never>] = []
         var isAbandoned = false
+        var trailers: HTTPFields?
 
         var isFull: Bool { pieces.byteCount > roomMax && !isAbandoned }
 
@@ -127,6 +129,12 @@ package final class Body: Sendable {
 
     /// More is unread than should be: for writers that can't wait in `write`.
     package var isFull: Bool { state.withLock { $0.isFull } }
+
+    /// Set before `finish`, and read after the end. Only HTTP/2 carries them, and only those of responses.
+    package var trailers: HTTPFields? {
+        get { state.withLock { $0.trailers } }
+        set { state.withLock { $0.trailers = newValue } }
+    }
 
     package func finish() { end(.finished) }
 

@@ -43,7 +43,7 @@ final class HTTP2Link {
     let limits: LinkLimits
     let mailbox: Mailbox<LinkMail>
     let loop: any EventLoop
-    let shell: SecureHandler
+    let shell: any LinkShell
     var owner: (any StreamOwner)?
     var streams: [StreamID: Stream] = [:]
     var failure: HTTP2Failure?
@@ -55,7 +55,7 @@ final class HTTP2Link {
     private(set) var isLeaving = false
 
     init(
-        _ side: HTTP2Session.Side, limits: LinkLimits, shell: SecureHandler, loop: any EventLoop
+        _ side: HTTP2Session.Side, limits: LinkLimits, shell: any LinkShell, loop: any EventLoop
     ) throws(HTTP2Failure) {
         self.limits = limits
         self.shell = shell
@@ -96,11 +96,11 @@ final class HTTP2Link {
             switch pulled {
             case .piece(let piece): session.send(id, piece, isLast: false)
             case .end:
-                session.send(id, [], isLast: true)
+                session.finish(id, trailers: stream.outbound?.body.trailers)
                 stream.outbound = nil
-            case .failed:
+            case .failed(let error):
                 stream.outbound = nil
-                session.reset(id, .internalError)
+                session.reset(id, stream.exchange != nil && error is CancellationError ? .cancel : .internalError)
             case .later, nil: return
             }
         }
@@ -119,7 +119,7 @@ final class HTTP2Link {
             guard let stream = streams[id] else { return }
             owner?.responseArrived(stream, head, hasBody: hasBody)
         case .data(let id, let piece): dataArrived(id, piece)
-        case .trailers: break
+        case .trailers(let id, let fields): streams[id]?.inbound?.trailers = fields
         case .end(let id): inboundEnded(id)
         case .wantsMore(let id): if let stream = streams[id] { feed(stream) }
         case .closed(let id, let failure): streamClosed(id, failure.map { TransportFailure($0) })

@@ -52,6 +52,32 @@ package struct LinkLimits: Sendable {
         return limits
     }
 
+    /// For gRPC clients that are known: the owner of a unix socket, or who showed a certificate.
+    package static var grpc: LinkLimits {
+        var limits = LinkLimits()
+        // `buildx bake` holds four or more streams for each target, and Ctrl-C resets them all at once.
+        limits.http2.streamsMax = 4096
+        limits.http2.resetsMax = 4 * 4096
+        limits.http2.resetsPerSecond = 4096
+        // grpc-go measures the bandwidth with a PING for each round trip.
+        limits.http2.controlFramesMax = 1_000_000
+        limits.http2.controlFramesPerSecond = 1_000_000
+        // 1 MiB is what Go's HTTP/2 server takes.
+        limits.http2.headerBytesMax = 1 << 20
+        limits.http2.sentHeaderBytesMax = 1 << 20
+        limits.http2.headerBlockBytesMax = 2 << 20
+        limits.http2.headerCountMax = 32 << 10
+        limits.http2.continuationsMax = 128
+        // A few streams whose readers are busy must not stop the others.
+        limits.http2.connectionWindowBytes = 256 << 20
+        limits.connectionsPerAddressMax = limits.connectionsMax
+        limits.headTimeMax = .seconds(60)
+        limits.silenceTimeMax = .seconds(60)
+        // A client that answers PINGs may leave a stream unread, as when its output goes to a pager.
+        limits.sendStallTimeMax = .seconds(24 * 3600)
+        return limits
+    }
+
     /// A client keeps its connections open.
     var isIdleClosed = true
 

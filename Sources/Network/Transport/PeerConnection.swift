@@ -50,10 +50,12 @@ package final class PeerConnection: Sendable {
         }
     }
 
-    /// The same through a tunnel, which carries only ciphertext.
-    /// - Parameter open: gets the bytes for the peer, and gives those from it.
+    /// The same through a tunnel.
+    /// - Parameters:
+    ///   - tls: nil for cleartext HTTP/2 with prior knowledge.
+    ///   - open: gets the bytes for the peer, and gives those from it.
     package static func tunnel(
-        tls: PeerTLS, deadline: Duration, limits: LinkLimits = .peers, open: (Body) async throws -> Body
+        tls: PeerTLS?, deadline: Duration, limits: LinkLimits = .peers, open: (Body) async throws -> Body
     ) async throws -> PeerConnection {
         let shared = Shared()
         let (socket, descriptor) = try await TunnelSocket.pair()
@@ -89,7 +91,7 @@ package final class PeerConnection: Sendable {
         return PeerConnection(shared, mailbox)
     }
 
-    private static func bootstrap(_ tls: PeerTLS, _ limits: LinkLimits, _ shared: Shared) -> ClientBootstrap {
+    private static func bootstrap(_ tls: PeerTLS?, _ limits: LinkLimits, _ shared: Shared) -> ClientBootstrap {
         var limits = limits
         limits.isIdleClosed = false
         return SocketConnector.bootstrap.channelInitializer { [limits] channel in
@@ -98,21 +100,30 @@ package final class PeerConnection: Sendable {
     }
 
     private static func install(
-        on channel: any Channel, _ tls: PeerTLS, _ limits: LinkLimits, _ shared: Shared
+        on channel: any Channel, _ tls: PeerTLS?, _ limits: LinkLimits, _ shared: Shared
     ) throws {
         let watch = WireWatch(counters: [shared.counters], limits: limits) { shared.ended(.lost($0)) }
+        func speakHTTP2(_ shell: any LinkShell) throws -> HTTP2Link {
+            let link = try HTTP2Link(.client, limits: limits, shell: shell, loop: channel.eventLoop)
+            link.owner = AskedStreams(link, shared)
+            shared.showed(shell.peerCertificate)
+            shell.hand(to: link)
+            watch.watched = link
+            return link
+        }
+        guard let tls else {
+            watch.handshakeEnded()
+            let shell = CleartextHandler()
+            _ = try speakHTTP2(shell)
+            return try channel.pipeline.syncOperations.addHandlers([watch, shell])
+        }
         let secure = try SecureHandler(
             tls.context, peer: tls.name, watch: watch,
             chooseProtocol: { secure, _ in
                 guard ["h2", TLSSettings.joinProtocol].contains(secure.applicationProtocol) else {
                     throw TLSFailure.noCommonProtocol
                 }
-                let link = try HTTP2Link(.client, limits: limits, shell: secure, loop: channel.eventLoop)
-                link.owner = AskedStreams(link, shared)
-                shared.showed(secure.peerCertificate)
-                secure.hand(to: link)
-                watch.watched = link
-                link.settle()
+                try speakHTTP2(secure).settle()
             },
             handshakeFailed: { shared.ended(.tls($0)) })
         try channel.pipeline.syncOperations.addHandlers([watch, secure])

@@ -1,20 +1,10 @@
 // TLS on an event loop: ciphertext of the socket to the protocol that both sides agreed on, and back.
-import Glibc
 import HTTP2
 import NIOCore
 import TLS
 
-/// What receives the plaintext of a connection whose protocol is spoken by a byte machine.
-protocol PlaintextOwner: AnyObject {
-    func receive(_ plaintext: RawSpan)
-    /// Everything that one read of the socket brought has been given.
-    func readCycleEnded()
-    func writabilityChanged()
-    func connectionEnded(_ failure: TransportFailure)
-}
-
 /// HTTP/2 gets plaintext straight from the TLS machine; HTTP/1.1 gets it as buffers through the pipeline.
-final class SecureHandler: ChannelDuplexHandler {
+final class SecureHandler: ChannelDuplexHandler, LinkShell {
     typealias InboundIn = ByteBuffer
     typealias InboundOut = ByteBuffer
     typealias OutboundIn = ByteBuffer
@@ -49,9 +39,6 @@ final class SecureHandler: ChannelDuplexHandler {
     private var plaintext = ByteBuffer()
     private var isOver = false
     private var isClosing = false
-
-    /// For what waits for the socket when the connection is being closed.
-    private static let closeTimeMax = TimeAmount.seconds(5)
 
     init(
         _ context: TLSContext, peer: TLSPeerName?, watch: WireWatch,
@@ -98,17 +85,11 @@ final class SecureHandler: ChannelDuplexHandler {
     }
 
     func errorCaught(context: ChannelHandlerContext, error: any Error) {
-        let reason = Self.words(error)
+        let reason = TransportFailure.words(error)
         handshakeEnded(.broken(reason))
         end(.lost(reason))
         context.fireErrorCaught(error)
         context.close(promise: nil)
-    }
-
-    /// Of an error of the kernel its own words, without the name of the call.
-    private static func words(_ error: any Error) -> String {
-        guard let error = error as? IOError, let text = unsafe strerror(error.errnoCode) else { return "\(error)" }
-        return unsafe String(cString: text)
     }
 
     /// Tells once that there was no handshake.
@@ -232,14 +213,7 @@ final class SecureHandler: ChannelDuplexHandler {
         guard let context, !isClosing else { return }
         isClosing = true
         tls.close()
-        let bound = NIOLoopBound(context, eventLoop: context.eventLoop)
-        let last = context.eventLoop.scheduleTask(in: Self.closeTimeMax) { bound.value.close(promise: nil) }
-        let written = context.eventLoop.makePromise(of: Void.self)
-        written.futureResult.whenComplete { _ in
-            last.cancel()
-            bound.value.close(promise: nil)
-        }
-        writeOutgoing(context, promise: written)
+        writeOutgoing(context, promise: context.closingPromise())
         context.flush()
     }
 }

@@ -70,7 +70,8 @@ final class ServedStreams: StreamOwner {
     func sideSent(_ stream: HTTP2Link.Stream) { link.session.reset(stream.id, .noError) }
 
     func streamClosed(_ stream: HTTP2Link.Stream, _ failure: TransportFailure?) {
-        if failure != nil { stream.answering?.cancel() }
+        // Also without a failure: a reset with NO_ERROR after a whole request is none.
+        stream.answering?.cancel()
         // A body that is longer or shorter than its content-length is one.
         if failure == .reset(.protocolError) {
             serving.refusals.note(.nonsense, of: caller.address, "malformed HTTP/2 request")

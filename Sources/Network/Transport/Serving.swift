@@ -11,9 +11,9 @@ struct Serving: Sendable {
     let service: any HTTPService
     let limits: LinkLimits
     let logger: Logger
-    let counters: TrafficCounters
+    let counters = TrafficCounters()
     let refusals: Refusals
-    let table: ConnectionTable
+    let table = ConnectionTable()
 
     /// Nil: the request may be answered.
     func refusal(of head: HTTPRequest, from address: String) -> HTTPResponse? {
