@@ -1,4 +1,5 @@
 // Why a call to etcd gave no answer, and above all what became of a write.
+import GRPC
 
 package struct EtcdError: Error, Hashable, CustomStringConvertible, Sendable {
     package enum Kind: Hashable, Sendable {
@@ -44,28 +45,17 @@ package struct EtcdError: Error, Hashable, CustomStringConvertible, Sendable {
 
     /// The revision that was asked for is history that etcd no longer has.
     package var isCompacted: Bool {
-        if case .refused(code: GRPCCode.outOfRange) = kind { return reason.contains("compacted") }
+        if case .refused(code: GRPCStatus.Code.outOfRange.rawValue) = kind { return reason.contains("compacted") }
         return false
     }
 
-    package var isNotFound: Bool { kind == .refused(code: GRPCCode.notFound) }
+    package var isNotFound: Bool { kind == .refused(code: GRPCStatus.Code.notFound.rawValue) }
 
     /// The database has reached its quota.
     package var isFull: Bool {
-        if case .refused(code: GRPCCode.resourceExhausted) = kind { return reason.contains("space exceeded") }
+        if case .refused(code: GRPCStatus.Code.resourceExhausted.rawValue) = kind {
+            return reason.contains("space exceeded")
+        }
         return false
     }
-}
-
-enum GRPCCode {
-    static let cancelled = 1
-    static let unknown = 2
-    static let deadlineExceeded = 4
-    static let notFound = 5
-    static let resourceExhausted = 8
-    static let aborted = 10
-    static let outOfRange = 11
-    static let internalError = 13
-    static let unavailable = 14
-    static let dataLoss = 15
 }

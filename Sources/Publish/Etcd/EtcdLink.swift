@@ -1,4 +1,5 @@
 // One connection to a member of etcd: calls of gRPC as streams of HTTP/2.
+import GRPC
 import HTTP2
 import HTTPTypes
 import NIOCore
@@ -149,7 +150,7 @@ final class EtcdLink: ChannelInboundHandler {
         guard let session, let stream = try? session.request(head, hasBody: true) else {
             return call.asked.fail(.unreachable, .notApplied, "the connection accepts no more requests")
         }
-        session.send(stream, CallAnswer.framed(call.asked.call.body), isLast: true)
+        session.send(stream, GRPCFrame.framed(call.asked.call.body), isLast: true)
         (call.stream, call.sentAt) = (stream, Self.now)
         streams[stream] = call
     }

@@ -1,4 +1,5 @@
 // Sorts what etcd says when it does not do what it was asked: was a write done?
+import GRPC
 
 package struct Refusal: Error, Hashable {
     let kind: EtcdError.Kind
@@ -25,22 +26,21 @@ package struct Refusal: Error, Hashable {
     init(code: Int, _ words: String?) {
         let message = Self.printable(words ?? "it gave no reason")
         reason = message
-        switch code {
-        case GRPCCode.unavailable where message.contains("no leader"):
+        switch GRPCStatus.Code(rawValue: code) {
+        case .unavailable where message.contains("no leader"):
             // Said before anything is proposed.
             (kind, outcome) = (.noLeader, .notApplied)
-        case GRPCCode.unavailable where message.contains("unhealthy cluster"):
+        case .unavailable where message.contains("unhealthy cluster"):
             // Members don't change while one of them is not well; looked at before, too.
             (kind, outcome) = (.refused(code: code), .notApplied)
-        case GRPCCode.unavailable where message.contains("timed out"):
+        case .unavailable where message.contains("timed out"):
             // etcd's own wait for agreement: the proposal may be agreed on later.
             (kind, outcome) = (.noLeader, .unknown)
-        case GRPCCode.unknown where message.contains("proposal dropped"):
+        case .unknown where message.contains("proposal dropped"):
             // raft's word for "there was no leader to take it".
             (kind, outcome) = (.noLeader, .notApplied)
-        case GRPCCode.deadlineExceeded: (kind, outcome) = (.timedOut, .unknown)
-        case GRPCCode.cancelled, GRPCCode.unknown, GRPCCode.aborted, GRPCCode.internalError, GRPCCode.unavailable,
-            GRPCCode.dataLoss:
+        case .deadlineExceeded: (kind, outcome) = (.timedOut, .unknown)
+        case .cancelled, .unknown, .aborted, .internal, .unavailable, .dataLoss:
             // A leader that steps down and a server that stops may have proposed already.
             (kind, outcome) = (.lost, .unknown)
         default: (kind, outcome) = (.refused(code: code), .notApplied)
