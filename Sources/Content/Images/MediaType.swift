@@ -42,6 +42,8 @@ package struct MediaType: Hashable, Sendable, CustomStringConvertible {
     package static let ociLayerTar = MediaType(known: "application/vnd.oci.image.layer.v1.tar")
     package static let ociLayerGzip = MediaType(known: "application/vnd.oci.image.layer.v1.tar+gzip")
     package static let ociLayerZstd = MediaType(known: "application/vnd.oci.image.layer.v1.tar+zstd")
+    package static let ociEmpty = MediaType(known: "application/vnd.oci.empty.v1+json")
+    package static let inToto = MediaType(known: "application/vnd.in-toto+json")
 
     /// What a client of image registries can read: send it as `Accept`.
     package static let manifests: [MediaType] = [.ociIndex, .dockerIndex, .ociManifest, .dockerManifest]

@@ -34,7 +34,11 @@ package struct ImageDocuments: Sendable {
             identity = ImageIdentity(descriptor: descriptor, config: documents[0].digest)
             images = [image]
         case .index(let entries):
-            let index = style.index(entries.map { ($0, add($1, for: $0)) }).encoded()
+            let manifests = entries.map { (platform: $0, manifest: add($1, for: $0)) }
+            for attested in manifests.compactMap({ style.attestation?.documents(about: $1, for: $0) }) {
+                documents += attested.blobs + [attested.manifest]
+            }
+            let index = style.index(manifests).encoded()
             documents.append(index)
             identity = ImageIdentity(descriptor: style.descriptor(of: index.descriptor, for: nil), config: nil)
             images = entries.map(\.image)

@@ -7,6 +7,8 @@ package import Layers
 package import Registry
 package import Reports
 import Stages
+import SystemPackage
+import Tasks
 
 package struct ImageExport: Sendable {
     let store: Store
@@ -14,6 +16,10 @@ package struct ImageExport: Sendable {
     private var supply: LayerSupply
     let images: any PublishedLayers
     private let report: @Sendable (BuildEvent) -> Void
+    private var blobSources: [BlobDigest: RepositoryName] = [:]
+
+    /// By the store's root and the diff ID. The store itself lets every caller compress a layer that has no blob yet.
+    private static let packing = KeyedFlights<[String]>()
 
     private var threads: Int { (supply.compression ?? .standard).threads }
 
@@ -32,6 +38,13 @@ package struct ImageExport: Sendable {
     package func compressing(as setting: CompressionSetting?) -> ImageExport {
         var export = self
         export.supply.compression = setting ?? supply.compression
+        return export
+    }
+
+    /// The same, with repositories that are known to have blobs: a push to their registry asks it to mount them.
+    package func mounting(from sources: [BlobDigest: RepositoryName]) -> ImageExport {
+        var export = self
+        export.blobSources = sources
         return export
     }
 
@@ -60,7 +73,7 @@ package struct ImageExport: Sendable {
         let base = try await date?.base(of: stage, in: images) ?? config
         date?.apply(to: &config, on: base)
         var layers: [Descriptor] = []
-        for (layer, diffID) in zip(try packedLayers(of: origin), origin.config.diffIDs) {
+        for (layer, diffID) in zip(try await packedInTurn(origin), origin.config.diffIDs) {
             guard let date, date.rewritesLayers, layers.count >= base.diffIDs.count else {
                 layers.append(try await converted(layer, diffID, of: origin))
                 continue
@@ -80,11 +93,21 @@ package struct ImageExport: Sendable {
     /// Adds the layers of a stage to `files`, from whichever blobs hold them.
     package func addLayers(of stage: StageID, to files: FlatFileSystem) async throws {
         let origin = try await images.image(of: stage)
-        for (layer, diffID) in zip(try packedLayers(of: origin), origin.config.diffIDs) {
+        for (layer, diffID) in zip(try await packedInTurn(origin), origin.config.diffIDs) {
             try await withBlob(layer, of: origin) {
                 try store.layers.reading(layer.digest) { try files.add($0, expecting: diffID) }
             }
         }
+    }
+
+    /// Of the exports of this process that share a layer, one compresses it and the others find its blob.
+    private func packedInTurn(_ origin: BaseImage) async throws -> [Descriptor] {
+        guard images.isLocal else { return try packedLayers(of: origin) }
+        var layers: [Descriptor] = []
+        for (layer, diffID) in zip(origin.manifest.layers, origin.config.diffIDs) {
+            layers.append(try await Self.packing.run([store.root.string, diffID.hex]) { try packed(layer, diffID) })
+        }
+        return layers
     }
 
     func packedLayers(of origin: BaseImage) throws -> [Descriptor] {
@@ -133,69 +156,43 @@ package struct ImageExport: Sendable {
     package func push(
         _ content: ExportedContent, style: ImageStyle = .standard, to target: ImageReference, subject: String
     ) async throws -> ImageIdentity {
-        func put(
-            _ image: ExportedImage, for platform: Platform, at name: ManifestTarget?
-        ) async throws -> (manifest: EncodedDocument, config: EncodedDocument) {
-            let pushed = PushedImage(image.config.encoded(), layers: image.layers, style: style, platform: platform)
-            return try await push(pushed, at: name, of: image.origin, to: target.repository, subject)
-        }
-        switch content {
-        case .image(let image):
-            let platform = image.config.platform
-            let (manifest, config) = try await put(image, for: platform, at: ManifestTarget(target))
-            return ImageIdentity(
-                descriptor: style.descriptor(of: manifest.descriptor, for: platform), config: config.digest)
-        case .index(let images):
-            var manifests: [(platform: Platform, manifest: Descriptor)] = []
-            for (platform, image) in images {
-                manifests.append((platform, try await put(image, for: platform, at: nil).manifest.descriptor))
-            }
-            let index = style.index(manifests)
-            let digest = try await client.putIndex(index, at: ManifestTarget(target), of: target.repository)
-            let stored = (index.encoded().digest == digest ? index : index.inOCIForm).encoded()
-            return ImageIdentity(descriptor: style.descriptor(of: stored.descriptor, for: nil), config: nil)
-        }
+        try await upload(to: target.repository, subject).push(content, style: style, at: [ManifestTarget(target)])
     }
 
-    /// A manifest, after everything that it names; without `target`, by its digest. Gives the documents that the registry
-    /// has stored.
+    /// The same for several names, with the result for each. Blobs go to each repository once, and are mounted from the
+    /// first repository of a registry into its others.
+    ///
+    /// - Parameter byDigest: makes no tags.
+    package func push(
+        _ content: ExportedContent, style: ImageStyle, to names: [ImageReference], byDigest: Bool
+    ) async throws -> [ImageIdentity] {
+        var pushed: [RepositoryName: ImageIdentity] = [:]
+        for name in names where pushed[name.repository] == nil {
+            let first = names.map(\.repository).first { $0.registry == name.repository.registry }
+            let targets = byDigest ? [] : names.filter { $0.repository == name.repository }.map { ManifestTarget($0) }
+            pushed[name.repository] = try await upload(
+                to: name.repository, name.text, after: first == name.repository ? nil : first
+            ).push(content, style: style, at: targets)
+        }
+        return names.compactMap { pushed[$0.repository] }
+    }
+
+    /// A manifest, after everything that it names; without `target`, by its digest. Gives the documents that the
+    /// registry has stored.
     @discardableResult
     func push(
         _ image: PushedImage, at target: ManifestTarget?, of origin: BaseImage, to repository: RepositoryName,
         _ subject: String
     ) async throws -> (manifest: EncodedDocument, config: EncodedDocument) {
-        let diffIDs = origin.config.diffIDs
-        for (layer, diffID) in zip(image.manifest.layers, diffIDs) {
-            let upload = LayerUpload(
-                diffID, as: layer, above: diffIDs, to: repository, mountFrom: origin.reference.repository,
-                subject: subject)
-            if try await supply.uploads?.upload(upload, with: client, report: report) != nil { continue }
-            try await push(layer, of: origin, to: repository, mountFrom: origin.reference.repository, subject)
-        }
-        let image = try await image.withLayer(in: repository, client, store)
-        let config = image.config
-        try await client.push(config, to: repository)
-        let manifest = try await client.putImage(image.document, at: target, of: repository) { blob in
-            if blob.digest == config.digest {
-                try await client.push(config, to: repository, asksFirst: false)
-            } else {
-                try await push(blob, of: origin, to: repository, mountFrom: nil, subject, asksFirst: false)
-            }
-        }
-        return (manifest, config)
+        try await upload(to: repository, subject).push(image, of: origin, at: target)
     }
 
-    private func push(
-        _ layer: Descriptor, of origin: BaseImage, to repository: RepositoryName, mountFrom other: RepositoryName?,
-        _ subject: String, asksFirst: Bool = true
-    ) async throws {
-        let reader = LazyBlob { try await opened(layer, of: origin) }
-        let transfer = Transfer(.push, subject: subject, blob: layer.digest)
-        let report = report
-        try await client.pushBlob(
-            layer.digest, size: layer.size, to: repository, mountFrom: other, asksFirst: asksFirst,
-            progress: { report(.transferred(transfer, byteCount: $0, total: layer.size)) },
-            source: { offset, count in try await reader.file().read(offset, count) })
+    private func upload(
+        to repository: RepositoryName, _ subject: String, after sibling: RepositoryName? = nil
+    ) -> ImageUpload {
+        ImageUpload(export: self, to: repository, subject: subject, supply: supply, report: report) { [blobSources] in
+            sibling ?? blobSources[$0].flatMap { $0.registry == repository.registry ? $0 : nil }
+        }
     }
 
     /// The blob of a layer, fetched where it is not on this node.
@@ -203,7 +200,7 @@ package struct ImageExport: Sendable {
         try await opened(layer, of: image.origin).file
     }
 
-    private func opened(_ layer: Descriptor, of origin: BaseImage) async throws -> (file: OwnedBlob, isFetched: Bool) {
+    func opened(_ layer: Descriptor, of origin: BaseImage) async throws -> (file: OwnedBlob, isFetched: Bool) {
         do {
             let isFetched = try await supply.fetch(layer, of: origin, report: report)
             return (try OwnedBlob(store.blobs.open(layer.digest)), isFetched)

@@ -1,4 +1,4 @@
-// The media types and annotations with which an image's manifests and index are written.
+// The media types, annotations and attestations with which an image's manifests and index are written.
 import Digests
 package import Images
 
@@ -20,16 +20,20 @@ package struct ImageAnnotation: Hashable, Sendable {
     }
 }
 
-package struct ImageStyle: Hashable, Sendable {
+package struct ImageStyle: Sendable {
     private let isOCI: Bool
     private let annotations: [ImageAnnotation]
+    /// Only an index holds it.
+    let attestation: ImageAttestation?
 
     /// Docker's form where the layers allow it.
     package static let standard = ImageStyle(isOCI: false)
 
-    /// Docker's form has no annotations, so any of them chooses OCI's. Of two with one key the later counts.
-    package init(isOCI: Bool, annotations: [ImageAnnotation] = []) {
-        self.isOCI = isOCI || !annotations.isEmpty
+    /// Docker's form has no annotations or attestations, so any of them chooses OCI's. Of two annotations with one key
+    /// the later counts.
+    package init(isOCI: Bool, annotations: [ImageAnnotation] = [], attestation: ImageAttestation? = nil) {
+        self.isOCI = isOCI || !annotations.isEmpty || attestation != nil
+        self.attestation = attestation
         self.annotations = annotations
     }
 
@@ -41,8 +45,10 @@ package struct ImageStyle: Hashable, Sendable {
     }
 
     func index(_ images: [(platform: Platform, manifest: Descriptor)]) -> ManifestIndex {
-        ManifestIndex(
-            mediaType: ManifestIndex(images).mediaType, manifests: images.map { descriptor(of: $1, for: $0) },
+        let attested = images.compactMap { attestation?.documents(about: $1, for: $0).entry }
+        return ManifestIndex(
+            mediaType: ManifestIndex(images).mediaType,
+            manifests: images.map { descriptor(of: $1, for: $0) } + attested,
             annotations: values(at: .index, for: nil))
     }
 
