@@ -27,6 +27,7 @@ final class BuiltImages {
 
     let root = TemporaryPath.unique()
     let store: Store
+    let registry = RegistryClient(RegistryConfiguration(now: { 0 }, jitter: { 0 }, logger: Logger(label: "test")))
     private var repo = Repo()
 
     static let created = "2030-01-02T03:04:05.678Z"
@@ -85,12 +86,28 @@ final class BuiltImages {
         var flags = OutputFlags()
         flags.outputs = outputs.map { $0.replacing("@", with: root) }
         change(&flags)
-        let platforms = try (record.platforms.isEmpty ? [record] : record.platforms).map { try Platform($0.platform) }
-        let client = RegistryClient(RegistryConfiguration(now: { 0 }, jitter: { 0 }, logger: Logger(label: "test")))
-        let supply = LayerSupply(store: store, registry: client, published: repo)
-        let export = ImageExport(store: store, client: client, supply: supply, images: repo) { _ in }
-        return try await OutputPlan(flags, platforms: platforms)
+        return try await OutputPlan(flags, platforms: Self.platforms(of: record))
             .write(record, sourceDate: sourceDate, export: export, store: store, threads: Self.threads)
+    }
+
+    /// As a remote client's build with the options of `facts`.
+    @discardableResult
+    func send(
+        _ record: ImageRecord, to client: any OutputClient, _ exporters: ClientExporter..., facts: BuildFacts
+    ) async throws -> (response: [String: String], summary: [String]) {
+        try await ClientOutputs(
+            exporters, options: facts.options, platforms: Self.platforms(of: record), client: client
+        )
+        .write(record, sourceDate: nil, facts: facts, export: export, store: store, threads: Self.threads)
+    }
+
+    var export: ImageExport {
+        let supply = LayerSupply(store: store, registry: registry, published: repo)
+        return ImageExport(store: store, client: registry, supply: supply, images: repo) { _ in }
+    }
+
+    private static func platforms(of record: ImageRecord) throws -> [Platform] {
+        try (record.platforms.isEmpty ? [record] : record.platforms).map { try Platform($0.platform) }
     }
 
     // MARK: Files below `root`

@@ -50,8 +50,8 @@ enum AnnotationSyntax {
     }
 
     /// Refuses an annotation that would be written nowhere.
-    static func check(_ annotation: ImageAnnotation, platforms: [Platform]) throws(UsageError) {
-        if platforms.count < 2, annotation.level == .index || annotation.level == .indexDescriptor {
+    static func check(_ annotation: ImageAnnotation, platforms: [Platform], hasIndex: Bool) throws(UsageError) {
+        if !hasIndex, annotation.level == .index || annotation.level == .indexDescriptor {
             throw UsageError(
                 "the annotation \(annotation.key) is for the level \(annotation.level.rawValue), but an image with one "
                     + "platform has no index: use the level manifest, or build several platforms")

@@ -26,6 +26,8 @@ package struct BuildFacts: Sendable {
     package var remoteContext: Material?
     /// By target platform, with those of linked targets.
     package var materials: [Platform: Set<Material>] = [:]
+    /// For the layer blobs of the images in `materials`, the repository that has each: a push mounts them from there.
+    package var blobSources: [BlobDigest: RepositoryName] = [:]
 
     package init(builderPlatform: Platform) { self.builderPlatform = builderPlatform }
 }

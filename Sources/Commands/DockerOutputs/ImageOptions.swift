@@ -11,6 +11,7 @@ struct ImageOptions: Equatable, Sendable {
     var annotations: [ImageAnnotation] = []
     var rewritesTimestamps = false
     var compression: CompressionSetting?
+    var pushesByDigest = false
 
     init() {}
 
@@ -22,6 +23,15 @@ struct ImageOptions: Equatable, Sendable {
             annotations.append(try AnnotationSyntax.annotation(ofAttribute: key, value: value))
         }
         compression = try Self.compression(taking: &fields, warnings: &warnings)
+    }
+
+    func checkAnnotations(platforms: [Platform], hasIndex: Bool) throws(UsageError) {
+        if let first = annotations.first, usesOCITypes == false {
+            throw UsageError("the annotation \(first.key) needs OCI media types: remove oci-mediatypes=false")
+        }
+        for annotation in annotations {
+            try AnnotationSyntax.check(annotation, platforms: platforms, hasIndex: hasIndex)
+        }
     }
 
     /// Each name once, in the given order.

@@ -25,6 +25,12 @@ struct OutputFields {
         }
     }
 
+    /// Those that a client has parsed; their keys keep their case.
+    init(_ exporter: ClientExporter) {
+        text = "type=\(exporter.type)"
+        fields = exporter.attributes.sorted { $0.key < $1.key }
+    }
+
     /// The last value of `key`.
     mutating func take(_ key: String) -> String? { take { $0 == key }.last?.value }
 

@@ -77,10 +77,7 @@ struct OutputRequest: Sendable {
                     + "--platform, or use --push or --output type=oci,dest=FILE")
         default: break
         }
-        if let first = options.annotations.first, options.usesOCITypes == false {
-            throw UsageError("the annotation \(first.key) needs OCI media types: remove oci-mediatypes=false")
-        }
-        for annotation in options.annotations { try AnnotationSyntax.check(annotation, platforms: platforms) }
+        try options.checkAnnotations(platforms: platforms, hasIndex: platforms.count > 1)
     }
 
     private mutating func checkTogether() throws(UsageError) {

@@ -1,5 +1,6 @@
 // Writes the outputs of one built image.
 import BlobStore
+import Digests
 import Images
 import Layers
 import Publishing
@@ -16,6 +17,12 @@ struct OutputWriter: Sendable {
     let export: ImageExport
     let store: Store
     let loader: DockerLoader?
+    /// One platform, too, gets an index or a directory of its own.
+    var isMultiPlatform = false
+    /// Needs an index: `isMultiPlatform`, or several platforms.
+    var attestation: ImageAttestation?
+    /// Gives a file for the top of a platform's files.
+    var addedFile: (@Sendable (ImageRecord) async throws -> (name: String, bytes: [UInt8]))?
     /// Called when nothing but the writing is left to do for a stream.
     let willWrite: @Sendable (StreamDestination) throws -> Void
 
@@ -25,8 +32,12 @@ struct OutputWriter: Sendable {
     ) async throws -> (identity: ImageIdentity, summary: String) {
         let export = export.compressing(as: options.compression)
         let date = sourceDate.map { SourceDate(ofSingleStage: $0, rewritesLayers: options.rewritesTimestamps) }
-        let content = try await export.content(of: record, removing: .inputRecord, adding: labels, date: date)
-        let style = ImageStyle(isOCI: options.usesOCITypes ?? false, annotations: options.annotations)
+        var content = try await export.content(of: record, removing: .inputRecord, adding: labels, date: date)
+        if isMultiPlatform, case .image(let image) = content {
+            content = .index([(try Platform(record.platform), image)])
+        }
+        let style = ImageStyle(
+            isOCI: options.usesOCITypes ?? false, annotations: options.annotations, attestation: attestation)
         let image = ImageDocuments(content, style: style)
         let names = options.names
         let title = names.isEmpty ? "the image" : names.map(DockerArchive.familiar).joined(separator: ", ")
@@ -36,11 +47,10 @@ struct OutputWriter: Sendable {
         switch target {
         case .nowhere: return (image.identity, "kept \(title) in the build cache")
         case .registry:
-            var pushed: [ImageIdentity] = []
-            for name in names {
-                pushed.append(try await export.push(content, style: style, to: name, subject: name.text))
+            let pushed = try await export.push(content, style: style, to: names, byDigest: options.pushesByDigest)
+            let places = zip(names, pushed).map {
+                "\(options.pushesByDigest ? $0.repository.description : $0.normal)@\($1.descriptor.digest)"
             }
-            let places = zip(names, pushed).map { "\($0.normal)@\($1.descriptor.digest)" }
             return (pushed.first ?? image.identity, "pushed " + places.joined(separator: ", "))
         case .daemon:
             let archive = try await archive(isForDocker: true)
@@ -61,7 +71,7 @@ struct OutputWriter: Sendable {
 
     /// Gives a line for people. As in BuildKit, the source date is the time of every file.
     func write(_ target: BuildOutput.FilesTarget, splitsPlatforms: Bool?) async throws -> String {
-        let files = try await files(splitsPlatforms: splitsPlatforms ?? (record.platforms.count > 1))
+        let files = try await files(splitsPlatforms: splitsPlatforms)
         switch target {
         case .archive(let stream):
             try willWrite(stream)
@@ -74,10 +84,12 @@ struct OutputWriter: Sendable {
         }
     }
 
-    private func files(splitsPlatforms: Bool) async throws -> FlatFileSystem {
+    func files(splitsPlatforms: Bool?) async throws -> FlatFileSystem {
+        let splitsPlatforms = splitsPlatforms ?? (isMultiPlatform || record.platforms.count > 1)
         let files = try FlatFileSystem(spoolingAt: store.work.temporaryPath("files")) { try Task.checkCancellation() }
         for image in record.platforms.isEmpty ? [record] : record.platforms {
             try await export.addLayers(of: image.facts.id, to: files)
+            if let file = try await addedFile?(image) { try Self.add(file.name, file.bytes, to: files) }
             let subdirectory = splitsPlatforms ? image.platform.replacing("/", with: "_") : nil
             guard let path = files.finishImage(in: subdirectory) else { continue }
             throw PublishingError(
@@ -85,5 +97,14 @@ struct OutputWriter: Sendable {
                     + "files different names")
         }
         return files
+    }
+
+    private static func add(_ name: String, _ bytes: [UInt8], to files: FlatFileSystem) throws {
+        var layer: [UInt8] = []
+        let archive = try unsafe FileArchive { unsafe layer += $0 }
+        try archive.begin(name, size: Int64(bytes.count))
+        try archive.append(bytes)
+        try archive.close()
+        try files.add(ByteSource(layer), expecting: BlobDigest(of: layer))
     }
 }

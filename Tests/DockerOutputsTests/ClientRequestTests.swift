@@ -1,0 +1,80 @@
+// What is accepted, warned about and refused in a remote client's exporters and attestations.
+import Images
+import Testing
+
+@testable import DockerOutputs
+
+@Suite struct `A client's request` {
+    private func plan(_ exporters: ClientExporter..., options: [String: String] = [:]) throws -> ClientOutputs {
+        try ClientOutputs(exporters, options: options, platforms: [amd64], client: RecordingClient())
+    }
+
+    @Test func `has no warning for what buildx and Compose send`() throws {
+        let outputs = try plan(
+            exporter("docker", ["load": "true", "push": "false", "name": "team/web", "context": "default"]),
+            exporter("oci", ["prefer-image-digest": "true", "buildinfo-attrs": "1", "tar": "true"]),
+            exporter("image", ["push": "true", "unpack": "false", "name": "r.example/a:1,r.example/a:2,r.example/b"]),
+            exporter("image", ["push": "", "push-by-digest": "true", "name-canonical": "true", "name": "r.example/c"]),
+            exporter("image", ["name": "r.example/kept", "annotation-index.Key": "v"]), options: defaultProvenance)
+        #expect(outputs.warnings == [])
+        #expect(outputs.pushRepositories.map(\.description) == ["r.example/a", "r.example/b", "r.example/c"])
+        #expect(outputs.displayName == "web")
+        #expect(outputs.title == "exporting to docker image format, oci image format, image")
+        #expect(try plan().isEmpty && !outputs.isEmpty)
+    }
+
+    @Test func `is warned of what has no effect`() throws {
+        let options = ["attest:provenance": "type=provenance,mode=max,builder-id=https://ci.example/1"]
+        let warnings = try plan(exporter("image", ["registry.insecure": "true", "colour": "red"]), options: options)
+            .warnings
+        try #require(warnings.count == 3)
+        #expect(warnings[0].contains("--insecure-registry") && warnings[1].contains("\"colour\""))
+        #expect(warnings[2].contains("mode=max is written as mode=min"))
+        #expect(try plan(options: options).warnings == [])
+    }
+
+    @Test(arguments: [
+        (exporter("moby"), "type is unknown"), (exporter("oci", ["tar": "false"]), "tar=false"),
+        (exporter("docker", ["tar": "0"]), "tar=false"), (exporter("local", ["mode": "delete"]), "mode=delete"),
+        (exporter("image", ["push": "true"]), "without a name"),
+        (exporter("image", ["push": "maybe"]), "not a boolean"),
+        (exporter("image", ["push": "true", "push-by-digest": "true", "name": "a:1"]), "a:1 has one"),
+        (exporter("image", ["oci-mediatypes": "false"]), "--provenance=false"),
+        (exporter("oci", ["annotation-index.a": "b"]), "has no index"),
+        (exporter("tar", ["source-date-epoch": "-1"]), "source-date-epoch=-1"),
+        (exporter("image", ["name": String(repeating: "a,", count: 1_000)]), "1000 names"),
+    ])
+    func `is refused for an exporter`(given: ClientExporter, reason: String) async {
+        #expect(await failure { _ = try plan(given, options: defaultProvenance) }.contains(reason))
+    }
+
+    @Test(arguments: [
+        ("attest:sbom", "type=sbom", "type=sbom is not supported"), ("build-arg:BUILDKIT_ATTEST_SBOM", "", "type=sbom"),
+        ("attest:other", "", "type=other"), ("attest:provenance", "version=v0.2", "version=v0.2"),
+        ("attest:provenance", "mode=some", "mode=some"), ("attest:provenance", "\"a", "not valid CSV"),
+        ("attest:provenance", "mode=min", "can't hold an index"), ("multi-platform", "true", "can't hold an index"),
+    ])
+    func `is refused for an option`(key: String, value: String, reason: String) async {
+        #expect(await failure { _ = try plan(exporter("docker"), options: [key: value]) }.contains(reason))
+    }
+
+    @Test func `may disable attestations`() throws {
+        let options = ["attest:sbom": "type=sbom,disabled=true", "attest:provenance": "disabled=true"]
+        #expect(try ProvenanceRequest(options: options) == nil)
+    }
+
+    @Test func `gets provenance where BuildKit attaches it`() throws {
+        func attested(_ types: [String], _ options: [String: String], isMultiPlatform: Bool = false) throws -> [String]
+        {
+            let build = ClientOutput.Build(
+                platforms: [], isMultiPlatform: isMultiPlatform, provenance: try ProvenanceRequest(options: options))
+            var warnings: [String] = []
+            return try types.filter { try ClientOutput(exporter($0), of: build, warnings: &warnings).hasProvenance }
+        }
+        let types = ["image", "oci", "tar", "local"]
+        #expect(try attested(types + ["docker"], defaultProvenance) == ["image"])
+        #expect(try attested(types, defaultProvenance, isMultiPlatform: true) == ["image", "oci"])
+        #expect(try attested(types, explicitProvenance) == types)
+        #expect(try attested(types, [:]) == [])
+    }
+}
