@@ -1,4 +1,5 @@
 // The in-toto statement of a build.
+import BuildInputs
 import Digests
 import Images
 import Testing

@@ -1,4 +1,5 @@
 // A build's SLSA v1 provenance as an in-toto statement, in BuildKit's minimal mode (its slsa-definitions.md).
+import BuildInputs
 import Digests
 import Images
 import Publishing
@@ -89,7 +90,7 @@ struct Provenance: Sendable {
         }
     }
 
-    private static func resource(_ material: BuildFacts.Material) -> (uri: String, algorithm: String, hex: String) {
+    private static func resource(_ material: BuildMaterial) -> (uri: String, algorithm: String, hex: String) {
         switch material {
         case .image(let name, let platform, let digest):
             (ProvenanceNames.packageURL(name, platform), "sha256", digest.hex)

@@ -55,6 +55,7 @@ struct AcceptedConnection {
             }
             channel.closeFuture.whenComplete { _ in end.cancel() }
             try speakHTTP2(secure, channel, watch, .pages)
+        case nil where serving.limits.assumesHTTP2: try speakHTTP2(secure, channel, watch, serving.limits)
         case nil where !offered.contains("http/1.1"): throw TLSFailure.noCommonProtocol
         default: try speakHTTP1(channel, watch, scheme: "https", certificate: secure.peerCertificate)
         }

@@ -28,6 +28,9 @@ package struct LinkLimits: Sendable {
     /// Bytes of a request's body that are thrown away after its response so that the connection can go on.
     package var discardedBytesMax = 1 << 20
 
+    /// A caller that offers no ALPN name speaks HTTP/2.
+    var assumesHTTP2 = false
+
     package init() {}
 
     /// Between nodes, who know each other: streams stay open for days, silence is found out.
@@ -55,6 +58,8 @@ package struct LinkLimits: Sendable {
     /// For gRPC clients that are known: the owner of a unix socket, or who showed a certificate.
     package static var grpc: LinkLimits {
         var limits = LinkLimits()
+        // buildx's remote driver makes the TLS connection itself, and offers no protocol.
+        limits.assumesHTTP2 = true
         // `buildx bake` holds four or more streams for each target, and Ctrl-C resets them all at once.
         limits.http2.streamsMax = 4096
         limits.http2.resetsMax = 4 * 4096
