@@ -26,6 +26,8 @@ package enum FileTreeError: Error, Equatable, CustomStringConvertible {
     case fileTooLarge(path: String, bytes: Int, limitBytes: Int)
     /// A file that was listed and changed or vanished before it was read.
     case changedWhileRead(path: String)
+    /// A file that another host listed with a size, and then sent without bytes.
+    case notSent(path: String)
 
     package var description: String {
         switch self {
@@ -67,6 +69,9 @@ package enum FileTreeError: Error, Equatable, CustomStringConvertible {
             "\(path): has \(bytes) bytes; the limit for one read is \(limit)."
         case .changedWhileRead(let path):
             "\(path): the file changed while it was read. Run it again."
+        case .notSent(let path):
+            "\(path): the client listed the file but sent none of its bytes. Make it readable for the client, or list "
+                + "it in .dockerignore."
         }
     }
 }
