@@ -1,0 +1,118 @@
+// The files that clients sent for earlier builds, so that unchanged ones are not asked for again.
+import FileTrees
+import Synchronization
+package import SystemPackage
+
+package final class ContextCache: Sendable {
+    struct Limits: Sendable {
+        var bytes = 8 << 30
+        var entries = 2_000_000
+        var packs = 4_096
+    }
+
+    /// Bytes, because strings with different bytes can be equal.
+    struct Key: Hashable, Sendable {
+        private let parts: [[UInt8]]
+
+        init(owner: String, sharedKey: String, directory: String) {
+            parts = [owner, sharedKey, directory].map { Array($0.utf8) }
+        }
+    }
+
+    /// All that a list tells of a file's bytes.
+    struct Stamp: Hashable, Sendable {
+        let path: PathBytes
+        let byteCount: Int
+        let modifiedNanoseconds: Int64
+        let permissions: UInt32
+
+        /// tar, Nix and npm give files with different bytes the same whole second.
+        fileprivate var isTrusted: Bool { modifiedNanoseconds % 1_000_000_000 != 0 }
+    }
+
+    private struct PackRecord {
+        let pack: Pack
+        let key: Key
+        let byteCount: Int
+        /// Of the files that it came with; later packs may have replaced some.
+        let paths: [PathBytes]
+        var currentCount: Int
+        var lastUse: Int
+    }
+
+    private struct State {
+        var files: [Key: [PathBytes: (stamp: Stamp, file: PackedFile)]] = [:]
+        var packs: [ObjectIdentifier: PackRecord] = [:]
+        var (byteCount, entryCount, clock) = (0, 0, 0)
+
+        mutating func remove(_ id: ObjectIdentifier) -> Pack? {
+            guard let record = packs.removeValue(forKey: id) else { return nil }
+            for path in record.paths where files[record.key]?[path]?.file.pack === record.pack {
+                files[record.key]?[path] = nil
+            }
+            if files[record.key]?.isEmpty == true { files[record.key] = nil }
+            byteCount -= record.byteCount
+            entryCount -= record.paths.count
+            return record.pack
+        }
+    }
+
+    let turns: TransferTurns<Key>
+    let temporaryPath: @Sendable () -> FilePath
+    private let limits: Limits
+    private let state = Mutex(State())
+
+    /// - Parameter temporaryPath: gives a new path each time, in a directory that exists.
+    package convenience init(temporaryPath: @escaping @Sendable () -> FilePath) {
+        self.init(limits: Limits(), turns: TransferTurns(), temporaryPath: temporaryPath)
+    }
+
+    init(limits: Limits, turns: TransferTurns<Key>, temporaryPath: @escaping @Sendable () -> FilePath) {
+        (self.limits, self.turns, self.temporaryPath) = (limits, turns, temporaryPath)
+    }
+
+    /// One answer for each stamp.
+    func files(_ stamps: [Stamp], of key: Key) -> [PackedFile?] {
+        state.withLock { state in
+            state.clock += 1
+            let (known, now) = (state.files[key] ?? [:], state.clock)
+            return stamps.map { stamp in
+                guard let entry = known[stamp.path], entry.stamp == stamp else { return nil }
+                state.packs[ObjectIdentifier(entry.file.pack)]?.lastUse = now
+                return entry.file
+            }
+        }
+    }
+
+    /// - Parameter files: all in one pack of `byteCount` bytes, each path once.
+    func keep(_ files: [(stamp: Stamp, file: PackedFile)], packBytes byteCount: Int, of key: Key) {
+        let files = files.filter { $0.stamp.isTrusted && $0.stamp.byteCount == $0.file.byteCount }
+        guard let pack = files.first?.file.pack, byteCount <= limits.bytes, files.count <= limits.entries else {
+            return
+        }
+        // Released after the lock, since that removes their files.
+        var removed: [Pack?] = []
+        state.withLock { state in
+            for entry in files {
+                guard let old = state.files[key, default: [:]].updateValue(entry, forKey: entry.stamp.path) else {
+                    continue
+                }
+                let id = ObjectIdentifier(old.file.pack)
+                state.packs[id]?.currentCount -= 1
+                if state.packs[id]?.currentCount == 0 { removed.append(state.remove(id)) }
+            }
+            state.clock += 1
+            state.packs[ObjectIdentifier(pack)] = PackRecord(
+                pack: pack, key: key, byteCount: byteCount, paths: files.map(\.stamp.path), currentCount: files.count,
+                lastUse: state.clock)
+            state.byteCount += byteCount
+            state.entryCount += files.count
+            while state.byteCount > limits.bytes || state.entryCount > limits.entries
+                || state.packs.count > limits.packs,
+                let oldest = state.packs.min(by: { $0.value.lastUse < $1.value.lastUse })?.key
+            {
+                removed.append(state.remove(oldest))
+            }
+        }
+    }
+}

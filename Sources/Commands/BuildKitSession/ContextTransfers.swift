@@ -1,0 +1,112 @@
+// Fetches the build contexts of one session: each request once, and of its files only those that the cache lacks.
+import FileTrees
+import GRPC
+import Synchronization
+import Tasks
+
+final class ContextTransfers: Sendable {
+    private struct Answer: Sendable {
+        let tree: PackedTree
+        /// False where the list was too narrow for the one who asked.
+        let hasContents: Bool
+    }
+
+    /// Answers that a session remembers; each holds a list and keeps its packs.
+    private static let answersMax = 256
+    /// Between two reports of progress.
+    private static let progressBytes = 256 << 10
+
+    private let channel: any GRPCChannel
+    private let cache: ContextCache
+    private let flights = KeyedFlights<[[[UInt8]]]>()
+    private let answers = Mutex<[[[[UInt8]]]: Answer]>([:])
+
+    init(_ channel: any GRPCChannel, cache: ContextCache) { (self.channel, self.cache) = (channel, cache) }
+
+    func tree(_ request: SyncRequest, key: ContextCache.Key, progress: (Int64) -> Void) async throws -> PackedTree {
+        try await request.untilComplete { request in
+            let identity = request.identity
+            let tree = try await flights.run(identity) {
+                if let known = answers.withLock({ $0[identity] }),
+                    known.hasContents || request.paths.widened(for: known.tree.list) != nil
+                {
+                    return known.tree
+                }
+                let answer = try await transfer(request, key, progress)
+                answers.withLock { if $0.count < Self.answersMax { $0[identity] = answer } }
+                return answer.tree
+            }
+            return (tree.list, tree)
+        }
+    }
+
+    private func transfer(_ request: SyncRequest, _ key: ContextCache.Key, _ progress: (Int64) -> Void) async throws
+        -> Answer
+    {
+        try await channel.call(FileReceiver.method, metadata: request.metadata) { stream in
+            let receiver = try await FileReceiver(stream)
+            let list = request.tree(of: receiver.list)
+            let isComplete = request.paths.widened(for: list) == nil
+            let contents = isComplete ? try await contents(of: list, from: receiver, key, progress) : [:]
+            try await receiver.finish()
+            return Answer(tree: PackedTree(list, contents: contents), hasContents: isComplete)
+        }
+    }
+
+    private func contents(
+        of list: ListedTree, from receiver: FileReceiver, _ key: ContextCache.Key, _ progress: (Int64) -> Void
+    ) async throws -> [Int: PackedTree.Content] {
+        var (contents, wanted) = ([Int: PackedTree.Content](), Set<Int>())
+        for node in list.nodes {
+            guard case .file(let id) = node.kind else { continue }
+            if receiver.list.byteCounts[id] == 0 { contents[id] = .empty } else { wanted.insert(id) }
+        }
+        func uncached(_ ids: [Int]) -> [Int] {
+            for (id, file) in zip(ids, cache.files(ids.map(receiver.list.stamp), of: key)) {
+                contents[id] = file.map { .packed($0) }
+            }
+            return ids.filter { contents[$0] == nil }
+        }
+        let missing = uncached(wanted.sorted())
+        if missing.isEmpty { return contents }
+        try await cache.turns.run(key) { advance in
+            // The transfer before this one may have brought them.
+            let files = try await fetch(uncached(missing), from: receiver, key) { byteCount in
+                advance(byteCount)
+                progress(Int64(byteCount))
+            }
+            for (id, file) in files { contents[id] = .packed(file) }
+        }
+        return contents
+    }
+
+    /// Leaves out a file that came without bytes: that is how fsutil sends one that it can't open.
+    private func fetch(_ ids: [Int], from receiver: FileReceiver, _ key: ContextCache.Key, _ progress: (Int) -> Void)
+        async throws -> [(id: Int, file: PackedFile)]
+    {
+        if ids.isEmpty { return [] }
+        let writer = try PackWriter(creating: cache.temporaryPath())
+        var (files, reported) = ([(id: Int, file: PackedFile)](), 0)
+        try await receiver.receive(ids) { id, bytes in
+            guard bytes.isEmpty else {
+                try writer.append(bytes, to: id)
+                guard writer.byteCount - reported >= Self.progressBytes else { return }
+                reported = writer.byteCount
+                return progress(reported)
+            }
+            if let file = writer.end(id) { files.append((id, file)) }
+        }
+        try writer.flush()
+        progress(writer.byteCount)
+        cache.keep(files.map { (receiver.list.stamp($0.id), $0.file) }, packBytes: writer.byteCount, of: key)
+        return files
+    }
+}
+
+extension FileList {
+    fileprivate func stamp(_ id: Int) -> ContextCache.Stamp {
+        ContextCache.Stamp(
+            path: nodes[id].path, byteCount: byteCounts[id], modifiedNanoseconds: nodes[id].modifiedNanoseconds,
+            permissions: nodes[id].permissions)
+    }
+}
