@@ -2,8 +2,8 @@
 // on its saved inputs as plain tests.
 
 package enum FuzzTarget: String, CaseIterable, Sendable {
-    case calls, challenge, credentials, dockerfile, etcd, expansion, files, git, gossip, http2, ignore, layer, link
-    case locks, manifest, message, mirrors, project, registry, template, tls
+    case calls, challenge, credentials, dockerfile, etcd, expansion, files, filesync, git, gossip, http2, ignore, layer
+    case link, locks, manifest, message, mirrors, project, registry, template, tls
 
     /// Returns when the reader took the bytes, or refused them as it should.
     package func check(_ bytes: [UInt8]) throws(BrokenProperty) {
@@ -15,6 +15,7 @@ package enum FuzzTarget: String, CaseIterable, Sendable {
         case .etcd: try checkEtcd(bytes)
         case .expansion: try checkExpansion(bytes)
         case .files: try checkFiles(bytes)
+        case .filesync: try checkFileSync(bytes)
         case .git: try checkGit(bytes)
         case .gossip: try checkGossip(bytes)
         case .http2: try checkHTTP2(bytes)
