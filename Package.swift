@@ -51,7 +51,7 @@ let modules: [Target] = [
     module(
         "Transport", in: .network,
         uses: ["HTTP2", "HTTPMessages", "RPC", "TLS", .httpTypes, .logging, .nioCore, .nioHTTP1, .nioPosix]),
-    module("GRPC", in: .network, uses: ["HTTPMessages", "Wire"]),
+    module("GRPC", in: .network, uses: ["GoCompat", "HTTPMessages", "Tasks", "Transport", "Wire", .httpTypes]),
 
     // Solve: stages, their inputs, and the machines that plan and schedule them.
     module("Scheduling", in: .solve),
@@ -66,7 +66,9 @@ let modules: [Target] = [
         ]),
     module(
         "BuildInputs", in: .solve,
-        uses: ["Digests", "Fetching", "FileTrees", "Git", "GoCompat", "Linux", "SSH", "Stages", "Tasks", .system]),
+        uses: [
+            "Digests", "Fetching", "FileTrees", "Git", "GoCompat", "Images", "Linux", "SSH", "Stages", "Tasks", .system,
+        ]),
 
     // Frontend: configurations and Dockerfiles, turned into stages.
     module("Dockerfiles", in: .frontend, uses: ["GoCompat", "Images"]),
@@ -231,10 +233,13 @@ let modules: [Target] = [
 
     // Commands: what the executable's commands do.
     module(
+        "BuildKitSession", in: .commands,
+        uses: ["FileTrees", "GRPC", "GoCompat", "Linux", "Registry", "SSH", "Tasks", .system]),
+    module(
         "DockerOutputs", in: .commands,
         uses: [
-            "BlobStore", "CommandSupport", "Digests", "Dockerfiles", "GoCompat", "Images", "Layers", "Linux",
-            "Publishing", "Reports", .system,
+            "BlobStore", "BuildInputs", "CommandSupport", "Digests", "Dockerfiles", "GoCompat", "HTTPClient", "Images",
+            "Layers", "Linux", "Publishing", "Reports", .system,
         ]),
     module(
         "DockerFlags", in: .commands,
@@ -267,6 +272,14 @@ let modules: [Target] = [
             "TLS", "Tasks", "TemplateRuntime", .logging, .system,
         ]),
     module(
+        "BuildKitServer", in: .commands,
+        uses: [
+            "BlobStore", "BuildDriver", "BuildInputs", "BuildKitSession", "CommandSupport", "Digests", "DockerFlags",
+            "DockerOutputs", "DockerfileStages", "Dockerfiles", "GRPC", "Git", "GoCompat", "HTTPMessages", "Images",
+            "MeshAccess", "PKI", "PeerConnections", "Publishing", "Reports", "Sandbox", "Settings", "Stages", "TLS",
+            "Tasks", "Transport", .system,
+        ]),
+    module(
         "HostChecks", in: .commands,
         uses: [
             "BlobStore", "BuildDriver", "Etcd", "Executor", "Git", "Gossip", "HTTPClient", "Images", "Linux",
@@ -277,12 +290,12 @@ let modules: [Target] = [
     .executableTarget(
         name: "weft",
         dependencies: [
-            "BlobStore", "BuildDriver", "BuildRecords", "CIEnvironment", "CommandSupport", "Commit", "Dashboard",
-            "Digests", "DockerFlags", "DockerOutputs", "Enrollment", "Executor", "Fetching", "FileTrees", "GoCompat",
-            "Gossip", "HelmValues", "HostChecks", "ImageSpecFrontend", "Images", "Kubernetes", "LedgerRPC", "Ledgers",
-            "Linux", "LockServer", "MeshAccess", "MeshAdmin", "MeshProtocol", "MeshSetup", "NodeDaemon", "NodeState",
-            "PKI", "PeerConnections", "Projects", "Publishing", "Registry", "RegistryCleanup", "Reports", "SSH",
-            "Sandbox", "Settings", "Solver", "Stages", "StapelStages", "TLS", "Tasks", "Templates", "Transport",
+            "BlobStore", "BuildDriver", "BuildKitServer", "BuildRecords", "CIEnvironment", "CommandSupport", "Commit",
+            "Dashboard", "Digests", "DockerFlags", "DockerOutputs", "Enrollment", "Executor", "Fetching", "FileTrees",
+            "GoCompat", "Gossip", "HelmValues", "HostChecks", "ImageSpecFrontend", "Images", "Kubernetes", "LedgerRPC",
+            "Ledgers", "Linux", "LockServer", "MeshAccess", "MeshAdmin", "MeshProtocol", "MeshSetup", "NodeDaemon",
+            "NodeState", "PKI", "PeerConnections", "Projects", "Publishing", "Registry", "RegistryCleanup", "Reports",
+            "SSH", "Sandbox", "Settings", "Solver", "Stages", "StapelStages", "TLS", "Tasks", "Templates", "Transport",
             "VoterSupervisor", .arguments, .logging, .system,
         ],
         swiftSettings: .house, linkerSettings: .program
@@ -396,12 +409,15 @@ let modules: [Target] = [
             "Solver", .system,
         ]),
     tests(of: "BuildRecords", with: ["MeshProtocol", "NodeState", "RPC", "Reports", "Stages", .system]),
+    tests(of: "BuildKitServer", with: ["Digests", "GRPC", "Reports", "Stages"]),
+    tests(of: "BuildKitSession", with: ["FileTrees", "GRPC", "GoCompat", "Linux", "Registry", .system]),
+    tests(of: "GRPC", with: ["GoCompat", "HTTPMessages", "Transport", .httpTypes, .logging, .nioCore, .nioPosix]),
     tests(of: "DockerFlags", with: ["Images", "Projects", "Stages"]),
     tests(
         of: "DockerOutputs",
         with: [
-            "BlobStore", "CommandSupport", "Digests", "Fetching", "Images", "Layers", "Linux", "Publishing", "Registry",
-            "Reports", "Stages", .logging, .system,
+            "BlobStore", "BuildInputs", "CommandSupport", "Digests", "Fetching", "GoCompat", "Images", "Layers",
+            "Linux", "Publishing", "Registry", "Reports", "Stages", .logging, .system,
         ]),
     tests(of: "Dashboard", with: ["BuildRecords", "PKI", "RPC"]),
     tests(of: "VoterSupervisor", with: ["MeshProtocol", .system]),
@@ -449,10 +465,10 @@ let modules: [Target] = [
     .target(
         name: "FuzzTargets",
         dependencies: [
-            "BlobStore", "BuildRecords", "Digests", "DockerfileStages", "Dockerfiles", "Etcd", "FileTrees", "Git",
-            "GoCompat", "Gossip", "HTTP2", "HTTPMessages", "Images", "Layers", "LinkTesting", "Linux", "LockServer",
-            "Locks", "MeshProtocol", "MeshSimulation", "Projects", "RPC", "Registry", "RegistryServer", "Reports",
-            "Settings", "Stages", "TLS", "Templates", .httpTypes, .system,
+            "BlobStore", "BuildKitSession", "BuildRecords", "Digests", "DockerfileStages", "Dockerfiles", "Etcd",
+            "FileTrees", "GRPC", "Git", "GoCompat", "Gossip", "HTTP2", "HTTPMessages", "Images", "Layers",
+            "LinkTesting", "Linux", "LockServer", "Locks", "MeshProtocol", "MeshSimulation", "Projects", "RPC",
+            "Registry", "RegistryServer", "Reports", "Settings", "Stages", "TLS", "Templates", .httpTypes, .system,
         ],
         path: "Tests/FuzzTargets", swiftSettings: .house),
     tests(of: "FuzzTargets"),

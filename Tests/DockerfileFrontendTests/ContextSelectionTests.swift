@@ -1,4 +1,5 @@
 // What is selected of a context is enough for the real copier, and not much more.
+import FileTrees
 import Glibc
 import TestSupport
 import Testing

@@ -10,7 +10,7 @@ package enum AgentProtocol {
     /// OpenSSH's limit for one connection.
     package static let bindingsMax = 16
 
-    static let failure: [UInt8] = [5]
+    package static let failure: [UInt8] = [5]
     static let success: [UInt8] = [6]
     private static let listIdentities: UInt8 = 11
     private static let noIdentities: [UInt8] = [12, 0, 0, 0, 0]
@@ -21,7 +21,7 @@ package enum AgentProtocol {
     static func isBinding(_ message: [UInt8]) -> Bool { message.starts(with: bindingPrefix) }
 
     /// Listing, signing and binding only: nothing that adds, removes or locks keys.
-    static func allows(_ request: [[UInt8]]) -> Bool {
+    package static func allows(_ request: [[UInt8]]) -> Bool {
         guard let last = request.last, request.count <= bindingsMax + 1,
             request.reduce(0, { $0 + $1.count }) <= messageBytesMax, request.dropLast().allSatisfy(isBinding)
         else { return false }
@@ -33,7 +33,7 @@ package enum AgentProtocol {
         request.last == [listIdentities] ? noIdentities : failure
     }
 
-    static func framed(_ message: [UInt8]) -> [UInt8] {
+    package static func framed(_ message: [UInt8]) -> [UInt8] {
         [24, 16, 8, 0].map { UInt8(truncatingIfNeeded: message.count >> $0) } + message
     }
 }

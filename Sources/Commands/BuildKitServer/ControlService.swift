@@ -1,10 +1,12 @@
 // Answers BuildKit's control and gateway APIs: joins the calls of each build, and keeps callers apart.
+import BlobStore
 import BuildDriver
 import BuildKitSession
 import CommandSupport
 import GRPC
 import HTTPMessages
 import Sandbox
+import Stages
 
 final class ControlService: GRPCHandler {
     /// A build or a session. One caller's ids mean nothing in another's calls.

@@ -3,6 +3,7 @@ import BuildInputs
 import CommandSupport
 import Digests
 import DockerOutputs
+import GRPC
 import Images
 import Publishing
 import Reports

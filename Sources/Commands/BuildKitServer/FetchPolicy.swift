@@ -1,5 +1,5 @@
 // The hosts from which the server fetches contexts and sources of ADD for its callers.
-import CommandSupport
+package import CommandSupport
 
 package enum FetchPolicy: Sendable {
     /// For the server's owner, who reaches all that the server does.

@@ -1,5 +1,5 @@
 // Where `weft docker serve` listens, checked.
-import CommandSupport
+package import CommandSupport
 import FoundationEssentials
 import GoCompat
 import SystemPackage

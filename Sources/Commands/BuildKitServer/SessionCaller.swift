@@ -3,6 +3,7 @@ import BuildDriver
 import BuildInputs
 import BuildKitSession
 import CommandSupport
+import Digests
 import DockerFlags
 import DockerOutputs
 import Dockerfiles

@@ -4,6 +4,7 @@ package import GRPC
 package import GoCompat
 package import Linux
 package import Registry
+import SSH
 package import SystemPackage
 
 package final class ClientSession: Sendable {
@@ -114,7 +115,7 @@ package final class ClientSession: Sendable {
 
     /// As `SSHAgent.exchange`.
     package func exchange(_ request: [[UInt8]], withAgent id: String) async throws -> [UInt8] {
-        guard ForwardedAgent.allows(request) else { return ForwardedAgent.failure }
+        guard AgentProtocol.allows(request) else { return AgentProtocol.failure }
         return try await SessionError.explaining("use the client's SSH agent \"\(id)\"") {
             guard HeaderValue.isPlain(id) else { throw SessionError("its id must be printable ASCII. Rename it.") }
             return try await channel.call(Method.forwardAgent, metadata: GRPCMetadata([("buildkit.ssh.id", id)])) {

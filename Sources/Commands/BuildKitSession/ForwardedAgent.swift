@@ -3,26 +3,14 @@ import GRPC
 import SSH
 
 enum ForwardedAgent {
-    /// SSH_AGENT_FAILURE.
-    static let failure: [UInt8] = [5]
     private static let lengthBytes = 4
-    private static let bindingPrefix = [27] + framed(Array("session-bind@openssh.com".utf8))
-
-    /// The rule of `AgentProtocol`: listing, signing and binding only, since the client passes on whatever it gets.
-    static func allows(_ request: [[UInt8]]) -> Bool {
-        guard let last = request.last, request.count <= AgentProtocol.bindingsMax + 1,
-            request.reduce(0, { $0 + $1.count }) <= AgentProtocol.messageBytesMax,
-            request.dropLast().allSatisfy({ $0.starts(with: bindingPrefix) })
-        else { return false }
-        return last == [11] || last.first == 13 || last.starts(with: bindingPrefix)
-    }
 
     /// The reply to the last message.
     static func exchange(_ request: [[UInt8]], over stream: any GRPCClientStream) async throws -> [UInt8] {
         var reply: [UInt8] = []
         for message in request {
             // Where sending fails, receiving tells why.
-            try? await stream.send(BytesMessage(data: framed(message)).encoded)
+            try? await stream.send(BytesMessage(data: AgentProtocol.framed(message)).encoded)
             reply = try await nextReply(stream)
         }
         stream.finishSending()
@@ -41,9 +29,5 @@ enum ForwardedAgent {
             if bytes.count == lengthBytes + length { return Array(bytes.dropFirst(lengthBytes)) }
         }
         throw SessionError("it closed the connection without a reply. Check that the agent is running.")
-    }
-
-    private static func framed(_ message: [UInt8]) -> [UInt8] {
-        [24, 16, 8, 0].map { UInt8(truncatingIfNeeded: message.count >> $0) } + message
     }
 }

@@ -77,7 +77,7 @@ package struct ContextSelection: PathMatcher {
         needed.insert(base)
         let depth = LinkWalk.parts(of: base).count + source.wildcards.count
         var (matches, targets) = ([PathBytes](), [PathBytes]())
-        for path in try context.paths(below: base, matching: BasePath(base, Wildcards(globs: source.wildcards))) {
+        for path in try context.paths(below: base, matching: BasePath(base, LeadingGlobs(source.wildcards))) {
             if let last = matches.last, GoPath.isStrictlyInside(path, base: last) { continue }
             let parts = LinkWalk.parts(of: path)
             guard parts.count == depth, try context.linkTarget(at: path) != nil else {
@@ -108,20 +108,6 @@ package struct ContextSelection: PathMatcher {
 }
 
 extension ContextSelection {
-    /// Paths whose leading elements the globs match, one each.
-    private struct Wildcards: PathMatcher {
-        let globs: [GoGlob]
-
-        func isMatched(_ path: PathBytes) -> Bool { matchedCount(path) == globs.count }
-        func shouldGoThrough(_ path: PathBytes) -> Bool { matchedCount(path).map { $0 < globs.count } ?? false }
-
-        /// Nil when an element does not match.
-        private func matchedCount(_ path: PathBytes) -> Int? {
-            let names = path.split(separator: GoPath.slash)
-            return zip(globs, names).allSatisfy { $0.matches(PathBytes($1)) } ? min(globs.count, names.count) : nil
-        }
-    }
-
     private struct Parents: PathMatcher {
         let pattern: ParentsPattern
 

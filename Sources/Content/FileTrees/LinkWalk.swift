@@ -1,24 +1,24 @@
 // Where a path of a context leads through its links: the walk that COPY makes, on names alone.
-import FileTrees
+import GoCompat
 
 /// The rules of `RootDirectory`: absolute targets and `..` stay inside the context. Only links are known: whether another
 /// part is a folder, a file or nothing decides if the way ends in an error, never where it leads.
-enum LinkWalk {
+package enum LinkWalk {
     /// Links on one way; the kernel's own limit (path_resolution(7)).
-    static let linksMax = 40
+    package static let linksMax = 40
 
-    struct End: Equatable {
-        fileprivate(set) var parts: [PathBytes] = []
+    package struct End: Equatable {
+        package fileprivate(set) var parts: [PathBytes] = []
         /// Every link that was followed.
-        fileprivate(set) var links: [PathBytes] = []
+        package fileprivate(set) var links: [PathBytes] = []
         /// What a `..` led out of again: whether it is a file, a folder or nothing is asked on the way.
-        fileprivate(set) var left: [PathBytes] = []
+        package fileprivate(set) var left: [PathBytes] = []
 
-        var path: PathBytes { LinkWalk.joined(parts) }
+        package var path: PathBytes { LinkWalk.joined(parts) }
     }
 
     /// Follows a link at the end, too. Nil when the way has more links than one may have.
-    static func end(of parts: [PathBytes], linkTarget: (PathBytes) throws -> PathBytes?) rethrows -> End? {
+    package static func end(of parts: [PathBytes], linkTarget: (PathBytes) throws -> PathBytes?) rethrows -> End? {
         var end = End()
         var ahead = [PathBytes](parts.reversed())
         while let part = ahead.popLast() {
@@ -41,9 +41,11 @@ enum LinkWalk {
     private static let parent = PathBytes("..".utf8)
 
     /// Without empty ones and `.`.
-    static func parts(of path: some Collection<UInt8>) -> [PathBytes] {
+    package static func parts(of path: some Collection<UInt8>) -> [PathBytes] {
         path.split(separator: UInt8(ascii: "/")).map { PathBytes($0) }.filter { $0 != [UInt8(ascii: ".")] }
     }
 
-    static func joined(_ parts: [PathBytes]) -> PathBytes { PathBytes(parts.joined(separator: [UInt8(ascii: "/")])) }
+    package static func joined(_ parts: [PathBytes]) -> PathBytes {
+        PathBytes(parts.joined(separator: [UInt8(ascii: "/")]))
+    }
 }
