@@ -5,7 +5,7 @@ from pathlib import Path
 
 from chart_world import CHART, GROUPS, PodCluster, Release, helm, need_from_conda
 from manual import FENCE, MANUAL
-from packaging import REPOSITORY, output
+from packaging import REPOSITORY, attempt, output
 from services import wait_until
 from world import need
 
@@ -103,7 +103,7 @@ def upgrade_with_the_manuals_values(release):
 
 def check_values_arrived(release):
     pods = templates(release)
-    assert set(pods) == {'weft-voter', 'weft-worker-amd64', 'weft-worker-arm64', 'weft-worker-007'}, set(pods)
+    assert set(pods) == {'weft-voter', 'weft-buildx', 'weft-worker-amd64', 'weft-worker-arm64', 'weft-worker-007'}, set(pods)
     arm, idle, voter = pods['weft-worker-arm64'], pods['weft-worker-007'], pods['weft-voter']
     assert arm['spec']['nodeSelector'] == {'kubernetes.io/os': 'linux', 'kubernetes.io/arch': 'arm64'}
     assert 'ephemeral' in arm['spec']['volumes'][-1] and 'emptyDir' in idle['spec']['volumes'][-1]
@@ -118,6 +118,11 @@ def check_values_arrived(release):
         lines = pod['metadata']['annotations']['weft/config'].splitlines()
         assert {f'  slots: {slots}', '- client:ann', '- node:weft-voter-0', '- node:weft-voter-6'} <= set(lines), lines
         assert json.loads(variables(pod)['WEFT_NODE_LEDGER_REPOS']) == [{'name': ODD, 'aliases': ['1']}]
+
+
+def check_buildx_is_restricted(release):
+    pod = {**templates(release)['weft-buildx'], 'metadata': {'name': 'weft-buildx'}}
+    release.cluster.call('POST', '/api/v1/namespaces/strict/pods', pod)
 
 
 def check_monitoring(release):
@@ -166,6 +171,7 @@ def test_a_release_from_install_to_reinstall(world):
 
     upgrade_with_the_manuals_values(release)
     check_values_arrived(release)
+    check_buildx_is_restricted(release)
     check_monitoring(release)
     check_autoscalers(release)
     release.helm('rollback', '1')
@@ -188,6 +194,8 @@ def test_bad_values_are_refused(world):
             ('pools.big.slots=0', '/pools/big/slots'), ('pools.big.slot=1', "'slot' not allowed"), ('pools.B_g.slots=1', 'B_g'),
             ('workers.platform=arm64', '/workers/platform'), ('ci.address=weft.example.com', '/ci/address'),
             ('voters.storage.size=10GiB', '/voters/storage/size'), ('config.tls.key=k', 'config.tls is set by the chart'),
+            ('buildx.enabled=true', '--set buildx.tlsSecret='), ('buildx.replicas=2', "'replicas' not allowed"),
+            ('buildx.allowFetch={http://localhost}', '/buildx/allowFetch/0'), ('buildx.storeBudget=5Gi', '/buildx/storeBudget'),
             ('voters.config.capacity.slots=1', 'use workers.slots'), (scaled, 'monitoring.prometheusURL'),
             (f'{scaled},monitoring.prometheusURL=http://localhost:1,workers.autoscaling.minReplicas=11', 'exceeds maxReplicas')):
         run = helm(world, 'template', 'weft', CHART, f'--set=image={IMAGE}', f'--set={setting}')
@@ -195,6 +203,60 @@ def test_bad_values_are_refused(world):
     for name in ('1st', 'a.b', 'a' * 36):
         run = helm(world, 'template', name, CHART, f'--set=image={IMAGE}')
         assert run.code == 1 and "the release's name" in run.errors, f'{name}: {run}'
+
+
+def buildx_objects(world, **values):
+    """Kind → object, of those that `buildx` adds."""
+    need_from_conda('helm')
+    run = helm(world, 'template', 'weft', CHART, '--namespace=builds', '--show-only=templates/buildx.yaml', values={
+        'image': IMAGE, 'ci': {'address': 'weft.example.com:1'}, 'service': {'port': 6000},
+        'buildx': {'enabled': True, 'tlsSecret': 'served', **values}})
+    assert run.code == 0, run
+    # Helm is the parser: Python has none for YAML.
+    parser = Path(world.path('parser'))
+    (parser / 'templates').mkdir(parents=True, exist_ok=True)
+    (parser / 'Chart.yaml').write_text('{apiVersion: v2, name: parser, version: 1.0.0}')
+    (parser / 'templates/all.yaml').write_text('{{ range .Values.texts }}\n---\n{{ fromYaml . | toJson }}{{ end }}')
+    parsed = helm(world, 'template', str(parser), values={'texts': run.output.split('---\n')[1:]})
+    return {item['kind']: item for item in (json.loads(line) for line in parsed.output.splitlines() if line.startswith('{'))}
+
+
+def test_the_buildx_server_is_optional(world):
+    assert set(buildx_objects(world)) == {'Deployment', 'Service'}
+    run = helm(world, 'template', 'weft', CHART, f'--set=image={IMAGE}')
+    assert run.code == 0 and 'buildx' not in run.output, run
+
+
+def test_the_buildx_server_gets_its_values(world):
+    callers, registries = [{'podSelector': {'matchLabels': {'job': 'ci'}}}], {'ports': [{'port': 443}]}
+    objects = buildx_objects(
+        world, allowFetch=['*', '[::1]:8080'], args=['--insecure-registry'], env=[{'name': 'NOTE', 'value': ODD}],
+        storeBudget='3GiB', storage={'size': '5Gi'}, platform='linux/arm64', service={'port': 443},
+        networkPolicy={'enabled': True, 'from': callers, 'egress': [registries]})
+    deployment, service, policy = (objects[kind]['spec'] for kind in ('Deployment', 'Service', 'NetworkPolicy'))
+    pod = deployment['template']
+    (server, cleanup), volumes = pod['spec']['containers'], {volume['name']: volume for volume in pod['spec']['volumes']}
+    assert (deployment['replicas'], deployment['strategy']['type']) == (1, 'Recreate')
+    assert pod['spec']['automountServiceAccountToken'] is False and pod['spec']['nodeSelector']['kubernetes.io/arch'] == 'arm64'
+    assert server['args'][-3:] == ['--allow-fetch=*', '--allow-fetch=[::1]:8080', '--insecure-registry']
+    assert variables(pod)['WEFT_MESH_JOIN'] == 'weft.builds.svc.cluster.local:6000' and variables(pod)['NOTE'] == ODD
+    assert server['env'][0]['valueFrom']['secretKeyRef'] == {'name': 'weft-ci', 'key': 'identity'}
+    assert [volumes[name]['secret']['secretName'] for name in ('identity', 'tls')] == ['weft-ci', 'served']
+    assert 'ephemeral' in volumes['data'] and cleanup['args'][-1] == '--budget=3GiB' and cleanup['args'][-2] in server['args']
+    assert service['selector'] == policy['podSelector']['matchLabels'] == pod['metadata']['labels']
+    assert service['ports'] == [{'name': 'buildx', 'port': 443, 'targetPort': server['ports'][0]['name']}]
+    assert policy['ingress'] == [{'from': callers, 'ports': [{'port': server['ports'][0]['containerPort']}]}]
+    assert policy['egress'][2:] == [registries]
+
+
+def test_a_new_identity_restarts_the_buildx_server(world):
+    server = buildx_objects(world)['Deployment']['spec']['template']['spec']['containers'][0]
+    mount = next(mount['mountPath'] for mount in server['volumeMounts'] if mount['name'] == 'identity')
+    probe = [word.replace(mount, world.folder) for word in server['livenessProbe']['exec']['command']]
+    for stored, code in (('first', 0), ('second', 1)):
+        Path(world.path('identity')).write_text(stored)
+        run = attempt(*probe, env={**world.environment(), 'WEFT_MESH_IDENTITY': 'first'})
+        assert run.code == code and stored not in run.output + run.errors, run
 
 
 def test_the_chart_has_the_current_alerts(world):

@@ -93,6 +93,49 @@ workers:
   volumes: []
   volumeMounts: []
 
+# `weft docker serve`, a builder for `docker buildx`. It builds on the workers, with the identity in RELEASE-ci.
+buildx:
+  enabled: false
+  # A Secret with the server's tls.crt and tls.key, from any issuer. Required.
+  tlsSecret: ''
+  # HOST or HOST:PORT from which the server fetches git contexts and sources of ADD. '*' is any host.
+  allowFetch: []
+  # Further flags, such as --insecure-registry.
+  args: []
+  service:
+    type: ClusterIP
+    port: 7411
+    annotations: {}
+    loadBalancerSourceRanges: []
+  networkPolicy:
+    enabled: false
+    # The peers that may call, as in a NetworkPolicy. Default: all.
+    from: []
+    # Rules for registries and `allowFetch`. The mesh and DNS are always allowed.
+    egress: []
+  # The host to run on, and so the platform of builds that name none. Default: any Linux host.
+  platform: ''
+  # Default: the top-level `image`.
+  image: ''
+  # As for workers.
+  storage:
+    size: ''
+    class: ''
+  # The store is shrunk to this size every five minutes. Leave room for running builds in `storage.size`.
+  storeBudget: 10GiB
+  resources:
+    requests: {cpu: 500m, memory: 1Gi}
+  cleanupResources:
+    requests: {cpu: 10m, memory: 64Mi}
+  affinity: {}
+  nodeSelector: {}
+  tolerations: []
+  priorityClassName: ''
+  podAnnotations: {}
+  env: []
+  volumes: []
+  volumeMounts: []
+
 monitoring:
   # A PodMonitor and a PrometheusRule for the Prometheus Operator, and the labels by which it selects them.
   podMonitor: false

@@ -16,6 +16,11 @@ app.kubernetes.io/instance: {{ .Release.Name | quote }}
 app.kubernetes.io/component: voter
 {{- end }}
 
+{{- define "weft.buildxLabels" -}}
+{{ include "weft.labels" . }}
+app.kubernetes.io/component: buildx
+{{- end }}
+
 {{/* Takes (list ROOT POOL). */}}
 {{- define "weft.workerLabels" -}}
 {{ include "weft.labels" (first .) }}
@@ -39,9 +44,12 @@ labels:
 {{- end -}}
 {{- end }}
 
+{{- define "weft.serviceAddress" -}}
+{{- printf "%s.%s.svc.%s:%d" .Release.Name .Release.Namespace .Values.clusterDomain (int .Values.service.port) -}}
+{{- end }}
+
 {{- define "weft.clientAddress" -}}
-{{- $service := printf "%s.%s.svc.%s" .Release.Name .Release.Namespace .Values.clusterDomain -}}
-{{- .Values.ci.address | default (printf "%s:%d" $service (int .Values.service.port)) -}}
+{{- .Values.ci.address | default (include "weft.serviceAddress" .) -}}
 {{- end }}
 
 {{- define "weft.monitoringMetadata" -}}

@@ -1,4 +1,4 @@
-{{/* What voters and workers share. Each template takes (list ROOT GROUP), where GROUP is `voters` or a merged pool. */}}
+{{/* What pods share. Each template takes (list ROOT GROUP), where GROUP is `voters`, `buildx` or a merged pool. */}}
 
 {{- define "weft.config" -}}
 {{- $root := first . }}{{ $group := last . -}}
@@ -26,20 +26,25 @@ rollout and never reaches an old pod that restarts.
 {{- toYaml (merge (dict "weft/config" (print (include "weft.config" .) "\n")) ((last .).podAnnotations | default dict)) -}}
 {{- end }}
 
-{{/* Ends in the list `volumes`, to which a caller may add. */}}
-{{- define "weft.pod" -}}
+{{- define "weft.scheduling" -}}
 {{- $root := first . }}{{ $group := last . -}}
 {{- $hosts := dict "kubernetes.io/os" "linux" -}}
 {{- with $group.platform }}{{ $_ := set $hosts "kubernetes.io/arch" (base .) }}{{ end -}}
-enableServiceLinks: false
-{{- /* A node exits at most 20 s after its drainTimeout; a voter's preStop hook takes 5 s. */}}
-terminationGracePeriodSeconds: {{ add $group.drainSeconds 30 }}
 nodeSelector: {{ merge $hosts ($group.nodeSelector | default dict) | toJson }}
 {{- range $key, $value := merge (pick $group "affinity" "tolerations" "priorityClassName") (pick $root.Values "imagePullSecrets") }}
 {{- if $value }}
 {{ $key }}: {{ toJson $value }}
 {{- end }}
 {{- end }}
+{{- end }}
+
+{{/* Ends in the list `volumes`, to which a caller may add. */}}
+{{- define "weft.pod" -}}
+{{- $group := last . -}}
+enableServiceLinks: false
+{{- /* A node exits at most 20 s after its drainTimeout; a voter's preStop hook takes 5 s. */}}
+terminationGracePeriodSeconds: {{ add $group.drainSeconds 30 }}
+{{ include "weft.scheduling" . }}
 volumes:
   {{- range $group.volumes }}
   - {{ toJson . }}
@@ -51,11 +56,15 @@ volumes:
           fieldRef: {fieldPath: "metadata.annotations['weft/config']"}
 {{- end }}
 
-{{- define "weft.container" -}}
+{{- define "weft.image" -}}
 {{- $root := first . }}{{ $group := last . -}}
 image: {{ $group.image | default $root.Values.image | required "name the node image: --set image=REPO:TAG" | quote }}
 imagePullPolicy: {{ $root.Values.imagePullPolicy | quote }}
-resources: {{ $group.resources | default dict | toJson }}
+{{- end }}
+
+{{- define "weft.container" -}}
+{{ include "weft.image" . }}
+resources: {{ (last .).resources | default dict | toJson }}
 terminationMessagePolicy: FallbackToLogsOnError
 {{- /* A node tries to join for 5 minutes before it listens. /health is no sign of life: it fails on a full disk. */}}
 startupProbe:
@@ -98,5 +107,17 @@ resources:
     storage: {{ (last .).storage.size | quote }}
 {{- with (last .).storage.class }}
 storageClassName: {{ quote . }}
+{{- end }}
+{{- end }}
+
+{{/* The source of a volume that is deleted with its pod. */}}
+{{- define "weft.store" -}}
+{{- if (last .).storage.size -}}
+ephemeral:
+  volumeClaimTemplate:
+    spec:
+      {{- include "weft.claim" . | nindent 6 }}
+{{- else -}}
+emptyDir: {}
 {{- end }}
 {{- end }}

@@ -28,14 +28,7 @@ spec:
             # Naming the key holds the pod back until the first voter has written it.
             items: [{key: token, path: token}]
         - name: data
-          {{- if $pool.storage.size }}
-          ephemeral:
-            volumeClaimTemplate:
-              spec:
-                {{- include "weft.claim" $node | nindent 16 }}
-          {{- else }}
-          emptyDir: {}
-          {{- end }}
+          {{- include "weft.store" $node | nindent 10 }}
       automountServiceAccountToken: false
       containers:
         - name: weft
