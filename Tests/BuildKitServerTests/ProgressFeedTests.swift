@@ -24,7 +24,7 @@ import Testing
         }
     }
 
-    static let make = StageTitle(image: "app", name: "RUN1", text: "RUN make", place: "Dockerfile:12")
+    static let make = StageTitle(image: "app", name: "RUN1", text: "RUN make", place: "Dockerfile:12:1")
     static let copy = StageTitle(image: "app [linux/arm64]", name: "COPY2", text: "COPY a\n b", place: "Dockerfile:3")
 
     var feed = ProgressFeed(ref: "one")
@@ -78,7 +78,7 @@ import Testing
             .stageFailed(Self.make, message: "exit code 2"), .stageFailed(Self.copy, message: "later"))
         let states = ["1000-", "1000-2000 | context canceled", "3000-", "3000-4000 | exit code 2"]
         #expect(Array(rows.prefix(4)) == states.map { "[Dockerfile:12] RUN make | " + $0 })
-        #expect(feed.failedPlace == "Dockerfile:12")
+        #expect(feed.failedPlace == "Dockerfile:12:1")
         let last = [feed.finish(error: "failed", now: 9_000_000), feed.finish(error: nil, now: 9_000_000)]
         #expect(last.flatMap(self.rows) == ["own | 0-9 | context canceled"])
     }

@@ -2,6 +2,7 @@
 import BlobStore
 import BuildRecords
 import CommandSupport
+import Fetching
 import FoundationEssentials
 import MeshAccess
 import MeshProtocol
@@ -13,6 +14,7 @@ import Reports
 import Settings
 import Solver
 import Synchronization
+import SystemPackage
 
 /// Passes a process's events on to the record of the build that is running, if there is one.
 final class RecordTap: Sendable {
@@ -54,6 +56,7 @@ struct BuildRecording {
     private let mesh: MeshBuild
     private let recorder: BuildRecorder
     private let replicator: RecordReplicator
+    private let spools: [FilePath]
     /// Older nodes keep no records.
     private let hasKeepers: Bool
 
@@ -67,11 +70,14 @@ struct BuildRecording {
         let mask = SecretMask(opened.project.images, environment: ProcessInfo.processInfo.environment)
         self.mesh = mesh
         hasKeepers = !mesh.nodes.recordKeepers.isEmpty
+        let spools = RecordStream.allCases.map { _ in parts.store.work.temporaryPath("record") }
+        var unused = spools
+        self.spools = spools
         let names = targets.map(\.displayName)
         recorder = BuildRecorder(
             summary, images: zip(names, targets).map { ImageEntry(name: $0, needs: $1.needs.map { names[$0] }) },
             mask: mask, clock: links.system.clock, backlog: { mesh.nodes.backlog },
-            spool: { parts.store.work.temporaryPath("record") })
+            spool: { unused.removeLast() })
         replicator = RecordReplicator(
             recorder, nodes: { mesh.nodes.recordKeepers }, call: links.recordCall, cancel: { parts.signals.stop() })
     }
@@ -80,7 +86,10 @@ struct BuildRecording {
         let parts = mesh.parts
         if hasKeepers { parts.report(.recording(id: mesh.name, link: link)) }
         parts.recordTap.connect(recorder)
-        defer { parts.recordTap.connect(nil) }
+        defer {
+            parts.recordTap.connect(nil)
+            for path in spools { HostFolder.removeTree(path) }
+        }
         var outcome: BuildOutcome
         do {
             async let _: Void = replicator.run()

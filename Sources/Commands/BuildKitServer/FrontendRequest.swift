@@ -27,7 +27,7 @@ package struct FrontendRequest: Sendable {
     ]
 
     package private(set) var build: DockerBuildRequest
-    let options: [String: String]
+    package let options: [String: String]
     /// The refs of other builds, by the image names that stand for them in `build.namedContexts`.
     private(set) var links: [String: String] = [:]
     package private(set) var warnings: [String] = []

@@ -5,7 +5,7 @@ import Images
 
 struct SourceExcerpt: Sendable {
     /// The whole file travels in a trailer, twice in base64.
-    private static let bytesMax = 64 << 10
+    private static let bytesMax = 16 << 10
 
     let name: String
     let bytes: [UInt8]

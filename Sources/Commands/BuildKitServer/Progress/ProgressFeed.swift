@@ -69,8 +69,8 @@ struct ProgressFeed: Sendable {
         case .stageProgress(let title, let line): return output(title, now) { $0.log(unfinished: line, at: now) }
         case .stageRan(let title, let duration, _): return ran(index(of: title), duration, now)
         case .stageReused(let title, _), .stepRemembered(let title), .stepSkipped(let title): return cached(title, now)
-        case .publishStarted(let title, let repo):
-            return open(index(.publication(title), name: title.vertexName(doing: "storing in \(repo)")), now)
+        case .publishStarted(let title, _):
+            return open(index(.publication(title), name: title.vertexName(doing: "storing the image")), now)
         case .stagePublished(let title, _, _, _): return openIndex(.publication(title)).map { close($0, .done, now) }
         case .stageStopped(let title):
             return (openIndex(.publication(title)) ?? openIndex(.step(title))).map { close($0, .cancelled, now) }
@@ -162,6 +162,10 @@ extension StageTitle {
     /// `[linux/arm64 Dockerfile:12 on NODE] RUN make`. bake puts the target's name inside the bracket.
     fileprivate func vertexName(node: String = "", doing activity: String? = nil) -> String {
         let platform = image.firstRange(of: " [").map { String(image[$0.upperBound...].prefix { $0 != "]" }) }
+        // Without its column.
+        let line = place.split(separator: ":", omittingEmptySubsequences: false)
+        let hasColumn = line.count > 2 && line.suffix(2).allSatisfy { Int($0) != nil }
+        let place = hasColumn ? line.dropLast().joined(separator: ":") : place
         let tags = [platform ?? "", place, node.isEmpty ? "" : "on \(node)"].filter { !$0.isEmpty }
         return (tags.isEmpty ? "" : "[\(tags.joined(separator: " "))] ") + (activity ?? (text.isEmpty ? name : text))
     }
