@@ -409,7 +409,12 @@ let modules: [Target] = [
             "Solver", .system,
         ]),
     tests(of: "BuildRecords", with: ["MeshProtocol", "NodeState", "RPC", "Reports", "Stages", .system]),
-    tests(of: "BuildKitServer", with: ["Digests", "GRPC", "Reports", "Stages"]),
+    tests(
+        of: "BuildKitServer",
+        with: [
+            "CommandSupport", "Digests", "DockerFlags", "Dockerfiles", "GRPC", "Images", "Projects", "Reports",
+            "Stages",
+        ]),
     tests(of: "BuildKitSession", with: ["FileTrees", "GRPC", "GoCompat", "Linux", "Registry", .system]),
     tests(of: "GRPC", with: ["GoCompat", "HTTPMessages", "Transport", .httpTypes, .logging, .nioCore, .nioPosix]),
     tests(of: "DockerFlags", with: ["Images", "Projects", "Stages"]),
@@ -465,10 +470,11 @@ let modules: [Target] = [
     .target(
         name: "FuzzTargets",
         dependencies: [
-            "BlobStore", "BuildKitSession", "BuildRecords", "Digests", "DockerfileStages", "Dockerfiles", "Etcd",
-            "FileTrees", "GRPC", "Git", "GoCompat", "Gossip", "HTTP2", "HTTPMessages", "Images", "Layers",
-            "LinkTesting", "Linux", "LockServer", "Locks", "MeshProtocol", "MeshSimulation", "Projects", "RPC",
-            "Registry", "RegistryServer", "Reports", "Settings", "Stages", "TLS", "Templates", .httpTypes, .system,
+            "BlobStore", "BuildKitServer", "BuildKitSession", "BuildRecords", "Digests", "DockerFlags", "DockerOutputs",
+            "DockerfileStages", "Dockerfiles", "Etcd", "FileTrees", "GRPC", "Git", "GoCompat", "Gossip", "HTTP2",
+            "HTTPMessages", "Images", "Layers", "LinkTesting", "Linux", "LockServer", "Locks", "MeshProtocol",
+            "MeshSimulation", "Projects", "RPC", "Registry", "RegistryServer", "Reports", "Settings", "Stages", "TLS",
+            "Templates", .httpTypes, .system,
         ],
         path: "Tests/FuzzTargets", swiftSettings: .house),
     tests(of: "FuzzTargets"),

@@ -2,14 +2,16 @@
 // on its saved inputs as plain tests.
 
 package enum FuzzTarget: String, CaseIterable, Sendable {
-    case calls, challenge, credentials, dockerfile, etcd, expansion, files, filesync, git, gossip, http2, ignore, layer
-    case link, locks, manifest, message, mirrors, project, registry, template, tls
+    case calls, challenge, control, credentials, dockerfile, etcd, expansion, files, filesync, git, gossip, http2,
+        ignore
+    case layer, link, locks, manifest, message, mirrors, project, registry, template, tls
 
     /// Returns when the reader took the bytes, or refused them as it should.
     package func check(_ bytes: [UInt8]) throws(BrokenProperty) {
         switch self {
         case .calls: try checkCalls(bytes)
         case .challenge: try checkChallenge(bytes)
+        case .control: try checkControl(bytes)
         case .credentials: try checkCredentials(bytes)
         case .dockerfile: try checkDockerfile(bytes)
         case .etcd: try checkEtcd(bytes)
