@@ -67,6 +67,7 @@ extension BuildSession {
         _ body: @escaping @Sendable (Backend) async throws -> BuildOutcome
     ) async throws -> BuildOutcome {
         let (mesh, inputs) = (MeshBuild(client, parts, parts.logger), reading.sources.inputs)
+        defer { mesh.nodes.end() }
         let supply = try parts.supply(opened.project, elsewhere: mesh.layers, uploads: mesh.uploads)
         let runner = parts.runner(inputs, supply)
         let nodes = try await mesh.join(

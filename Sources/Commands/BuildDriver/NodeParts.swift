@@ -113,6 +113,9 @@ package struct NodeParts {
         if isConfined {
             (parts.flags.requireMesh, parts.obstacle) = (true, "steps of callers over tcp:// run on nodes only")
         }
+        networks.retry()
+        // What the build gave to `call` holds these parts, and so would keep itself alive.
+        defer { stop.call {} }
         let result: Result<Value, any Error>
         do { result = .success(try await build(parts)) } catch { result = .failure(error) }
         try? await parts.client.shutdown()

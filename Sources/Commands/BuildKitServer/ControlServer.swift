@@ -36,17 +36,18 @@ package struct ControlServer: Sendable {
                     "tcp:// needs a mesh, whose CA vouches for callers: name its client config with --mesh")
             }
             // Its links bring news of revoked certificates.
-            try await mesh.run { try await serve(network, CallerGate(network, mesh: mesh), ready) }
+            try await mesh.run { try await serve(network, mesh, ready) }
         }
     }
 
-    private func serve(_ network: ServerOptions.Network, _ gate: CallerGate, _ ready: (String) -> Void) async throws {
+    private func serve(_ network: ServerOptions.Network, _ mesh: MeshClient, _ ready: (String) -> Void) async throws {
+        let gate = CallerGate(network, mesh: mesh)
         let tls = try CurrentTLSContext(try gate.tlsSettings())
         let listener = try await Listener.bind(
             address: network.host, port: network.port, tls: tls,
             service: GRPCService(ControlService(parts, admit: gate.admit)),
             limits: .grpc, logger: parts.logger)
-        async let _: Void = reload(tls, from: gate)
+        async let _: Void = reload(tls, from: gate, mesh)
         await serve(listener, ready)
     }
 
@@ -67,8 +68,11 @@ package struct ControlServer: Sendable {
         _ = unsafe setrlimit(resource, &limit)
     }
 
-    private func reload(_ tls: CurrentTLSContext, from gate: CallerGate) async {
+    private func reload(_ tls: CurrentTLSContext, from gate: CallerGate, _ mesh: MeshClient) async {
         while (try? await Task.sleep(for: Self.reloadInterval)) != nil {
+            do { try await mesh.refreshCertificate() } catch {
+                parts.report(.warning("the server may no longer hear of revoked callers: \(error)"))
+            }
             do { try tls.replace(by: try gate.tlsSettings()) } catch {
                 parts.report(.warning("the earlier certificate stays in use: \(error)"))
             }

@@ -60,7 +60,8 @@ extension GitProgram {
             let child = try ChildProcess(
                 command(arguments, in: directory), input: Kernel.memoryFile(holding: input),
                 output: .pipe, errors: .pipe)
-            end = try child.watch(timeout: fetchTimeout, restartsTimeoutOnOutput: true) { source, bytes in
+            end = try child.watch(stop: fetchStop, timeout: fetchTimeout, restartsTimeoutOnOutput: true) {
+                source, bytes in
                 if source == .output { output += bytes } else { said = (said + bytes).suffix(Self.messageMax) }
             } stopping: { child, _ in
                 child.killWithDescendants()
@@ -68,6 +69,7 @@ extension GitProgram {
         } catch {
             throw .fetchFailed(url: url.description, message: "\(error)")
         }
+        if end.stopped == .cancelled { throw .fetchFailed(url: url.description, message: "cancelled") }
         if end.stopped != nil { throw .fetchTimedOut(url: url.description, timeout: fetchTimeout) }
         guard end.status != .exited(0) else { return output }
         let lines = String(decoding: said, as: UTF8.self).split(whereSeparator: \.isNewline)

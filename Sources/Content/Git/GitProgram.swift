@@ -1,6 +1,6 @@
 // The host's git: how it is called, with which environment, and what it answered.
 import GoCompat
-import Linux
+package import Linux
 package import SSH
 import SystemPackage
 
@@ -23,6 +23,8 @@ package struct GitProgram: Sendable {
     private(set) var mayFetch = true
     /// How long a fetch may make no progress.
     package var fetchTimeout = Duration.seconds(60)
+    /// Once raised, it ends the running fetch and every later one.
+    package var fetchStop: StopSignal?
 
     /// `environment` (`NAME=value`) replaces the process's own.
     package init(environment: [String]? = nil, sshAgents: SSHAgents? = nil) {

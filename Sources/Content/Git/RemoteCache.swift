@@ -1,5 +1,6 @@
 // Bare clones of remote repositories, one for each URL, that any number of builds read and fetch into at once.
 import FileTrees
+import Linux
 import Synchronization
 package import SystemPackage
 
@@ -49,6 +50,9 @@ package final class RemoteCache: Sendable {
     init(_ host: RemoteClone.Host, projectDirectory: FilePath) {
         (self.host, self.projectDirectory) = (host, projectDirectory)
     }
+
+    /// Does nothing unless its git has a `fetchStop`.
+    package func stopFetching() { host.git.fetchStop?.raise() }
 
     func withoutFetching() -> RemoteCache {
         var host = host

@@ -46,6 +46,9 @@ package final class BuildNetworks: Sendable {
         }
     }
 
+    /// For a server's next build: one failure must not give all later steps this host's network.
+    package func retry() { state.withLock { $0.isGivenUp = false } }
+
     /// Takes all networks apart: no step runs any more.
     package func end() async {
         guard let serving = state.withLock({ $0.serving }) else { return }

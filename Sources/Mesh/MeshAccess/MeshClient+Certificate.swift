@@ -24,6 +24,18 @@ extension MeshClient {
                 + "the host with the CA key (\(problem))")
     }
 
+    /// For a client that outlives its certificate: new links get what the files hold now, renewed if that is due. Throws when
+    /// the files are of no use.
+    package func refreshCertificate() async throws {
+        let read = try files.read(for: settings)
+        try context.replace(by: read.settings(.client))
+        guard read.peer.needsRenewal(Clock.seconds), read.peer.role != .node, !settings.isFromEnvironment else {
+            return
+        }
+        // Each build tries again, and warns its caller.
+        _ = await renew()
+    }
+
     /// Why there is no new one; nil when there is.
     private func renew() async -> String? {
         await withTaskGroup(of: String?.self) { group in

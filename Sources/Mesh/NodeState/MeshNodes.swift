@@ -140,6 +140,9 @@ package final class MeshNodes: Sendable {
         return answers.sorted { $0.key < $1.key }.compactMap { meet($0.value) }
     }
 
+    /// Drops the workers, which refer back to this object.
+    package func end() { state.withLock { ($0.makeWorker, $0.own) = (nil, nil) } }
+
     /// Runs `body` while the mesh is watched.
     package func watched<Value: Sendable>(_ body: @escaping @Sendable () async throws -> Value) async throws -> Value {
         try await withThrowingTaskGroup(of: Value?.self) { group in

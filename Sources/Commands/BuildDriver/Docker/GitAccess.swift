@@ -4,6 +4,7 @@ import CommandSupport
 import Digests
 import FoundationEssentials
 import Git
+import Linux
 import SSH
 import SystemPackage
 
@@ -28,8 +29,15 @@ struct GitAccess {
             } else {
                 SSHAgents(ofCommand: [], in: directory, store: parts.flags)
             }
+        // In a terminal, Ctrl-C reaches git itself.
+        func stoppable(_ git: GitProgram) throws -> GitProgram {
+            var git = git
+            git.fetchStop = caller == nil ? nil : try StopSignal()
+            return git
+        }
         guard let caller, caller.isConfined else {
-            clones = RemoteCache(GitProgram(sshAgents: agents), in: parts.store.root, projectDirectory: directory)
+            clones = RemoteCache(
+                try stoppable(GitProgram(sshAgents: agents)), in: parts.store.root, projectDirectory: directory)
             return
         }
         // A clone gives a commit that it has without asking the remote, so callers share none. ssh would use the owner's keys
@@ -40,6 +48,6 @@ struct GitAccess {
         let variables =
             environment.filter { Self.confinedVariables.contains($0.key.uppercased()) }.map { "\($0)=\($1)" }
             + ["HOME=\(home)", "GIT_CONFIG_NOSYSTEM=1", "GIT_ALLOW_PROTOCOL=http:https:git"]
-        clones = RemoteCache(GitProgram(environment: variables), in: home, projectDirectory: home)
+        clones = RemoteCache(try stoppable(GitProgram(environment: variables)), in: home, projectDirectory: home)
     }
 }

@@ -25,15 +25,25 @@ package final class AddedRepositories: Sendable {
 
     /// Fetches the repository, and writes its files into a directory that lasts as long as the build.
     package func checkOut(_ source: RepositorySource, token: [UInt8]?) async throws -> FilePath {
-        try await threads.run { [self] in
+        let context = try await fetching { try self.context(of: source, token: token, subject: "the build context") }
+        return try await threads.run { [scratch] in
             let directory = try scratch()
-            try context(of: source, token: token, subject: "the build context").write(into: directory)
+            try context.write(into: directory)
             return directory
         }
     }
 
     /// Nil until the repository was fetched.
     package func commit(of source: RepositorySource) -> String? { commits.withLock { $0[source] } }
+
+    /// On a thread of its own: waiting for a remote, or for another build's fetch, must not take those that all builds share.
+    private func fetching(_ make: @escaping @Sendable () throws -> GitContext) async throws -> GitContext {
+        try await withTaskCancellationHandler {
+            try await onOwnThread { _ in try make() }
+        } onCancel: {
+            remotes.stopFetching()
+        }
+    }
 
     private func context(of source: RepositorySource, token: [UInt8]?, subject: String) throws -> GitContext {
         let added = try AddedRepository(source, in: remotes, token: token, subject: subject)
@@ -52,6 +62,6 @@ package final class AddedRepositories: Sendable {
         }
         contexts.register(use.source.id, make)
         guard isNeeded else { return }
-        _ = try await placed(use.place) { try await threads.run(make) }
+        _ = try await placed(use.place) { try await fetching(make) }
     }
 }
