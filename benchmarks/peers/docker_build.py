@@ -24,11 +24,8 @@ Needs root, runc, docker-registry and a static busybox. Run it on a quiet machin
 import argparse
 import contextlib
 import hashlib
-import json
 import os
 import pathlib
-import random
-import subprocess
 import sys
 import tempfile
 import time
@@ -39,22 +36,19 @@ sys.dont_write_bytecode = True
 sys.path += [f'{HERE}/../../Tests/Conformance', f'{HERE}/../../Tests/EndToEnd']
 import bounds  # noqa: E402
 import chains  # noqa: E402
+import docker_peer  # noqa: E402
 import images  # noqa: E402
 import installed_buildkit  # noqa: E402
 import multiarch  # noqa: E402
 import rounds  # noqa: E402
 from emulating_buildkit import EmulatingBuildKit  # noqa: E402
-from services import wait_until  # noqa: E402
 from world import World, busybox  # noqa: E402
 
 BUILDS = ('cold', 'unchanged', 'one file')
 FILES_PER_DIRECTORY = 50
 CHANGED = 'src/main.js'
-WARM_BYTES = 1 << 30
 # weft reads a file again in every build until it is two seconds old, as a checkout mostly is.
 SETTLE_SECONDS = 2.1
-# BuildKit leaves these empty directories behind where a step's root had none.
-MOUNT_POINTS = ('dev', 'proc', 'sys')
 DOCKERFILE = '''ARG BASE
 FROM $BASE AS build
 WORKDIR /build
@@ -78,56 +72,15 @@ CMD ["cat", "bundle.js"]
 
 
 def write_context(context: pathlib.Path, count: int) -> None:
-    chance = random.Random(0)
-    # Words of a small vocabulary compress about as source code does.
-    words = [chance.randbytes(chance.randint(1, 5)).hex() for _ in range(2000)]
+    texts = docker_peer.source_texts()
     for name, share in {'vendor': 20, 'src': 8, 'public': 2, 'coverage': 3}.items():
         for number in range(count * share // 30):
             directory = context / name / f'group{number // 1000}/package{number // FILES_PER_DIRECTORY}'
             directory.mkdir(parents=True, exist_ok=True)
-            length = min(int(30 + chance.expovariate(1 / 270)), 2300)
-            (directory / f'file{number}.js').write_text(' '.join(chance.choices(words, k=length)))
+            (directory / f'file{number}.js').write_text(next(texts))
     (context / 'package.json').write_text('{"name": "shop"}\n')
     (context / '.dockerignore').write_text('coverage\n**/*.log\n')
     (context / 'Dockerfile').write_text(DOCKERFILE)
-
-
-class Dockerd:
-    """The daemon, client and buildx below `root`, with their state in the world's directory."""
-
-    def __init__(self, root: str, world: World) -> None:
-        # With --bridge=none, dockerd deletes the docker0 of its network namespace.
-        bounds.require()
-        root, self.directory = os.path.abspath(root), pathlib.Path(world.path('docker'))
-        self.directory.mkdir()
-        plugins = {'cliPluginsExtraDirs': [f'{root}/usr/libexec/docker/cli-plugins']}
-        (self.directory / 'config.json').write_text(json.dumps(plugins))
-        (self.directory / 'daemon.json').write_text(json.dumps({
-            'data-root': f'{self.directory}/data', 'exec-root': '/run/docker', 'pidfile': '/run/docker.pid', 'bridge': 'none',
-            'iptables': False, 'ip6tables': False, 'features': {'containerd-snapshotter': True}}))
-        address = f'unix://{self.directory}/socket'
-        self.client = ['env', f'DOCKER_CONFIG={self.directory}', f'DOCKER_HOST={address}', f'{root}/usr/bin/docker']
-        # An empty /run hides the socket of the host's containerd, which dockerd would use.
-        with open(self.directory / 'log', 'w') as log:
-            self.process = subprocess.Popen(
-                ['unshare', '--mount', 'sh', '-c', 'mount -t tmpfs tmpfs /run && exec "$@"', 'sh', f'{root}/usr/sbin/dockerd',
-                 f'--config-file={self.directory}/daemon.json', f'--host={address}'], stdin=subprocess.DEVNULL, stdout=log,
-                stderr=log, env=world.environment(PATH=f'{root}/usr/sbin:{root}/usr/bin:{os.environ["PATH"]}'))
-        world.services.append(self)
-        wait_until(self.answers, 'dockerd', seconds=60)
-
-    def answers(self) -> bool:
-        if self.process.poll() is not None:
-            sys.exit(f'dockerd ended:\n{(self.directory / "log").read_text()[-3000:]}')
-        return subprocess.run([*self.client, 'version'], capture_output=True).returncode == 0
-
-    def version(self) -> str:
-        engine = subprocess.check_output([*self.client, 'version', '--format={{.Server.Version}}'], text=True).strip()
-        return f'that of dockerd {engine}'
-
-    def stop(self) -> None:
-        self.process.terminate()
-        self.process.wait()
 
 
 class Bench:
@@ -144,9 +97,9 @@ class Bench:
             return (self.world.command('docker', 'build', '--push', f'--tag={self.name}', *flags),
                     rounds.first_line([self.world.program, '--version']))
         if options.docker_root:
-            docker = Dockerd(options.docker_root, self.world)
+            docker = docker_peer.Dockerd(options.docker_root, self.world)
             output = f'--output=type=image,name={self.name},push=true,unpack=false'
-            return [*docker.client, 'buildx', 'build', '--provenance=false', output, *flags], docker.version()
+            return [*docker.client.buildx, 'build', '--provenance=false', output, *flags], docker.version()
         daemon = stack.enter_context(EmulatingBuildKit(installed_buildkit.programs(options), self.world.path('buildkitd')))
         return daemon.build_command(self.context, [multiarch.HOST], self.name, [('BASE', self.base)]), daemon.version()
 
@@ -156,16 +109,11 @@ class Bench:
             (self.context / CHANGED).write_text(f'// {build}\n')
         if build == 'cold':
             time.sleep(SETTLE_SECONDS)
-        os.sync()
-        # A virtual machine may have given its free pages back to its host, and the first to touch them pays for that.
-        bytearray(WARM_BYTES)
-        before = chains.busy_cores_seconds()
-        sample: rounds.Sample = rounds.run(rounds.Command(words, environment=self.world.environment()), build)
-        sample.cpu = chains.busy_cores_seconds() - before
-        files = images.files(self.registry, 'shop', 'latest')
+        sample = docker_peer.measure(rounds.Command(words, environment=self.world.environment()), build)
+        files = docker_peer.image_files(self.registry, 'shop', 'latest')
         if files[f'app/{CHANGED}'][-1] != hashlib.sha256((self.context / CHANGED).read_bytes()).hexdigest():
             sys.exit(f'docker_build: a stale image after {" ".join(words)}')
-        return sample, {path: file for path, file in files.items() if path not in MOUNT_POINTS}
+        return sample, files
 
 
 def measure(options: argparse.Namespace, engines: list[str], context: pathlib.Path) -> dict[str, Any]:
@@ -184,10 +132,7 @@ def measure(options: argparse.Namespace, engines: list[str], context: pathlib.Pa
                     for build in BUILDS:
                         sample, files = bench.build(words, build)
                         samples.setdefault((build, engine), []).append(sample)
-                        first = first_images.setdefault(build, files)
-                        if wrong := sorted({path for path, _ in files.items() ^ first.items()}):
-                            sys.exit(f'docker_build: {build}: the image of {engine} differs from the first of {engines[0]} in '
-                                     f'{len(wrong)} paths: {[(path, files.get(path), first.get(path)) for path in wrong[:5]]}')
+                        docker_peer.require_equal(files, first_images.setdefault(build, files), f'{build}: the image of {engine}')
                 while world.services:
                     world.services.pop().stop()
     rows = sorted(rounds.summarize(samples, own='weft'), key=lambda row: BUILDS.index(row['case']))
