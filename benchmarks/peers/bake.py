@@ -94,13 +94,13 @@ class Bench:
         self.world, self.client, self.project, self.registry = world, client, project, world.registry()
         compression = '' if gzip_level is None else f',compression=gzip,compression-level={gzip_level}'
         self.environment = world.environment(REGISTRY=self.registry.host, SYSTEM=images.push_shell(self.registry, busybox()),
-                                             OUTPUT=f'type=image,unpack=false{compression}')
+                                             OUTPUT=f'type=image,{docker_peer.PUSH_ONLY}{compression}')
         self.pulled: dict[tuple[str, ...], docker_peer.Files] = {}
 
     def warm_up(self) -> None:
         """Runs and pushes something that has no layer and no file in common with the project."""
         context = self.world.project({'Dockerfile': SHELL, 'busybox': busybox()}, name='warm-up').folder
-        output = f'--output=type=image,name={self.registry.host}/warm-up,push=true,unpack=false'
+        output = f'--output=type=image,name={self.registry.host}/warm-up,push=true,{docker_peer.PUSH_ONLY}'
         words = [*self.client.buildx, 'build', '--network=none', '--progress=plain', output, context]
         rounds.run(rounds.Command(words, environment=self.environment), 'warm-up')
 

@@ -98,7 +98,7 @@ class Bench:
                     rounds.first_line([self.world.program, '--version']))
         if options.docker_root:
             docker = docker_peer.Dockerd(options.docker_root, self.world)
-            output = f'--output=type=image,name={self.name},push=true,unpack=false'
+            output = f'--output=type=image,name={self.name},push=true,{docker_peer.PUSH_ONLY}'
             return [*docker.client.buildx, 'build', '--provenance=false', output, *flags], docker.version()
         daemon = stack.enter_context(EmulatingBuildKit(installed_buildkit.programs(options), self.world.path('buildkitd')))
         return daemon.build_command(self.context, [multiarch.HOST], self.name, [('BASE', self.base)]), daemon.version()

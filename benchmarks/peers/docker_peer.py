@@ -20,6 +20,8 @@ from world import World  # noqa: E402
 WARM_BYTES = 1 << 30
 # BuildKit leaves these empty directories behind where a step's root had none.
 MOUNT_POINTS = ('dev', 'proc', 'sys')
+# An attribute of the output. dockerd 28 ignores unpack=false, but unpacks only what it stores.
+PUSH_ONLY = 'store=false'
 
 Files = dict[str, Any]
 
@@ -88,6 +90,8 @@ def measure(command: rounds.Command, name: str) -> rounds.Sample:
     before = chains.busy_cores_seconds()
     sample: rounds.Sample = rounds.run(command, name)
     sample.cpu = chains.busy_cores_seconds() - before
+    if ' unpacking to ' in sample.errors:
+        sys.exit(f'{name}: dockerd unpacked the image, which weft is not asked to do')
     return sample
 
 
