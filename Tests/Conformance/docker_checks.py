@@ -38,15 +38,29 @@ class Builder:
         self.world.rename_bases(context)
         return context
 
-    def build(self, name, context, flags=(), variables=None):
+    def weft(self, words, runtime):
+        """The command line and the environment."""
         world = self.world
-        command = [world.weft, 'docker', 'build', *flags, '--push', f'--tag={self.image_name(name)}',
-                   f'--backend-storage-path={world.folder}/store', f'--home-dir={world.folder}/home', context]
+        program = [*world.user.prefix, world.user.program] if world.user else [world.weft]
+        return ([*program, *words, f'--backend-storage-path={world.folder}/store', f'--home-dir={world.folder}/home'],
+                world.environment | ({'WEFT_OCI_RUNTIME': runtime} if runtime else {}))
+
+    def invocation(self, words, runtime):
+        """The command line and the environment of a build."""
+        return self.weft(['docker', 'build', *words], runtime)
+
+    def error_of(self, done):
+        """The message of a refusal; None if the build ended in any other way."""
+        _, mark, message = done.stderr.partition('Error:')
+        return message if done.returncode == 1 and mark and not CRASH.search(done.stderr) else None
+
+    def build(self, name, context, flags=(), variables=None, runtime=None):
+        world = self.world
+        command, environment = self.invocation([*flags, '--push', f'--tag={self.image_name(name)}', context], runtime)
         if world.user:
             world.user.own(context)
-            command = [*world.user.prefix, world.user.program, *command[1:]]
         try:
-            done = subprocess.run(command, cwd=world.folder, env=world.environment | (variables or {}), stdin=subprocess.DEVNULL,
+            done = subprocess.run(command, cwd=world.folder, env=environment | (variables or {}), stdin=subprocess.DEVNULL,
                                   capture_output=True, text=True, errors='replace', timeout=BUILD_SECONDS_MAX)
         except subprocess.TimeoutExpired:
             return subprocess.CompletedProcess(command, -1, '', f'no end after {BUILD_SECONDS_MAX} s')
@@ -67,11 +81,11 @@ class Builder:
     def build_case(self, name, runtime):
         flags = [f'--build-arg={key}={value}' for key, value in suite.pairs(name, 'args')]
         flags += [f'--target={suite.target(name)}'] if suite.target(name) else []
-        variables = {'WEFT_OCI_RUNTIME': runtime} if runtime else {}
+        variables = {}
         for number, (key, value) in enumerate(suite.pairs(name, 'secrets')):
             flags.append(f'--secret=id={key},env=SECRET_{number}')
             variables[f'SECRET_{number}'] = value
-        return self.build(name, self.copy(name, suite.folder(name)), flags, variables)
+        return self.build(name, self.copy(name, suite.folder(name)), flags, variables, runtime)
 
     def build_platform_case(self, name):
         flags = ['--platform=' + ','.join(platform_suite.lines(name, 'platforms')),
@@ -79,14 +93,8 @@ class Builder:
         return self.build(name, self.copy(name, f'{platform_suite.CASES}/{name}'), flags)
 
 
-def error_of(done):
-    """The message of a refusal; None if the build ended in any other way."""
-    _, mark, message = done.stderr.partition('Error:')
-    return message if done.returncode == 1 and mark and not CRASH.search(done.stderr) else None
-
-
-def refusal_problem(done, text):
-    error = error_of(done)
+def refusal_problem(builder, done, text):
+    error = builder.error_of(done)
     return None if error is not None and text in error else f'should fail with "{text}", and {failure(done)}'
 
 
@@ -96,12 +104,12 @@ def difference_problem(found):
 
 def case_problem(builder, name, done, allowed):
     if builder.world.user and 'rootless' in allowed:
-        return refusal_problem(done, allowed['rootless'])
+        return refusal_problem(builder, done, allowed['rootless'])
     if suite.is_refused(name):
         place = PLACE.match(Path(suite.folder(name), 'expected-error').read_text())
-        if place and place[0] not in PLACE.findall(error_of(done) or ''):
+        if place and place[0] not in PLACE.findall(builder.error_of(done) or ''):
             return f'should fail at {place[0]}, and {failure(done)}'
-        return f'should fail, and {failure(done)}' if error_of(done) is None else None
+        return f'should fail, and {failure(done)}' if builder.error_of(done) is None else None
     if done.returncode:
         return failure(done)
     want = json.loads(Path(suite.folder(name), 'reference.json').read_text())
@@ -111,7 +119,7 @@ def case_problem(builder, name, done, allowed):
 
 def platform_case_problem(builder, name, done):
     if expected := platform_suite.lines(name, 'expected-error'):
-        return refusal_problem(done, expected[0])
+        return refusal_problem(builder, done, expected[0])
     if done.returncode:
         return failure(done)
     have = platform_suite.describe(builder.world.registry, REPOSITORY, name, ignored_labels=())
@@ -120,7 +128,11 @@ def platform_case_problem(builder, name, done):
 
 def check(world, names, platform_names, allowed, busybox):
     """Yields (case, problem or None)."""
-    builder = Builder(world)
+    return check_with(Builder(world), names, platform_names, allowed, busybox)
+
+
+def check_with(builder, names, platform_names, allowed, busybox):
+    world = builder.world
     builder.build_bases(busybox)
     if platform_names:
         platform_suite.push_bases(world.registry)

@@ -1,0 +1,78 @@
+"""`docker buildx bake` and `docker compose build` on `weft docker serve`."""
+import collections
+import json
+import os
+from pathlib import Path
+
+from buildx_world import assert_refused, buildx_program, served
+from docker_world import STAMP, WebServer
+from world import Skipped, need
+
+PARENT = STAMP + 'ENV ORIGIN=parent\nLABEL team=blue kind=parent\nWORKDIR /work\nEXPOSE 80\nCMD ["serve"]\nCOPY shared /\n'
+
+
+def test_linked_targets(world):
+    _, buildx = served(world)
+    runs = collections.Counter()
+    web = WebServer(world, {name: lambda name=name: runs.update([name]) or b'' for name in ('parent', 'both')})
+    count = f'RUN --network=host busybox wget -qO- {web.url}/'
+    child = f'FROM parent\n{count}both\nLABEL kind=child\nRUN echo $ORIGIN $PWD '
+    directory = buildx.bake_directory({
+        'base': (f'{count}parent\n{PARENT}', None), 'one': (child + 'one > /said\n', 'base'),
+        'two': (child + 'two > /said\n', 'base'), 'files': ('FROM scratch\nCOPY --from=parent /said /stamp /\n', 'one')})
+
+    def bake(*words):
+        return buildx.docker('buildx', 'bake', '--allow=network.host', *words, directory=directory)
+
+    for version in 1, 2:
+        directory.write({'shared': f'version {version}'})
+        run = bake('--push', '--metadata-file=metadata.json', '--set=base.labels.set=by bake')
+        assert run.code == 0 and runs == {'parent': 1, 'both': version}, (runs, run)
+        images = {name: buildx.read(name) for name in ('base', 'one', 'two', 'files')}
+        assert len({image['/stamp'] for image in images.values()}) == 1
+        for name in 'one', 'two':
+            image = images[name]
+            assert image['/said'].data == f'parent /work {name}\n'.encode(), image['/said']
+            assert image['/shared'].data == f'version {version}'.encode(), image['/shared']
+            assert image['Labels'] == {'team': 'blue', 'kind': 'child', 'set': 'by bake'}, image['Labels']
+            assert all(image[key] == images['base'][key] for key in ('Env', 'WorkingDir', 'ExposedPorts', 'Cmd'))
+            assert image['history'][:len(images['base']['history'])] == images['base']['history'], image['history']
+        assert images['files']['/said'] == images['one']['/said'] and not images['files']['Labels']
+        metadata = json.loads(Path(directory.path('metadata.json')).read_text())
+        assert {name: metadata[name]['containerimage.digest'] for name in images} == buildx.registry.digests('app'), metadata
+
+    # A parent that is only linked to is built, and not pushed.
+    before = buildx.registry.digests('app')
+    directory.write({'shared': 'version 3'})
+    run = bake('--push', 'two')
+    assert run.code == 0 and buildx.read('two')['/shared'].data == b'version 3', run
+    after = buildx.registry.digests('app')
+    assert [name for name in after if after[name] != before[name]] == ['two'], (before, after)
+
+    directory.write({'base.Dockerfile': buildx.dockerfile('RUN echo broke-$((6 * 7)); exit 3\n')})
+    run = bake('--push')
+    assert_refused(run, 'base.Dockerfile:2')
+    assert 'broke-42' in run.errors and buildx.registry.digests('app') == after, run
+
+
+def test_compose(world):
+    if not os.environ.get('WEFT_COMPOSE'):
+        raise Skipped('WEFT_COMPOSE does not name a Compose binary')
+    _, buildx = served(world)
+    if ' v0.0.0' in buildx.docker('buildx', 'version').output:
+        raise Skipped(f'Compose refuses {buildx_program()}, which has no version: name another one with WEFT_BUILDX')
+    os.symlink(os.path.abspath(need(os.environ['WEFT_COMPOSE'])), f'{buildx.config}/cli-plugins/docker-compose')
+    services = {
+        'base': {'image': buildx.name('base'), 'build': {'context': '.', 'dockerfile': 'base.Dockerfile'}},
+        'app': {'image': buildx.name('app'), 'build': {
+            'context': '.', 'dockerfile': 'app.Dockerfile', 'additional_contexts': {'parent': 'service:base'},
+            'args': {'WORD': 'composed'}, 'secrets': ['token']}}}
+    steps = 'FROM parent\nARG WORD\nRUN --mount=type=secret,id=token echo $ORIGIN $WORD $(cat /run/secrets/token) > /said\n'
+    directory = buildx.bake_directory({'base': (PARENT, None), 'app': (steps, 'base')})
+    compose = {'services': services, 'secrets': {'token': {'environment': 'T'}}}
+    directory.write({'shared': '', 'compose.yaml': json.dumps(compose)})
+    run = buildx.docker('compose', 'build', '--push', directory=directory, env={'T': 'token', 'BUILDX_BUILDER': 'weft'})
+    assert run.code == 0, run
+    base, app = buildx.read('base'), buildx.read('app')
+    assert app['/said'].data == b'parent composed token\n' and app['/stamp'] == base['/stamp'], app['/said']
+    assert app['Labels']['com.docker.compose.service'] == 'app', app['Labels']

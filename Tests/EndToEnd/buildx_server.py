@@ -1,0 +1,112 @@
+"""`weft docker serve` as a process: its socket, logs and errors, clients that go away, and what it refuses."""
+import os
+import signal
+import stat
+from pathlib import Path
+
+from buildx_world import CREATE, Server, assert_refused, served
+from docker_world import STAMP, WebServer
+from multiarch import HOST
+from services import wait_until
+from traces import areas, mounts, processes
+from world import RUN_SECONDS_MAX
+
+BLOCKING = 'RUN echo before-$((6 * 7)); sleep 4747\n'
+
+
+def sleepers(world):
+    return [line for line in processes(world.folder) if line.split()[1:] == ['sleep', '4747']]
+
+
+def start_blocked(buildx, directory, *flags, **options):
+    """A client that has shown the first line of a step that still runs."""
+    build = buildx.start(directory, 'build', *flags, '.', **options)
+    wait_until(lambda: build.still('before-42' in build.log and sleepers(buildx.world)), 'the line is shown', RUN_SECONDS_MAX)
+    return build
+
+
+def test_the_socket_has_one_owner_and_goes_with_the_server(world):
+    server, buildx = served(world)
+    assert server.create == f'{CREATE}unix://{server.socket}'
+    assert stat.filemode(os.lstat(server.socket).st_mode) == 'srw-------'
+    world.fails(world, 'docker', 'serve', f'--listen=unix://{server.socket}', says=[server.socket, 'another process listens'])
+    run = buildx.docker('buildx', 'inspect', '--bootstrap')
+    fields = {key: value.strip() for key, _, value in (line.partition(':') for line in run.output.splitlines())}
+    assert run.code == 0 and fields['Status'] == 'running' and fields['Platforms'].split(', ')[0] == HOST, run
+
+    directory = buildx.directory(BLOCKING)
+    build = start_blocked(buildx, directory)
+    assert server.stop() == 0, server.log
+    assert server.process.stdout.read() == '' and not os.path.lexists(server.socket)
+    assert build.finish().code == 1 and not sleepers(world) and not areas(server.store), (build.log, areas(server.store))
+
+    # A killed server leaves its socket. The next one takes that over, and the client's builder still works.
+    killed = Server(world, listen=f'unix://{server.socket}')
+    killed.process.kill()
+    killed.process.wait()
+    assert os.path.lexists(server.socket)
+    Server(world, listen=f'unix://{server.socket}')
+    assert '/stamp' in buildx.image(buildx.directory(STAMP))
+
+
+def work_files(server):
+    """Of the server's work area, without the cache of contexts."""
+    [area] = areas(server.store)
+    return {name for name in os.listdir(f'{server.store}/run/{area}') if not name.startswith('context-')}
+
+
+def test_a_client_that_goes_away_leaves_no_step_and_no_files(world):
+    (server, buildx), web = served(world), WebServer(world, {'page': b'page'})
+    steps = f'COPY file /\nADD {web.url}/page /\n'
+    buildx.image(buildx.directory(steps + STAMP, {'file': ''}))
+    idle = work_files(server)
+    assert not [name for name in idle if name.startswith(('stage-', 'remote-', 'output-', 'layer-', 'blob-'))], idle
+    for number in signal.SIGINT, signal.SIGKILL:
+        directory = buildx.directory(steps + BLOCKING.replace('RUN', 'RUN --mount=type=secret,id=TOKEN'), {'file': number.name})
+        build = start_blocked(buildx, directory, '--secret=id=TOKEN', '--push', '-t', buildx.name('gone'), env={'TOKEN': 'token'})
+        assert work_files(server) - idle
+        build.signal(number)
+        run = build.finish()
+        assert run.code == (130 if number == signal.SIGINT else -number), run
+        wait_until(lambda: not sleepers(world), f'the step has ended after {number.name}')
+        wait_until(lambda: work_files(server) <= idle and not mounts(world.folder), f'the files are gone after {number.name}')
+    assert 'gone' not in buildx.registry.tags('app')
+    assert '/stamp' in buildx.image(buildx.directory(STAMP))
+
+
+def test_an_error_shows_its_line_of_the_dockerfile(world):
+    _, buildx = served(world)
+    failing = 'RUN echo broke-$((6 * 7)) >&2; exit 3'
+    for line, says in (failing, '3'), ('COPY absent /', 'absent'), ('FORM typo', 'FORM'):
+        run = buildx.fails(buildx.directory(f'ENV A=1\n{line}\nENV B=2\n'), says=['Dockerfile:3', says])
+        assert '\nDockerfile:3\n---' in f'\n{run.errors}' and f'   3 | >>> {line}\n' in run.errors, run
+        assert run.errors.count('>>>') == 1 and ('broke-42' in run.errors) == (line == failing), run
+    directory = buildx.directory('', {'build/Other': buildx.dockerfile('RUN false\n')})
+    assert '   2 | >>> RUN false\n' in buildx.fails(directory, '-f', 'build/Other', says=['Other:2']).errors
+    buildx.fails(directory, '-f', 'Absent', says=['Absent', 'not found'])
+
+
+def test_the_rest_is_refused_by_name(world):
+    _, buildx = served(world)
+    plain, frontend = 'FROM scratch\nCOPY Dockerfile /\n', f'{buildx.registry.host}/frontend:1'
+    directory, web = buildx.directory(plain), WebServer(world, {'Dockerfile': plain.encode()})
+    for flags, says in [
+            ([f'--build-arg=BUILDKIT_SYNTAX={frontend}'], ['does not support the frontend', frontend]),
+            (['--sbom=true', '--push', '-t', buildx.name('sbom')], ['sbom', 'not supported']),
+            (['--check'], ['does not support', '--check']), (['--call=outline'], ['does not support', '--call']),
+            (['-f', f'{web.url}/Dockerfile'], ['does not support raw LLB'])]:
+        buildx.fails(directory, *flags, says=says)
+    assert buildx.registry.tags('app') == []
+    assert_refused(buildx.docker('buildx', 'du'), 'does not support `buildx du`')
+    run = buildx.docker('buildx', 'debug', '--invoke=/bin/sh', '--on=always', 'build', '.', directory=buildx.directory(STAMP),
+                        env={'BUILDX_EXPERIMENTAL': '1'})
+    assert run.code == 1 and 'does not support `buildx debug`' in run.all, run
+
+    directory.write({'Dockerfile': f'# syntax={frontend}\n{plain}'})
+    buildx.fails(directory, says=['does not support the frontend', frontend])
+    # Docker's own frontend, as a mirror has it. This registry has none.
+    directory.write({'Dockerfile': f'# syntax={buildx.registry.host}/docker/dockerfile:1\n{plain}'})
+    cache = f'type=registry,ref={buildx.registry.host}/cache:1'
+    run, image = buildx.attempt(directory, f'--cache-from={cache}', f'--cache-to={cache}')
+    assert image and 'cache-from and cache-to are ignored' in run.errors, run
+    assert image['/Dockerfile'].data == Path(directory.path('Dockerfile')).read_bytes() and not buildx.registry.tags('cache')
