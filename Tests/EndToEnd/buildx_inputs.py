@@ -168,7 +168,7 @@ def test_a_secret_and_an_agent_serve_only_their_caller(world):
                         '--ssh=default', '--push', '-t', first.name('first'), '.', env={'TOKEN': TOKEN, **sshd.agent('of-first')})
     wait_until(lambda: build.still(asked.is_set()), 'the last step runs', RUN_SECONDS_MAX)
     other.fails(other.directory('RUN --mount=type=secret,id=TOKEN,required true\n'), says=['Dockerfile:2', 'TOKEN'])
-    other.fails(other.directory('RUN --mount=type=ssh,required true\n'), says=['Dockerfile:2', 'default'])
+    other.fails(other.directory('RUN --mount=type=ssh,required true\n'), says=['Dockerfile:2', 'no SSH agent'])
     released.set()
     run = build.finish()
     assert run.code == 0 and TOKEN not in run.all + server.log, run

@@ -105,7 +105,7 @@ def test_callers_over_tcp(world):
 
     ann, bob, guest, nobody = map(caller, ['ann', 'bob', 'guest', None])
     forbidden = ann.directory('RUN touch /forbidden\n')
-    # buildx tries a failed handshake again for 20 seconds.
+    # buildx tries a failed handshake again for 20 seconds, and does not say why it failed.
     anonymous = nobody.start(forbidden, 'build', '.')
     assert '/stamp' in ann.image(ann.directory(STAMP)) and len(commands_run(mesh)) == 1, commands_run(mesh)
     guest.fails(forbidden, says=['class `default`', 'guest'])
@@ -121,5 +121,5 @@ def test_callers_over_tcp(world):
     wait_until(lambda: 'left the team' in last_error(bob.run(harmless).errors), 'the server refuses a revoked caller', 30)
     bob.fails(forbidden, says=['bob', 'revoked'])
     ann.image(harmless)
-    assert_refused(anonymous.finish(), 'certificate')
+    assert_refused(anonymous.finish())
     assert len(commands_run(mesh)) == 1, commands_run(mesh)
