@@ -1,5 +1,6 @@
 """`weft docker serve` as a process: its socket, logs and errors, clients that go away, and what it refuses."""
 import os
+import pty
 import signal
 import stat
 from pathlib import Path
@@ -98,9 +99,6 @@ def test_the_rest_is_refused_by_name(world):
         buildx.fails(directory, *flags, says=says)
     assert buildx.registry.tags('app') == []
     assert_refused(buildx.docker('buildx', 'du'), 'does not support `buildx du`')
-    run = buildx.docker('buildx', 'debug', '--invoke=/bin/sh', '--on=always', 'build', '.', directory=buildx.directory(STAMP),
-                        env={'BUILDX_EXPERIMENTAL': '1'})
-    assert run.code == 1 and 'does not support `buildx debug`' in run.all, run
 
     directory.write({'Dockerfile': f'# syntax={frontend}\n{plain}'})
     buildx.fails(directory, says=['does not support the frontend', frontend])
@@ -110,3 +108,13 @@ def test_the_rest_is_refused_by_name(world):
     run, image = buildx.attempt(directory, f'--cache-from={cache}', f'--cache-to={cache}')
     assert image and 'cache-from and cache-to are ignored' in run.errors, run
     assert image['/Dockerfile'].data == Path(directory.path('Dockerfile')).read_bytes() and not buildx.registry.tags('cache')
+
+
+def test_the_debugger_is_refused_by_name(world):
+    _, buildx = served(world)
+    # It needs a terminal, and stays at its prompt.
+    keyboard, terminal = pty.openpty()
+    debugger = buildx.start(buildx.directory(STAMP), 'debug', '--invoke=/bin/sh', '--on=always', 'build', '.',
+                            env={'BUILDX_EXPERIMENTAL': '1'}, stdin=terminal)
+    wait_until(lambda: debugger.still('does not support `buildx debug`' in debugger.log), 'the refusal is shown', 60)
+    os.close(keyboard)

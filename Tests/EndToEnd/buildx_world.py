@@ -94,10 +94,10 @@ def assert_refused(run, *texts):
 class Started:
     """A client in a process group of its own, as a shell starts it."""
 
-    def __init__(self, world, command, **options):
+    def __init__(self, world, command, stdin, **options):
         self.log_path, self.started = Path(world.path(f'client-{next(SERIALS)}.log')), time.monotonic()
         with open(self.log_path, 'wb') as log:
-            self.process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=log, stderr=log, process_group=0, **options)
+            self.process = subprocess.Popen(command, stdin=stdin, stdout=log, stderr=log, process_group=0, **options)
         world.services.append(self)
 
     @property
@@ -145,8 +145,8 @@ class Buildx(Builder):
         run.data = done.stdout
         return run
 
-    def start(self, directory, *words, env=None):
-        return Started(self.world, [*self.world.prefix, 'docker', 'buildx', *words], cwd=directory.folder,
+    def start(self, directory, *words, env=None, stdin=subprocess.DEVNULL):
+        return Started(self.world, [*self.world.prefix, 'docker', 'buildx', *words], stdin, cwd=directory.folder,
                        env=self.environment(env))
 
     def run(self, directory, *flags, context='.', **options):
