@@ -111,17 +111,17 @@ def test_standard_input_and_named_contexts(world):
 def test_a_git_context_is_fetched_with_the_token_of_its_caller(world):
     _, buildx = served(world)
     here = Directory(world.path('here'), {})
-    source = git_servers.repository(world, 'source.git', {'Dockerfile': COPY_ALL, 'file': 'top', 'sub/Dockerfile': COPY_ALL})
+    source = git_servers.repository(world, 'private.git', {'Dockerfile': COPY_ALL, 'file': 'top', 'sub/Dockerfile': COPY_ALL})
     backend = git_servers.Backend(world, f'x-access-token:{TOKEN}')
     url, options = backend.url(source), {'env': {'TOKEN': TOKEN}}
-    buildx.fails(here, context=url + '#main', says=['source.git'])
+    buildx.fails(here, context=url + '#main', says=['private.git'])
     image = buildx.image(here, '--secret=id=GIT_AUTH_TOKEN,env=TOKEN', context=url + '#main', **options)
     assert image['/all/file'].data == b'top' and '/all/.git' not in image
     # As docker/build-push-action names them.
     commit = git_servers.push(source, {'sub/file': 'below'})
     image = buildx.image(here, f'--secret=id=GIT_AUTH_TOKEN.{backend.host},env=TOKEN', context=f'{url}#{commit}:sub', **options)
     assert image['/all/file'].data == b'below'
-    buildx.fails(here, context=url + '#main', says=['source.git'])
+    buildx.fails(here, context=url + '#main', says=['private.git'])
 
 
 def test_flags(world):
