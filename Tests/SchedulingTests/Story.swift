@@ -198,7 +198,7 @@ struct Story {
         let build = BuildID(UInt32(random.below(world.builds.count)))
         let stages = world.builds[build]?.works.count ?? 0
         let stage = StageIndex(Int32(stages == 0 ? 7 : random.below(stages)))
-        switch random.below(12) {
+        switch random.below(14) {
         case 0, 1: if world.nodes[node] != nil { send(.nodeLeft(node, .lost)) }
         case 2: if world.nodes[node] != nil { send(.nodeLeft(node, .draining)) }
         case 3, 4: rejoin(node)
@@ -208,6 +208,10 @@ struct Story {
         case 8: send(.overdue(build, stage))
         case 9: if let echo = echoes.popLast() { send(echo) }
         case 10: send(.finished(build, stage, node, Attempt(UInt64(random.below(9))), .done))
+        case 11, 12:
+            guard !world.shards.isEmpty else { return }
+            let held = world.shards[random.below(world.shards.count)]
+            send(.stolen(held.build, held.node, held.attempt, by: node))
         default: send(.tick)
         }
     }

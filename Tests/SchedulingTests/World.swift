@@ -61,7 +61,7 @@ struct World {
             guard let model = builds[build], model.done.contains(Int(stage.raw)), model.isLive else { return }
             builds[build]?.done = model.done.filter { !model.ancestors(of: $0).contains(Int(stage.raw)) }
         case .finished, .returned, .started, .supply: noteReport(event)
-        case .overdue, .tick, .platformsAdded: break
+        case .overdue, .stolen, .tick, .platformsAdded: break
         }
     }
 

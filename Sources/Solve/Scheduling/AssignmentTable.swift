@@ -26,6 +26,8 @@ struct Assignment: Sendable {
     var recalled = false
     /// Recalled from a native node because emulation is faster than the wait there.
     var isRecalledToEmulate = false
+    /// The idle node that it was recalled for; -1 where any will do.
+    var thief: Int32 = -1
     /// Told to stop; its slot is taken until it says that it did.
     var stopping = false
     /// Its build ends only after it. Not so for a copy that was overtaken: it was copied for being slow.

@@ -58,6 +58,33 @@ extension Scheduler {
         assign(offer, of: build, to: node, copied: row, &effects)
     }
 
+    /// Declines where the usual rules would rather wait: for a warm cache, a native processor, or memory.
+    mutating func steal(_ id: BuildID, _ node: NodeID, _ attempt: Attempt, by thief: NodeID, _ effects: inout [Effect])
+    {
+        guard let row = row(id, node, attempt), let assignment = shards.held(row), let build = build(of: row),
+            let thief = nodeSlots[thief], thief != assignment.node, builds[build].stopping == nil
+        else { return }
+        let head = Int(assignment.shard[0].raw)
+        guard assignment.slot == .run, assignment.movable, !assignment.started, !assignment.recalled,
+            !assignment.stopping,
+            assignment.twin < 0, cacheAdvantage(of: assignment) <= 0, openNodes[SlotClass.run.index].contains(thief),
+            mayRun(head, of: build, on: thief), !nodes[thief].isTooSmall(for: assignment.memory),
+            builds[build].setbacks[Int32(head)]?.failedNodes.contains(thief) != true
+        else { return }
+        shards.rows[row].thief = Int32(thief)
+        recall(row, &effects)
+    }
+
+    /// Assigns a stage that came back to the node that it was recalled for, if that can still take it.
+    mutating func give(_ stage: Int, of build: Int, to node: Int, _ effects: inout [Effect]) {
+        guard builds[build].graph.stages[stage].phase == .ready, builds[build].stopping == nil,
+            openNodes[SlotClass.run.index].contains(node), !builds[build].fullNodes.contains(node),
+            mayRun(stage, of: build, on: node)
+        else { return }
+        let offer = offer(from: stage, of: build, to: node)
+        if nodes[node].fits(offer.memory) { assign(offer, of: build, to: node, &effects) }
+    }
+
     mutating func recall(_ row: Int, _ effects: inout [Effect]) {
         guard let assignment = shards.held(row), !assignment.recalled, !assignment.stopping else { return }
         shards.rows[row].recalled = true

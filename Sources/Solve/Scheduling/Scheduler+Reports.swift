@@ -2,7 +2,7 @@
 
 extension Scheduler {
     /// The shard of a report; nil when the attempt is over or the report contradicts it.
-    private func row(_ build: BuildID, _ node: NodeID, _ attempt: Attempt) -> Int? {
+    func row(_ build: BuildID, _ node: NodeID, _ attempt: Attempt) -> Int? {
         guard let row = shards.row(of: attempt), shards.rows[row].build == build else { return nil }
         return nodes[shards.rows[row].node].id == node ? row : nil
     }
@@ -49,11 +49,14 @@ extension Scheduler {
             assignment.reported == 0
         else { return }
         let build = build(of: row)
-        if let build {
+        if let build, assignment.thief < 0 {
             builds[build].avoid(assignment.node, for: assignment.shard[0], wasRecalled: assignment.recalled)
         }
         // A refusal that nobody asked for counts as a try, or a node that refuses all would be asked for ever.
         abandon(row, from: 0, setback: !assignment.recalled, &effects)
+        if let build, assignment.thief >= 0 {
+            give(Int(assignment.shard[0].raw), of: build, to: Int(assignment.thief), &effects)
+        }
         if let build, assignment.isRecalledToEmulate { emulate(Int(assignment.shard[0].raw), of: build, &effects) }
         if let build { endIfOver(build, &effects) }
     }

@@ -83,6 +83,7 @@ package struct Scheduler: Sendable {
             finish(build, stage, node, attempt, outcome, &effects)
             if sharesNodes, outcome == .done, let node = nodeSlots[node] { nodes[node].noteFreedSlot(at: now) }
         case .returned(let build, let node, let attempt): takeBack(build, node, attempt, &effects)
+        case .stolen(let build, let node, let attempt, let thief): steal(build, node, attempt, by: thief, &effects)
         case .overdue(let build, let stage): copy(build, stage, &effects)
         case .lost(let build, let stages, let node):
             forget(build, stages)

@@ -23,6 +23,8 @@ extension Scheduler {
         case finished(BuildID, StageIndex, NodeID, Attempt, Outcome)
         /// The node gives back a shard that it did not start: the answer to `recall`, or a refusal of its own.
         case returned(BuildID, NodeID, Attempt)
+        /// The shard waits behind other builds' work, and the node `by` is idle: recall it for that node, if it may run there.
+        case stolen(BuildID, NodeID, Attempt, by: NodeID)
 
         /// The shard of this stage takes too long: start a copy on another node, if one is free.
         case overdue(BuildID, StageIndex)

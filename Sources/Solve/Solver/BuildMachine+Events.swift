@@ -23,6 +23,8 @@ extension BuildMachine {
         case began(Job)
         /// What it is built on is on its way to its node, or is there.
         case supply(Job, isUnderWay: Bool)
+        /// It waits behind other builds' work, and the node with this name is idle.
+        case offered(Job, by: String)
         case jobFailed(Job, message: String, JobEnd)
         case nodeJoined(NodeArrival)
         case nodeLeft(Scheduler.NodeID, Scheduler.Departure, reason: String)
@@ -50,7 +52,8 @@ extension BuildMachine {
                 .indexed, .indexFailed, .kept, .delivered,
                 .rejected, .rejectionFailed, .failed:
                 true
-            case .ran, .published, .began, .supply, .jobFailed, .nodeJoined, .nodeLeft, .handedOver, .tick, .cancelled:
+            case .ran, .published, .began, .supply, .offered, .jobFailed, .nodeJoined, .nodeLeft, .handedOver, .tick,
+                .cancelled:
                 false
             }
         }

@@ -198,6 +198,11 @@ extension BuildMachine {
         return schedule(.started(Self.build, job.node, job.attempt))
     }
 
+    mutating func offered(_ job: Job, by name: String) -> [Effect] {
+        guard running.contains(job), let thief = nodeNames.first(where: { $0.value == name })?.key else { return [] }
+        return schedule(.stolen(Self.build, job.node, job.attempt, by: thief))
+    }
+
     mutating func supply(_ job: Job, _ isUnderWay: Bool) -> [Effect] {
         guard running.contains(job) else { return [] }
         // Should the node die that made them, they are not lost.

@@ -146,6 +146,7 @@ package struct BuildMachine: Sendable {
         case (_, .jobFailed(let job, let message, let end)): return jobFailed(job, message, end)
         case (_, .began(let job)): return began(job)
         case (_, .supply(let job, let isUnderWay)): return supply(job, isUnderWay)
+        case (_, .offered(let job, let name)): return offered(job, by: name)
         case (_, .nodeJoined(let node)): return join(node)
         case (_, .nodeLeft(let node, let departure, let reason)): return leave(node, departure, reason)
         case (_, .handedOver(let node, let successor)): return handOver(node, to: successor)
@@ -177,7 +178,8 @@ package struct BuildMachine: Sendable {
         case .indexed(let image, let outcome): return indexed(image, outcome)
         case .indexFailed(let image, let message): return indexFailed(image, message)
         case .failed(let message): return fail(message)
-        case .ran, .published, .began, .supply, .jobFailed, .nodeJoined, .nodeLeft, .handedOver, .tick, .cancelled,
+        case .ran, .published, .began, .supply, .offered, .jobFailed, .nodeJoined, .nodeLeft, .handedOver, .tick,
+            .cancelled,
             .kept,
             .delivered, .rejected, .rejectionFailed:
             return []

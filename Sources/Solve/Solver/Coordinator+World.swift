@@ -41,6 +41,8 @@ extension Coordinator {
         package var noteBacklog: (@Sendable (Int) -> Void)?
         /// How long stages wait for a node that an autoscaler has yet to start; nil where none is expected.
         package var workerWait: WorkerWait?
+        /// Nil where the process has no other builds.
+        package var stealing: WorkStealing?
 
         /// - Parameter changes: nil where no other node can come or go.
         package init(

@@ -25,6 +25,7 @@ package actor Coordinator {
     /// Those that their workers began with.
     private var begun: Set<BuildMachine.Job> = []
     private var recalled: Set<BuildMachine.Job> = []
+    private var stealable: StealableShards?
     private let isVerified: Bool
     /// What was made, to be made again and compared, and the orders of what runs; both empty where that is not wanted.
     private(set) var made: [StageIndex: MadeStage] = [:]
@@ -56,7 +57,13 @@ package actor Coordinator {
     package func run() async -> BuildOutcome {
         await withDiscardingTaskGroup(returning: BuildOutcome.self) { group in
             watchNodes(in: &group)
-            defer { world.nodes.noteBacklog?(0) }
+            stealable = world.nodes.stealing.map { [sender] in
+                StealableShards($0, build: ObjectIdentifier(self)) { sender.yield(.offered($0, by: $1)) }
+            }
+            defer {
+                world.nodes.noteBacklog?(0)
+                stealable?.end()
+            }
             if let outcome = perform(machine.start(), in: &group) { return outcome }
             for await event in inbox {
                 // Another stage's failure must not end the shell.
@@ -68,6 +75,7 @@ package actor Coordinator {
                     group.cancelAll()
                     return outcome
                 }
+                if stealable != nil { shareLoad(after: event) }
             }
             return abandoned()
         }
@@ -181,6 +189,18 @@ package actor Coordinator {
 
     // MARK: Jobs
 
+    private func shareLoad(after event: BuildMachine.Event) {
+        if case .offered(let job, let node) = event {
+            stealable?.answer(job, offerOf: node, isTaken: recalled.contains(job))
+        }
+        let slots = nodes.values.filter { $0.capacity.run > 0 }.map { ($0.name, $0.capacity.run) }
+        stealable?.tell(
+            slots: Dictionary(slots, uniquingKeysWith: max), isRunning: { [stoppers] in stoppers[$0] != nil },
+            isWaiting: { [stoppers, begun, recalled] in
+                stoppers[$0] != nil && !begun.contains($0) && !recalled.contains($0)
+            })
+    }
+
     private func forget(_ job: BuildMachine.Job) {
         stoppers[job] = nil
         orders[job] = nil
@@ -207,6 +227,7 @@ package actor Coordinator {
             sender.yield(.jobFailed(jobs[0], message: "its node was lost", .retryable))
             return
         }
+        stealable?.add(jobs, at: node.name)
         if isVerified { for (job, order) in zip(jobs, orders) { self.orders[job] = order } }
         let (report, sender) = (world.report, sender)
         let (purpose, terminal) = (machine.request.introspection, world.terminal)
