@@ -5,6 +5,7 @@ import signal
 import subprocess
 from pathlib import Path
 
+from buildx_server import assert_builds_are_freed
 from buildx_world import CREATE, Buildx, Server, assert_refused, last_error
 from docker_mesh import NEVER, commands_run
 from docker_world import STAMP, WebServer
@@ -37,9 +38,10 @@ def finish_releasing(mesh, bake):
 
 
 def test_bake_outlives_a_node_and_a_second_caller_runs_no_step(world):
-    mesh = Mesh(world, 'abc', clients={CLIENT: 'default', 'other': 'default'})
+    mesh = Mesh(world, 'abc')
     registry = mesh.registry()
-    first = Buildx(world, on_nodes(world, mesh).create, registry)
+    server = on_nodes(world, mesh)
+    first = Buildx(world, server.create, registry)
     targets = {'base': (STAMP, None)} | {
         name: (f'FROM parent\nRUN {{ sleep {seconds}; }} 2>/dev/null; cat /proc/sys/kernel/random/uuid > /own\n', 'base')
         for name, seconds in BLOCKED.items()}
@@ -59,12 +61,30 @@ def test_bake_outlives_a_node_and_a_second_caller_runs_no_step(world):
     assert [row['outcome'] for row in builds(mesh)] == ['succeeded'] * len(targets), builds(mesh)
 
     before, digests = commands_run(mesh), registry.digests('app')
-    second = Buildx(world, on_nodes(world, mesh, client='other').create, registry)
+    second = Buildx(world, server.create, registry)
     run = finish_releasing(mesh, second.start(second.bake_directory(targets), 'bake', '--push'))
     assert commands_run(mesh) == before, (before, commands_run(mesh), run)
     # Each index has the provenance of its own build.
     assert not set(registry.digests('app').values()) & set(digests.values())
     assert {name: second.read(name) for name in targets} == images
+
+
+def test_the_caller_of_another_server_runs_no_step(world):
+    mesh = Mesh(world, 'ab', clients={CLIENT: 'default', 'other': 'default'})
+    registry, images = mesh.registry(), []
+    targets = {'base': (STAMP, None), 'app': ('FROM parent\nRUN cat /proc/sys/kernel/random/uuid > /own\n', 'base')}
+    for client in CLIENT, 'other':
+        buildx = Buildx(world, on_nodes(world, mesh, client=client).create, registry)
+        finish_releasing(mesh, buildx.start(buildx.bake_directory(targets), 'bake', '--push'))
+        images.append({name: buildx.read(name) for name in targets})
+        assert len(commands_run(mesh)) == 2, commands_run(mesh)
+    assert images[0] == images[1]
+
+
+def test_a_build_that_has_ended_on_nodes_holds_no_files(world):
+    mesh = Mesh(world, 'a')
+    server = on_nodes(world, mesh)
+    assert_builds_are_freed(server, Buildx(world, server.create, mesh.registry()))
 
 
 def test_the_record_of_a_build_has_its_log_without_secrets(world):

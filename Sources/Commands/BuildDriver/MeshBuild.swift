@@ -73,7 +73,7 @@ struct MeshBuild {
         let here = NodeArrival(
             id: BuildMachine.ownNode, name: "",
             capacity: .init(run: ownSlots, transfer: transfers, capabilities: capabilities.rawValue),
-            worker: NotingWorker(worker: own, note: note),
+            worker: NotingWorker(worker: own, note: note) { build.signedSteps?.remembered($0, by: build) ?? [:] },
             platforms: client.settings.emulates ? platforms : platforms.withoutEmulation)
         // Beside nodes it keeps its slots only for Stapel stages that cannot run on one.
         var standby = here
@@ -91,17 +91,19 @@ struct MeshBuild {
         let first = nodes.own ?? (work == .always ? here : standby)
         var all = Coordinator.Nodes([first] + arrivals, changes: nodes.changes) { try await Task.sleep(for: $0) }
         all.noteBacklog = nodes.reportDemand(of: name)
-        all.workerWait = workerWait
+        (all.workerWait, all.stealing) = (workerWait, parts.server?.stealing)
         return all
     }
 
     func remoteBuild(_ supply: LayerSupply, _ inputs: InputTable) -> RemoteWorker.Build {
-        RemoteWorker.Build(
+        var build = RemoteWorker.Build(
             name: name, links: client.links, supply: supply, shipment: { try await inputs.shipment(for: $0) },
             store: parts.store, threads: parts.threads,
             nodeName: { [nodes] in nodes.name(of: $0) }, newName: { UUID().uuidString.lowercased() },
             buildClass: client.settings.buildClass, verdicts: client.verdicts,
             sshExchange: { try inputs.sshExchange($0) })
+        build.signedSteps = parts.server?.signedSteps
+        return build
     }
 
     /// What this host remembers of the mesh's ledger.
@@ -202,9 +204,11 @@ struct MeshBuild {
 private struct NotingWorker: WorkerLink {
     let worker: any WorkerLink
     let note: @Sendable ([BlobDigest: [Scheduler.NodeID]]) -> Void
+    /// Results of nodes whose layers the worker's store has.
+    var adopted: @Sendable ([StageDigest]) -> [StageDigest: RememberedStep] = { _ in [:] }
 
     func remembered(_ steps: [StageDigest]) async throws -> [StageDigest: RememberedStep] {
-        try await worker.remembered(steps)
+        try await worker.remembered(steps).merging(adopted(steps)) { own, _ in own }
     }
 
     func warmCaches(_ uses: [CacheUse]) async throws -> [CacheUse: CacheWarmth] { try await worker.warmCaches(uses) }

@@ -42,6 +42,8 @@ package struct NodeParts {
     private(set) var backendNetwork: BackendNetwork?
     private let compression: CompressionSetting?
     private(set) var recordTap = RecordTap()
+    /// Nil in a command's own build.
+    private(set) var server: BuildServer?
     private let runners: NodeRunner.Shared
     private let layerGate = KeyedFlights<BlobDigest>()
     /// Shared by everything that reports.
@@ -96,14 +98,15 @@ package struct NodeParts {
         runners = NodeRunner.Shared(store: store)
     }
 
-    /// Runs one of a server's builds, with registry access, files and a stop of its own.
+    /// For one of a server's builds: with registry access, downloads and a stop of its own. Its client must be shut down.
     ///
     /// - Parameter isConfined: no step runs on this host, and no registry sees the server's certificate.
-    package func serving<Value>(
-        credentials: any CredentialSource, isConfined: Bool, stop: StopSignals,
-        report: @escaping @Sendable (BuildEvent) -> Void, _ build: (NodeParts) async throws -> Value
-    ) async throws -> Value {
+    func served(
+        by server: BuildServer, credentials: any CredentialSource, isConfined: Bool, stop: StopSignals,
+        report: @escaping @Sendable (BuildEvent) -> Void
+    ) -> NodeParts {
         var parts = self
+        parts.server = server
         (parts.signals, parts.recordTap, parts.backendNetwork) = (stop, RecordTap(), nil)
         parts.report = parts.recordTap.passing(to: report)
         var configuration = Self.registries(flags) { [report = parts.report] in report(.warning($0)) }
@@ -114,16 +117,8 @@ package struct NodeParts {
             (parts.flags.requireMesh, parts.obstacle) = (true, "steps of callers over tcp:// run on nodes only")
         }
         networks.retry()
-        // What the build gave to `call` holds these parts, and so would keep itself alive.
-        defer { stop.call {} }
-        let result: Result<Value, any Error>
-        do { result = .success(try await build(parts)) } catch { result = .failure(error) }
-        try? await parts.client.shutdown()
-        await withTaskExecutorPreference(threads) { [remotes = parts.remotes] in await Self.remove(remotes) }
-        return try result.get()
+        return parts
     }
-
-    @concurrent private static func remove(_ files: RemoteFiles) async { files.removeAll() }
 
     private static func registries(_ flags: RepoOptions, warn: @escaping @Sendable (String) -> Void)
         -> RegistryConfiguration

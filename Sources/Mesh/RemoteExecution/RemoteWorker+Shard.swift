@@ -146,8 +146,17 @@ extension RemoteWorker.Build {
         guard let step = order.step(making: result.layer) else {
             return "cannot verify the result of \(order.title): its input layers are unknown"
         }
-        return verdicts.refusal(of: StatedStep(step, result.statement), as: digest, from: node)
-            .map { "result from \(node) rejected: \($0)" }
+        let stated = StatedStep(step, result.statement)
+        if let refusal = verdicts.refusal(of: stated, as: digest, from: node) {
+            return "result from \(node) rejected: \(refusal)"
+        }
+        // Its time of refresh is on the node, and comes with the next lookup.
+        if order.ignoresCache {
+            signedSteps?.forget(digest)
+        } else {
+            signedSteps?.note(stated, as: digest, for: buildClass)
+        }
+        return nil
     }
 }
 

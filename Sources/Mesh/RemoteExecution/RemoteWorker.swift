@@ -48,6 +48,8 @@ package struct RemoteWorker: WorkerLink {
         /// The SSH agent with an id; throws when this client has none.
         let sshExchange: @Sendable (String) throws -> SSHExchange
         let claims = SendClaims()
+        /// Hears each result whose signature was checked; nil in a client that ends with its build.
+        package var signedSteps: SignedSteps?
 
         package init(
             name: String, links: PeerLinks, supply: LayerSupply,
@@ -92,6 +94,7 @@ package struct RemoteWorker: WorkerLink {
                     build.verdicts.refusal(of: stated, as: digest, from: node) == nil
                 else { continue }
                 found[digest] = stated.step
+                build.signedSteps?.note(stated, as: digest, for: build.buildClass)
             }
         }
         return found
