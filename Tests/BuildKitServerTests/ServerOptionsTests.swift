@@ -6,7 +6,8 @@ import Testing
 
 struct ServerOptionsTests {
     private func command(_ listen: String, tls: String? = nil) throws -> String {
-        try ServerOptions(listen: listen, certificate: tls, key: tls, fetchHosts: []).createCommand(port: 7411)
+        try ServerOptions(listen: listen, certificate: tls, key: tls, fetchHosts: [], in: "/run").createCommand(
+            port: 7411)
     }
 
     @Test func printsACommandThatAShellReads() throws {
@@ -14,6 +15,7 @@ struct ServerOptionsTests {
             try command("unix:///run/a.sock")
                 == "docker buildx create --name weft --use --driver remote unix:///run/a.sock")
         #expect(try command("unix:///run/it's $a").hasSuffix(#" 'unix:///run/it'\''s $a'"#))
+        #expect(try command("unix://a.sock").hasSuffix(" unix:///run/a.sock"))
         #expect(try command("tcp://[::1]:0", tls: "f").hasSuffix(" tcp://[::1]:7411"))
         #expect(try command("tcp://0.0.0.0:7411", tls: "f").hasSuffix(" tcp://HOST:7411"))
     }

@@ -13,6 +13,7 @@ from docker_outputs import FILES
 from docker_world import STAMP
 from image_contents import layer_entries
 from multiarch import HOST
+from other_tools import Docker
 from world import need
 
 SLSA = 'https://slsa.dev/provenance/v1'
@@ -116,3 +117,16 @@ def test_provenance_and_the_files_with_digests(world):
     manifest, digest = registry.manifest('app', 'plain')
     assert 'manifests' not in manifest and iid in (manifest['config']['digest'], digest), (iid, manifest)
     assert buildx.read('plain') == buildx.read('default')
+
+
+def test_load_gives_the_image_to_the_engine_of_the_client(world):
+    (_, buildx), docker = served(world), Docker(world)
+    world.services.append(docker)
+    docker.start()
+    # buildx keeps the choice of `--use` for each engine.
+    buildx.variables |= {'DOCKER_HOST': docker.socket, 'BUILDX_BUILDER': 'weft'}
+    directory = buildx.directory(STAMP + 'CMD ["cat", "/stamp"]\n')
+    run = buildx.build(directory, '-q', '--load', '-t', buildx.name('loaded'))
+    assert run.output == json.loads(docker('image', 'inspect', buildx.name('loaded')))[0]['Id'] + '\n', run
+    stamp = docker('run', '--rm', '--pull=never', '--network=none', buildx.name('loaded'))
+    assert stamp.strip() == buildx.image(directory)['/stamp'].data.decode().strip()

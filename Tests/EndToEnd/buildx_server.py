@@ -5,6 +5,7 @@ import signal
 import stat
 from pathlib import Path
 
+import git_servers
 from buildx_world import CREATE, Server, assert_refused, served
 from docker_world import STAMP, WebServer
 from multiarch import HOST
@@ -108,6 +109,34 @@ def test_the_rest_is_refused_by_name(world):
     run, image = buildx.attempt(directory, f'--cache-from={cache}', f'--cache-to={cache}')
     assert image and 'cache-from and cache-to are ignored' in run.errors, run
     assert image['/Dockerfile'].data == Path(directory.path('Dockerfile')).read_bytes() and not buildx.registry.tags('cache')
+
+
+def test_a_policy_is_refused_and_never_skipped(world):
+    _, buildx = served(world)
+    plain, policy = 'FROM scratch\nCOPY Dockerfile /\n', 'package docker\ndefault allow := false\ndecision := {"allow": allow}\n'
+    says, backend = ['does not support build policies'], git_servers.Backend(world)
+    directory = buildx.directory(plain, {'Dockerfile.rego': policy})
+    buildx.fails(directory, says=says)
+    with_policy, without = (backend.url(git_servers.repository(world, name, {'Dockerfile': plain, **files}))
+                            for name, files in (('a.git', {'Dockerfile.rego': policy}), ('b.git', {})))
+    buildx.fails(directory, context=with_policy, says=says)
+    buildx.fails(directory, '--policy=filename=cwd://Dockerfile.rego', context=without, says=says)
+    for context in '.', with_policy:
+        assert '/Dockerfile' in buildx.image(directory, '--policy=disabled=true', context=context)
+
+
+def assert_builds_are_freed(server, buildx):
+    """A file whose time is a whole second is sent for each build, so each has a pack that only it holds."""
+    directory = buildx.directory('COPY file /\n' + STAMP, {'file': 'text'})
+    os.utime(directory.path('file'), (1, 1))
+    for _ in range(2):
+        assert buildx.image(directory)['/file'].data == b'text'
+    [area] = areas(server.store)
+    wait_until(lambda: not list(Path(server.store, 'run', area).glob('context-*')), 'the packs are gone')
+
+
+def test_a_build_that_has_ended_holds_no_files(world):
+    assert_builds_are_freed(*served(world))
 
 
 def test_the_debugger_is_refused_by_name(world):

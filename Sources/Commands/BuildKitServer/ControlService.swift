@@ -27,6 +27,7 @@ final class ControlService: GRPCHandler {
     private let admit: @Sendable (Caller) throws -> CallerRights
     private let worker: WorkerInfo
     private let contexts: ContextCache
+    private let server = BuildServer()
     private let builds = Rendezvous<Key, ServedBuild>()
     private let sessions = Rendezvous<Key, ClientSession>()
 
@@ -65,7 +66,13 @@ final class ControlService: GRPCHandler {
             try await build(Self.ref(of: call), of: rights).end(failure: failure)
             try await call.stream.send([])
         case Self.gateway + "NewContainer", Self.gateway + "ExecProcess":
-            throw GRPCStatus(.unimplemented, Capabilities.debuggerRefusal)
+            throw GRPCStatus(.unimplemented, Refusal.debugger)
+        case Self.gateway + "StatFile":
+            // buildx looks for a policy in a remote context. The build refuses one when it has fetched that context.
+            let path = try await call.stream.receive(StatFileRequest.self).path
+            throw path.hasSuffix(".rego")
+                ? GRPCStatus(.notFound, "no such file") : GRPCStatus(.unimplemented, Refusal.rawLLB)
+        case Self.gateway + "ReadFile", Self.gateway + "ReadDir": throw GRPCStatus(.unimplemented, Refusal.rawLLB)
         default: throw GRPCStatus(.unimplemented, "weft does not support the call \(call.method.prefix(200))")
         }
     }
@@ -115,7 +122,7 @@ final class ControlService: GRPCHandler {
     private func solve(_ call: GRPCCall, _ rights: CallerRights) async throws {
         let request = try await call.stream.receive(ControlSolve.self)
         let build = ServedBuild(request)
-        let host = ServedBuild.Host(parts: parts, rights: rights) { [sessions] id in
+        let host = ServedBuild.Host(parts: parts, server: server, rights: rights) { [sessions] id in
             try await Self.arrived(Key(caller: rights.name, id: id), in: sessions, "session")
         }
         try await Self.holding(

@@ -75,9 +75,7 @@ package struct FrontendRequest: Sendable {
 
     private static func check(_ solve: GatewaySolve) throws {
         guard !solve.hasDefinition, !solve.name.isEmpty, !solve.inputs.values.contains("") else {
-            throw UsageError(
-                "weft does not support raw LLB, which buildx also sends for --file with a URL: build a Dockerfile, or "
-                    + "use a BuildKit builder")
+            throw UsageError(Refusal.rawLLB)
         }
         guard solve.options.count <= optionsMax else { throw UsageError("a build may have \(optionsMax) options") }
         if solve.name != "dockerfile.v0" {

@@ -12,6 +12,7 @@ final class ServedBuild: Sendable {
     /// What the server has for builds.
     struct Host: Sendable {
         let parts: NodeParts
+        let server: BuildServer
         let rights: CallerRights
         let findSession: @Sendable (_ id: String) async throws -> ClientSession
     }
@@ -40,10 +41,9 @@ final class ServedBuild: Sendable {
 
     /// Returns at once, as BuildKit does: bake starts a target only when those that it links to have answered.
     func start(_ call: GatewaySolve, linked: (_ ref: String) -> ServedBuild?) throws {
-        guard !solve.hasPolicy, !call.hasPolicy, !solve.usesProxyNetwork else {
-            throw UsageError(
-                "weft does not support build policies: pass --policy disabled=true, or use a BuildKit builder")
-        }
+        // The calls that read its result tell what the client wants.
+        if solve.isInternal, call.hasDefinition, solve.frontend.name.isEmpty, !solve.frontend.hasDefinition { return }
+        guard !solve.hasPolicy, !call.hasPolicy, !solve.usesProxyNetwork else { throw UsageError(Refusal.policy) }
         let request = try FrontendRequest(call, platform: HostPlatforms.host)
         let links = try request.links.mapValues { ref in
             // One that has not started could link back to this one.
@@ -59,7 +59,10 @@ final class ServedBuild: Sendable {
 
     private var isStarted: Bool { plan.isFulfilled }
 
-    func evaluate() async throws { if case .failed(let status) = try await image.value() { throw status } }
+    func evaluate() async throws {
+        guard isStarted else { throw UsageError(Refusal.rawLLB) }
+        if case .failed(let status) = try await image.value() { throw status }
+    }
 
     func end(failure: GRPCStatus?) {
         returned.fulfil(failure)
@@ -99,8 +102,12 @@ final class ServedBuild: Sendable {
         }
         let platforms = DockerBuild.platforms(of: plan.request.build)
         let session = try await host.findSession(solve.session)
+        if !solve.policySession.isEmpty, try await host.findSession(solve.policySession).hasPolicy() {
+            throw UsageError(Refusal.policy)
+        }
         let caller = SessionCaller(
-            plan.request, rights: host.rights, session: session, links: plan.links, progress: progress,
+            plan.request, appliesPolicies: !solve.policySession.isEmpty, rights: host.rights, session: session,
+            links: plan.links, progress: progress,
             facts: FactCollector(
                 ref: solve.ref, options: plan.request.options, platforms: platforms, builder: HostPlatforms.host),
             findSession: host.findSession)
@@ -108,8 +115,9 @@ final class ServedBuild: Sendable {
             let outputs = try ClientOutputs(
                 solve.allExporters, options: plan.request.options, platforms: platforms, client: caller)
             for warning in plan.request.warnings + outputs.warnings + cacheNote { progress.note(.warning(warning)) }
-            return try await host.parts.serving(
-                credentials: session.credentials, isConfined: caller.isConfined, stop: stop, report: progress.note
+            return try await host.server.run(
+                on: host.parts, credentials: session.credentials, isConfined: caller.isConfined, stop: stop,
+                report: progress.note
             ) { try await build(plan.request, for: caller, outputs, parts: $0) }
         } catch {
             if let failure = returned.current ?? nil { throw failure }

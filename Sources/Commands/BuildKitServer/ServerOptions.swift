@@ -1,6 +1,5 @@
 // Where `weft docker serve` listens, checked.
 package import CommandSupport
-import FoundationEssentials
 import GoCompat
 import SystemPackage
 
@@ -17,13 +16,15 @@ package enum ServerOptions: Sendable, Equatable {
     case socket(String)
     case network(Network)
 
-    package init(listen: String, certificate: String?, key: String?, fetchHosts: [String]) throws(UsageError) {
+    package init(listen: String, certificate: String?, key: String?, fetchHosts: [String], in directory: String)
+        throws(UsageError)
+    {
         if listen.hasPrefix("unix://"), listen != "unix://" {
             guard certificate == nil, key == nil, fetchHosts.isEmpty else {
                 throw UsageError("--tls-cert, --tls-key and --allow-fetch are for tcp://: remove them")
             }
             let path = FilePath(String(listen.dropFirst("unix://".count)))
-            self = .socket(FilePath(FileManager.default.currentDirectoryPath).pushing(path).string)
+            self = .socket(FilePath(directory).pushing(path).string)
             return
         }
         let address = listen.dropFirst("tcp://".count)

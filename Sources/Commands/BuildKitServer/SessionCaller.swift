@@ -25,6 +25,7 @@ final class SessionCaller: BuildCaller, OutputClient {
     private static let ignoreName = ".dockerignore"
 
     private let request: FrontendRequest
+    private let appliesPolicies: Bool
     private let rights: CallerRights
     private let session: ClientSession
     private let findSession: @Sendable (_ id: String) async throws -> ClientSession
@@ -37,12 +38,15 @@ final class SessionCaller: BuildCaller, OutputClient {
 
     /// - Parameter links: by the names of `FrontendRequest.links`.
     init(
-        _ request: FrontendRequest, rights: CallerRights, session: ClientSession, links: [String: Promise<BuiltImage>],
+        _ request: FrontendRequest, appliesPolicies: Bool, rights: CallerRights, session: ClientSession,
+        links: [String: Promise<BuiltImage>],
         progress: ProgressStream, facts: FactCollector,
         findSession: @escaping @Sendable (String) async throws -> ClientSession
     ) {
         (self.request, self.rights, self.session, self.links) = (request, rights, session, links)
-        (self.progress, self.facts, self.findSession) = (progress, facts, findSession)
+        (self.progress, self.facts, self.findSession, self.appliesPolicies) = (
+            progress, facts, findSession, appliesPolicies
+        )
     }
 
     var name: String { rights.name }
@@ -81,6 +85,12 @@ final class SessionCaller: BuildCaller, OutputClient {
         // BUILDKIT_SYNTAX goes before the file's own line.
         guard request.options["source"] == nil, let syntax = Directives(atTopOf: dockerfile).syntax else { return }
         try FrontendRequest.check(syntax: syntax, place: name)
+    }
+
+    func check(fetchedContext has: (_ path: String) throws -> Bool) throws {
+        let name = PathText.relative(request.build.dockerfile ?? "Dockerfile") + ".rego"
+        guard appliesPolicies, request.upload == nil, try has(name) else { return }
+        throw UsageError("\(name): " + Refusal.policy)
     }
 
     func saveInput(to file: FilePath) async throws {

@@ -10,6 +10,7 @@ package import SystemPackage
 package final class ClientSession: Sendable {
     private enum Method {
         static let secret = "/moby.buildkit.secrets.v1.Secrets/GetSecret"
+        static let checkPolicy = "/moby.buildkit.v1.sourcepolicy.policysession.PolicyVerifier/CheckPolicy"
         static let checkAgent = "/moby.sshforward.v1.SSH/CheckAgent"
         static let forwardAgent = "/moby.sshforward.v1.SSH/ForwardAgent"
         static let upload = "/moby.upload.v1.Upload/Pull"
@@ -96,6 +97,17 @@ package final class ClientSession: Sendable {
                 let request = ProtoWriter.message { $0.text(1, id) }
                 return try await channel.unary(Method.secret, request, reply: BytesMessage.self).data
             } catch let status as GRPCStatus where [.notFound, .unimplemented].contains(status.code) { return nil }
+        }
+    }
+
+    /// buildx offers a verifier for every remote context, with or without a policy. It allows a request that names no source
+    /// only if it has none.
+    package func hasPolicy() async throws -> Bool {
+        try await SessionError.explaining("ask the client for its build policy") {
+            do {
+                // The answer is a decision, and "allow" has no fields.
+                return try await channel.unary(Method.checkPolicy, [], reply: PolicyResponse.self).allows == false
+            } catch let status as GRPCStatus where status.code == .unknown { return true }
         }
     }
 

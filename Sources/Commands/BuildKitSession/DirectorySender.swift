@@ -27,7 +27,8 @@ struct DirectorySender: Sendable {
 
     /// Requests are read while the list and the data are sent, since the client stops reading when it can't write.
     func send(over stream: any GRPCClientStream) async throws {
-        let (requests, queue) = AsyncStream.makeStream(of: Int.self)
+        // Each file is asked for once.
+        let (requests, queue) = AsyncStream.makeStream(of: Int.self, bufferingPolicy: .unbounded)
         try await withThrowingTaskGroup(of: Void.self) { group in
             group.addTask { try await answer(requests, over: stream) }
             group.addTask {

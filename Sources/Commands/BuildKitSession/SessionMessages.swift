@@ -58,3 +58,12 @@ enum HeaderValue {
         }.joined()
     }
 }
+
+/// `CheckPolicyResponse`.
+struct PolicyResponse: ProtoMessage {
+    private(set) var allows = false
+
+    mutating func take(_ field: ProtoField) throws(MalformedMessage) {
+        allows = field.tag == 1 ? try field.bytes().isEmpty : false
+    }
+}

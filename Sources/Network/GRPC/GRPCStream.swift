@@ -59,7 +59,9 @@ extension GRPCChannel {
         _ method: String, _ request: [UInt8], reply: Reply.Type
     ) async throws -> Reply {
         try await call(method, metadata: GRPCMetadata()) { stream in
-            try await stream.send(request)
+            // The peer may answer and end the call before `send` returns. Where sending failed, receiving tells why.
+            try GRPCFrame.check(length: request.count)
+            try? await stream.send(request)
             stream.finishSending()
             return try await stream.receive(reply)
         }

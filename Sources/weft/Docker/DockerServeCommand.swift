@@ -3,6 +3,7 @@ import ArgumentParser
 import BuildDriver
 import BuildKitServer
 import CommandSupport
+import FoundationEssentials
 import Reports
 
 struct DockerServeCommand: AsyncParsableCommand {
@@ -15,7 +16,7 @@ struct DockerServeCommand: AsyncParsableCommand {
 
             EXAMPLES
               weft docker serve --listen unix:///run/weft.sock
-              weft docker serve --listen tcp://0.0.0.0:7411 --tls-cert tls.crt --tls-key tls.key
+              weft docker serve --listen tcp://[::]:7411 --tls-cert a.crt --tls-key a.key
             """)
 
     @Option(
@@ -44,7 +45,9 @@ struct DockerServeCommand: AsyncParsableCommand {
     }
 
     func run() async throws {
-        let options = try ServerOptions(listen: listen, certificate: tlsCert, key: tlsKey, fetchHosts: allowFetch)
+        let options = try ServerOptions(
+            listen: listen, certificate: tlsCert, key: tlsKey, fetchHosts: allowFetch,
+            in: FileManager.default.currentDirectoryPath)
         let parts = try NodeParts(host.options) { event in
             if case .warning(let text) = event { Failure.note("Warning: " + text) }
         }

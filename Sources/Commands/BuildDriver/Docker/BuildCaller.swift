@@ -13,6 +13,8 @@ package protocol BuildCaller: RemoteInputs {
     func exchange(_ request: [[UInt8]], withAgent id: String) async throws -> [UInt8]
     /// Gets the Dockerfile before it is parsed, wherever it came from.
     func check(dockerfile: [UInt8], named name: String) throws
+    /// Gets a way to look for files in the main context, when the server has fetched that.
+    func check(fetchedContext has: (_ path: String) throws -> Bool) throws
     /// A context that the server fetched; `name` is that of `ContentSource.directory`.
     func note(context material: BuildMaterial, named name: String)
 }

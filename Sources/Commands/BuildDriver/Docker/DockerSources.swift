@@ -40,6 +40,7 @@ struct DockerSources: Sendable {
         case .fetched(let root):
             // As in BuildKit, whoever made the archive or the commit has chosen its files.
             main = DirectorySpec(root)
+            try caller?.check { try Self.file($0, in: root) != nil }
             if let piped {
                 dockerfile = piped
             } else if let path = request.dockerfile, path.hasPrefix("/"), caller == nil {

@@ -12,6 +12,10 @@ package struct ControlSolve: ProtoMessage, Sendable {
     package private(set) var exporters: [ClientExporter] = []
     private(set) var hasCacheOptions = false
     private(set) var hasPolicy = false
+    /// Empty from a client that knows no policies, or has them disabled.
+    private(set) var policySession = ""
+    /// The client's own question, and no build of the user's.
+    private(set) var isInternal = false
     private(set) var usesProxyNetwork = false
     /// Clients before BuildKit 0.13 have one exporter, in fields of its own; later ones repeat their first there.
     private var oldExporter = ClientExporter()
@@ -30,8 +34,10 @@ package struct ControlSolve: ProtoMessage, Sendable {
         case 6: frontend.name = try field.text()
         case 7: try field.addEntry(to: &frontend.options)
         case 8: hasCacheOptions = try !field.bytes().isEmpty
-        case 12, 15: if try !field.bytes().isEmpty { hasPolicy = true }
+        case 11: isInternal = try field.flag()
+        case 12: hasPolicy = try !field.bytes().isEmpty
         case 13: exporters.append(try field.message(Exporter.self).value)
+        case 15: policySession = try field.text()
         case 17: usesProxyNetwork = try field.flag()
         default: break
         }

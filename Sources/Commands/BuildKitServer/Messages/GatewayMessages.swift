@@ -100,17 +100,29 @@ package struct GatewayReturn: ProtoMessage {
     }
 }
 
+struct StatFileRequest: ProtoMessage {
+    private(set) var path = ""
+
+    mutating func take(_ field: ProtoField) throws(MalformedMessage) { if field.tag == 2 { path = try field.text() } }
+}
+
 enum Capabilities {
     private static let gateway = [
         "solve.base", "return", "returnmap", "proto.refarray", "reference.output", "frontend.inputs",
         "gateway.evaluate",
-        "importcaches",
+        "importcaches", "statfile", "readfile",
     ]
     /// Without those of caches, buildx drops `cache-from` and `cache-to` of their types, and no note could be given.
-    private static let llb = ["exporter.multiple", "exporter.image.attestations", "cache.gha", "cache.s3"]
-
-    static let debuggerRefusal =
-        "weft does not support `buildx debug`: with a werf.yaml, use `weft build --introspect-error`"
+    private static let llb = ["exporter.multiple", "exporter.image.attestations", "cache.gha", "cache.s3"] + probeOps
+    /// A client checks the ops of raw LLB against these before it sends any: for a policy in a remote context, or for a
+    /// Dockerfile on the web.
+    private static let probeOps =
+        ["file.base", "constraints", "platform", "meta.description", "source.http", "source.git"]
+        + [
+            "fullurl", "keepgitdir", "httpauth", "knownsshhosts", "mountsshsock", "subdir", "checksum",
+            "skipsubmodules", "mtime",
+            "fetchbycommit",
+        ].map { "source.git." + $0 }
 
     static func pongResponse(_ worker: WorkerInfo) -> [UInt8] {
         ProtoWriter.message { response in
@@ -123,7 +135,7 @@ enum Capabilities {
             // The client shows the reason of a disabled capability.
             response.message(1) { capability in
                 capability.text(1, "gateway.exec")
-                capability.text(5, debuggerRefusal)
+                capability.text(5, Refusal.debugger)
             }
             response.message(3, worker.write)
         }

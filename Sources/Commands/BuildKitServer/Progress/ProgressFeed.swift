@@ -124,7 +124,8 @@ struct ProgressFeed: Sendable {
     /// A vertex of its own, as only names stay in both displays: the terminal's hides the log of a complete vertex,
     /// and `buildx build` lists a VertexWarning as a finding of its Dockerfile checks.
     private mutating func notice(_ text: String, _ now: Int64) -> [UInt8]? {
-        let digest = digest("notice " + text)
+        // Without the ref, so that bake shows once what all its targets say.
+        let digest = BlobDigest(of: Array("notice \(text)".utf8))
         guard !notices.contains(digest) else { return nil }
         if notices.count < Self.noticesMax { notices.insert(digest) }
         var vertex = ProgressVertex(digest)
