@@ -111,6 +111,16 @@ package final class InputTable: Sendable {
 
     /// Everything that the stage of `order` reads, for a node that can't.
     package func shipment(for order: StageOrder) async throws -> OrderShipment {
+        var shipment = try contexts(for: order)
+        for remote in order.work.remoteFiles {
+            shipment.add(try await shipped(remote, for: order.title), in: [], as: .download(url: remote.url))
+        }
+        shipment.secrets = try secrets(for: order)
+        return shipment
+    }
+
+    // Inlined into an async function, these two crash the optimizer of Swift 6.3.1.
+    @inline(never) private func contexts(for order: StageOrder) throws -> OrderShipment {
         var shipment = OrderShipment()
         for key in order.work.contextKeys {
             let (files, folders) =
@@ -122,14 +132,13 @@ package final class InputTable: Sendable {
                 }
             shipment.add(files, in: folders, as: key)
         }
-        for remote in order.work.remoteFiles {
-            shipment.add(try await shipped(remote, for: order.title), in: [], as: .download(url: remote.url))
-        }
-        for id in order.work.secretIDs {
-            guard let bytes = try secret(id, of: order.stage) else { continue }
-            shipment.secrets.append(ShippedSecret(id: id, bytes: bytes))
-        }
         return shipment
+    }
+
+    @inline(never) private func secrets(for order: StageOrder) throws -> [ShippedSecret] {
+        try order.work.secretIDs.compactMap { id in
+            try secret(id, of: order.stage).map { ShippedSecret(id: id, bytes: $0) }
+        }
     }
 
     private func shipped(_ remote: RemoteFile, for title: StageTitle) async throws -> [ShippedFile] {
