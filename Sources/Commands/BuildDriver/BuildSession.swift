@@ -173,7 +173,7 @@ package struct BuildSession {
             runsAhead: backend.nodes.expectsOthers, durations: durations,
             retries: mode.isPlan ? 0 : BuildRequest.retriesMax, repo: parts.repoName(opened.project),
             beganAt: Clock.milliseconds())
-        request.workerWait = backend.nodes.workerWait
+        (request.workerWait, request.chainsSteps) = (backend.nodes.workerWait, backend.nodes.stealing == nil)
         let clock = ContinuousClock()
         let start = clock.now
         var world = Coordinator.World(

@@ -102,7 +102,7 @@ struct MeshBuild {
             nodeName: { [nodes] in nodes.name(of: $0) }, newName: { UUID().uuidString.lowercased() },
             buildClass: client.settings.buildClass, verdicts: client.verdicts,
             sshExchange: { try inputs.sshExchange($0) })
-        build.signedSteps = parts.server?.signedSteps
+        (build.signedSteps, build.movesSuppliedOrders) = (parts.server?.signedSteps, parts.server != nil)
         return build
     }
 

@@ -81,7 +81,9 @@ extension RemoteWorker {
         let (first, shipment) = try await shipped(open[0], watcher)
         tell(.inputTransfer(isUnderWay: true))
         // What is sent for an order is not sent again to another node: it counts as begun from then on.
-        try await provide(shipment, first.layers, desk, report) { progress.begin(open[0].title) }
+        try await provide(shipment, first.layers, desk, report) {
+            if !build.movesSuppliedOrders { progress.begin(open[0].title) }
+        }
         tell(.inputTransfer(isUnderWay: false))
         let provided = Set(first.layers.map(\.diffID))
         var following: [ShippedOrder] = []

@@ -27,6 +27,8 @@ package struct BuildRequest: Sendable {
     /// failure, which ends all publications, would cost the stages below it, too.
     package let runsAhead: Bool
     package var workerWait: WorkerWait?
+    /// False where shards are stolen: a chain that has begun can no longer leave its node, however long the queue there is.
+    package var chainsSteps = true
     /// How long stages took in earlier builds: an encoded `DurationBook`; empty when none is known.
     package let durations: [UInt8]
     /// How often the build starts over after it met a broken stage or lost layers (Publishing.md#broken-stages).

@@ -190,9 +190,7 @@ package actor Coordinator {
     // MARK: Jobs
 
     private func shareLoad(after event: BuildMachine.Event) {
-        if case .offered(let job, let node) = event {
-            stealable?.answer(job, offerOf: node, isTaken: recalled.contains(job))
-        }
+        stealable?.note(event) { [recalled] in recalled.contains($0) }
         let slots = nodes.values.filter { $0.capacity.run > 0 }.map { ($0.name, $0.capacity.run) }
         stealable?.tell(
             slots: Dictionary(slots, uniquingKeysWith: max), isRunning: { [stoppers] in stoppers[$0] != nil },

@@ -58,7 +58,8 @@ extension BuildMachine {
         let (expected, emulated) = expectedRun(index)
         // A node that goes on by itself saves a round trip; it also keeps its slot, which a long stage should not.
         let isChained =
-            hasOtherNodes && stage.publicity == .step && (expected > 0 ? expected : emulated) <= Self.chainedMax
+            hasOtherNodes && request.chainsSteps && stage.publicity == .step
+            && (expected > 0 ? expected : emulated) <= Self.chainedMax
         var work = Scheduler.StageWork(
             slot: .run, expected: expected, bytes: ground(below: index).bytes,
             place: carryover.temporaries.pinnedNode(of: stage.work, in: index.image).map { .node($0) } ?? .anywhere,

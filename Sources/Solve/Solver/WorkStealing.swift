@@ -27,6 +27,8 @@ struct StealableShards {
         let jobs: [BuildMachine.Job]
         var node: String
         var answered: Set<String> = []
+        /// To move it now would cut off the transfer of its inputs.
+        var awaitsSupply = false
     }
 
     private let shared: WorkStealing
@@ -41,10 +43,15 @@ struct StealableShards {
 
     mutating func add(_ jobs: [BuildMachine.Job], at node: String) { shards.append(Shard(jobs: jobs, node: node)) }
 
-    mutating func answer(_ job: BuildMachine.Job, offerOf node: String, isTaken: Bool) {
-        guard let index = shards.firstIndex(where: { $0.jobs[0] == job }) else { return }
-        shards[index].answered.insert(node)
-        if isTaken { shards[index].node = node }
+    /// After the event's effects.
+    mutating func note(_ event: BuildMachine.Event, isRecalled: (BuildMachine.Job) -> Bool) {
+        func index(of job: BuildMachine.Job) -> Int? { shards.firstIndex { $0.jobs[0] == job } }
+        if case .offered(let job, let node) = event, let index = index(of: job) {
+            shards[index].answered.insert(node)
+            if isRecalled(job) { shards[index].node = node }
+        } else if case .supply(let job, let isUnderWay) = event, let index = index(of: job) {
+            shards[index].awaitsSupply = isUnderWay
+        }
     }
 
     /// Called after all effects of an event, so that a slot which passes to the build's next shard is never seen idle.
@@ -53,7 +60,8 @@ struct StealableShards {
     ) {
         shards.removeAll { !$0.jobs.contains(where: isRunning) }
         let held = shards.map {
-            WorkStealing.Table.Held($0.jobs[0], at: $0.node, isWaiting: isWaiting($0.jobs[0]), answered: $0.answered)
+            WorkStealing.Table.Held(
+                $0.jobs[0], at: $0.node, isWaiting: !$0.awaitsSupply && isWaiting($0.jobs[0]), answered: $0.answered)
         }
         guard told != (slots, held) else { return }
         told = (slots, held)
