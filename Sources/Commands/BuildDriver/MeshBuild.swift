@@ -90,7 +90,8 @@ struct MeshBuild {
         try checkOutage(isDryRun: isDryRun)
         let first = nodes.own ?? (work == .always ? here : standby)
         var all = Coordinator.Nodes([first] + arrivals, changes: nodes.changes) { try await Task.sleep(for: $0) }
-        all.noteBacklog = nodes.reportDemand(of: name)
+        all.noteBacklog = nodes.reportDemand(of: name) { [server = parts.server] in server?.stealing.buildCount ?? 0 > 1
+        }
         (all.workerWait, all.stealing) = (workerWait, parts.server?.stealing)
         return all
     }

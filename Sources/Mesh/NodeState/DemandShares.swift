@@ -7,6 +7,8 @@ package struct DemandShares: Sendable {
     package var backlog = 0
     /// Other work that waits for a worker.
     var waiting = 0
+    /// Nodes would hold freed slots idle for one target of a bake, against its others that have a step elsewhere.
+    var hasSiblings = false
     /// By node that accepted its last report: the slots that the build had there.
     private var running: [String: Int] = [:]
 
@@ -21,7 +23,7 @@ package struct DemandShares: Sendable {
         let isCounted = running[node] != nil
         return BuildDemand(
             build: build, backlog: isCounted ? share + (position < rest ? 1 : 0) : 0,
-            runningElsewhere: others.values.reduce(0, +))
+            runningElsewhere: hasSiblings ? 0 : others.values.reduce(0, +))
     }
 
     /// - Parameter answer: nil for a node that is lost or did not accept the report.

@@ -126,9 +126,19 @@ package final class MeshNodes: Sendable {
     package var own: NodeArrival? { state.withLock { $0.ownArrival } }
 
     /// Reports to the nodes from now on; the result is to be told the build's backlog whenever it may have changed.
-    package func reportDemand(of build: String) -> @Sendable (Int) -> Void {
+    ///
+    /// - Parameter hasSiblings: whether the process runs other builds at the moment.
+    package func reportDemand(of build: String, hasSiblings: @escaping @Sendable () -> Bool = { false })
+        -> @Sendable (Int) -> Void
+    {
         state.withLock { $0.demand = DemandShares(build: build) }
-        return { backlog in self.state.withLock { $0.demand?.backlog = backlog } }
+        return { backlog in
+            let hasSiblings = hasSiblings()
+            self.state.withLock { state in
+                state.demand?.backlog = backlog
+                state.demand?.hasSiblings = hasSiblings
+            }
+        }
     }
 
     /// The nodes that answer at once, also those that take no work; empty when none does.

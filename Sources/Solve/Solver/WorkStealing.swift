@@ -10,6 +10,8 @@ package final class WorkStealing: Sendable {
 
     package init() {}
 
+    package var buildCount: Int { state.withLock { $0.inboxes.count } }
+
     /// - Parameter inbox: gets the offers for this build; nil when it has ended.
     fileprivate func update(_ build: ObjectIdentifier, slots: [String: Int], held: [Table.Held], inbox: Inbox?) {
         state.withLock { state in
