@@ -1,7 +1,8 @@
 // How builds share nodes: held slots, reported backlogs, and memory reservations.
 import MeshProtocol
-import NodeState
 import Testing
+
+@testable import NodeState
 
 @Suite struct `A held slot` {
     /// A node on which a step of `small` has just ended, with steps of `large` waiting.
@@ -64,6 +65,8 @@ import Testing
         #expect(sum() == backlog && shares.report(to: "a").runningElsewhere == 4)
         shares.note(nil, from: "b")
         #expect(sum() == backlog && shares.report(to: "a").runningElsewhere == 2)
+        shares.hasSiblings = true
+        #expect(sum() == backlog && shares.report(to: "a").runningElsewhere == 0)
     }
 }
 
