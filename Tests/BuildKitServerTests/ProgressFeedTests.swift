@@ -109,12 +109,13 @@ import Testing
         #expect(rows == ["WARNING: a b | 1000-1000", "Mesh build: https://n/1 | 4000-4000"])
     }
 
-    @Test func `give digests that differ between vertexes and refs`() {
+    @Test func `give digests that differ between vertexes and refs, but one to a warning that all targets have`() {
         let digests = ["one", "two"].flatMap { ref in
             var feed = ProgressFeed(ref: ref)
             let response = feed.begin("a", now: 0) + feed.begin("b", now: 0) + (feed.step(.warning("w"), now: 0) ?? [])
             return Fields(response[...])?.messages(1).compactMap { BlobDigest($0.text(1)) } ?? []
         }
-        #expect(Set(digests).count == 6)
+        #expect(digests.count == 6 && Set(digests).count == 5)
+        #expect(digests.dropFirst(2).first == digests.last)
     }
 }
