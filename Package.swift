@@ -234,7 +234,7 @@ let modules: [Target] = [
     // Commands: what the executable's commands do.
     module(
         "BuildKitSession", in: .commands,
-        uses: ["FileTrees", "GRPC", "GoCompat", "Linux", "Registry", "SSH", "Tasks", .system]),
+        uses: ["FileTrees", "GRPC", "GoCompat", "HTTPClient", "Linux", "Registry", "SSH", "Tasks", .system]),
     module(
         "DockerOutputs", in: .commands,
         uses: [

@@ -3,23 +3,6 @@ import GRPC
 import Synchronization
 import Tasks
 
-/// Set once, for any number of waiters.
-final class Promise<Value: Sendable>: Sendable {
-    private let table = Rendezvous<Bool, Value>()
-
-    /// False when there is a value already.
-    @discardableResult
-    func fulfil(_ value: Value) -> Bool { table.add(value, as: true) }
-
-    var current: Value? { table[true] }
-    var isFulfilled: Bool { table.count > 0 }
-
-    func value() async throws -> Value { try await table.value(of: true) }
-
-    /// Nil after `limit`, or when the task is cancelled.
-    func value(within limit: Duration) async -> Value? { await table.value(of: true, within: limit) }
-}
-
 final class Rendezvous<Key: Hashable & Sendable, Value: Sendable>: Sendable {
     private struct State {
         var values: [Key: Value] = [:]
@@ -45,7 +28,7 @@ final class Rendezvous<Key: Hashable & Sendable, Value: Sendable>: Sendable {
 
     func remove(_ key: Key) { _ = state.withLock { $0.values.removeValue(forKey: key) } }
 
-    func value(of key: Key) async throws -> Value {
+    private func value(of key: Key) async throws -> Value {
         let answer = OnceAnswer<Value?>()
         state.withLock { state in
             if let value = state.values[key] {

@@ -7,6 +7,7 @@ import GRPC
 import Images
 import Reports
 import Sandbox
+import Tasks
 
 final class ServedBuild: Sendable {
     /// What the server has for builds.
@@ -19,20 +20,20 @@ final class ServedBuild: Sendable {
 
     private struct Plan: Sendable {
         let request: FrontendRequest
-        let links: [String: Promise<BuiltImage>]
+        let links: [String: SharedAnswer<BuiltImage>]
     }
 
     /// For a client's last calls, which would otherwise find no build and hide its result behind their own errors.
     private static let lateCallTimeMax = Duration.seconds(5)
 
     let progress: ProgressStream
-    /// Fulfilled before the outputs are written.
-    let image = Promise<BuiltImage>()
+    /// Given before the outputs are written.
+    let image = SharedAnswer<BuiltImage>()
     private let solve: ControlSolve
     /// Nil when the client returns without one, as it does to learn the capabilities.
-    private let plan = Promise<Plan?>()
+    private let plan = SharedAnswer<Plan?>()
     /// The client's failure, if it has one.
-    private let returned = Promise<GRPCStatus?>()
+    private let returned = SharedAnswer<GRPCStatus?>()
     private let stop = StopSignals.manual()
 
     init(_ solve: ControlSolve) { (self.solve, progress) = (solve, ProgressStream(ref: solve.ref)) }
@@ -52,12 +53,12 @@ final class ServedBuild: Sendable {
             }
             return build.image
         }
-        guard plan.fulfil(Plan(request: request, links: links)) else {
+        guard plan.give(Plan(request: request, links: links)) else {
             throw UsageError("weft does not support a second frontend call in one build, as `buildx debug` makes it")
         }
     }
 
-    private var isStarted: Bool { plan.isFulfilled }
+    private var isStarted: Bool { plan.current != nil }
 
     func evaluate() async throws {
         guard isStarted else { throw UsageError(Refusal.rawLLB) }
@@ -65,8 +66,8 @@ final class ServedBuild: Sendable {
     }
 
     func end(failure: GRPCStatus?) {
-        returned.fulfil(failure)
-        plan.fulfil(nil)
+        returned.give(failure)
+        plan.give(nil)
         if failure != nil { stop.stop() }
     }
 
@@ -83,17 +84,17 @@ final class ServedBuild: Sendable {
         }
         var failure: GRPCStatus?
         if case .failure(let error) = result { failure = error as? GRPCStatus ?? GRPCStatus(.unknown, "\(error)") }
-        image.fulfil(.failed(failure ?? GRPCStatus(.notFound, "the build has no result")))
+        image.give(.failed(failure ?? GRPCStatus(.notFound, "the build has no result")))
         progress.finish(error: failure?.message)
-        _ = await returned.value(within: Self.lateCallTimeMax)
-        await progress.hasReader.value(within: Self.lateCallTimeMax)
+        await returned.wait(atMost: Self.lateCallTimeMax)
+        await progress.hasReader.wait(atMost: Self.lateCallTimeMax)
         return try result.get()
     }
 
     private func response(on host: Host) async throws -> [String: String] {
         if !solve.frontend.name.isEmpty || solve.frontend.hasDefinition {
             // No gateway calls follow.
-            returned.fulfil(nil)
+            returned.give(nil)
             try start(solve.frontend) { _ in nil }
         }
         guard let plan = try await plan.value() else {
@@ -139,7 +140,7 @@ final class ServedBuild: Sendable {
         let build = DockerBuild(request.build, named: outputs.displayName, for: caller, parts: parts)
         return try await build.run(pushingTo: outputs.pushRepositories) { [self] record, date, export in
             let facts = caller.facts.finished
-            image.fulfil(.built(record, facts))
+            image.give(.built(record, facts))
             // bake returns a failure for this target when another one fails.
             if let failure = try await returned.value() { throw failure }
             if outputs.isEmpty { return [:] }

@@ -13,6 +13,7 @@ import Images
 import Stages
 import Synchronization
 import SystemPackage
+import Tasks
 
 /// Who calls, and what the server allows them.
 struct CallerRights: Sendable {
@@ -29,7 +30,7 @@ final class SessionCaller: BuildCaller, OutputClient {
     private let rights: CallerRights
     private let session: ClientSession
     private let findSession: @Sendable (_ id: String) async throws -> ClientSession
-    private let links: [String: Promise<BuiltImage>]
+    private let links: [String: SharedAnswer<BuiltImage>]
     private let progress: ProgressStream
     let facts: FactCollector
     private let source = Mutex<SourceExcerpt?>(nil)
@@ -39,7 +40,7 @@ final class SessionCaller: BuildCaller, OutputClient {
     /// - Parameter links: by the names of `FrontendRequest.links`.
     init(
         _ request: FrontendRequest, appliesPolicies: Bool, rights: CallerRights, session: ClientSession,
-        links: [String: Promise<BuiltImage>],
+        links: [String: SharedAnswer<BuiltImage>],
         progress: ProgressStream, facts: FactCollector,
         findSession: @escaping @Sendable (String) async throws -> ClientSession
     ) {

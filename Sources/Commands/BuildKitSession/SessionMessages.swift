@@ -1,16 +1,6 @@
 // The small messages and the header values of a session's calls (BuildKit's session/**/*.proto).
 import GRPC
-
-/// `BytesMessage`, and the answer of `GetSecret`.
-struct BytesMessage: ProtoMessage {
-    var data: [UInt8] = []
-
-    var encoded: [UInt8] { ProtoWriter.message { $0.data(1, data) } }
-
-    mutating func take(_ field: ProtoField) throws(MalformedMessage) {
-        if field.tag == 1 { data = try field.data() }
-    }
-}
+import HTTPClient
 
 extension GRPCStream {
     /// Nil at the end of the peer's messages.
@@ -52,10 +42,7 @@ enum HeaderValue {
     }
 
     private static func escaped(_ text: String) -> String {
-        text.utf8.map { byte in
-            (0x21...0x7E).contains(byte) && !"%+".utf8.contains(byte)
-                ? String(Unicode.Scalar(byte)) : (byte < 16 ? "%0" : "%") + String(byte, radix: 16, uppercase: true)
-        }.joined()
+        WebAddress.percentEncoded(text) { (0x21...0x7E).contains($0) && !"%+".utf8.contains($0) }
     }
 }
 

@@ -5,9 +5,7 @@ import Tasks
 final class TransferTurns<Key: Hashable & Sendable>: Sendable {
     private final class Turn: Sendable {
         let byteCount = Atomic(0)
-        let waiters = Mutex<[OnceAnswer<Void>]>([])
-
-        func wake() { for waiter in waiters.withLock({ $0 }) { waiter.give(()) } }
+        let end = SharedAnswer<Void>()
     }
 
     private struct StillRunning: Error {}
@@ -28,7 +26,7 @@ final class TransferTurns<Key: Hashable & Sendable>: Sendable {
         try await take(key, for: turn)
         defer {
             turns.withLock { if $0[key] === turn { $0[key] = nil } }
-            turn.wake()
+            turn.end.give(())
         }
         return try await work { turn.byteCount.store($0, ordering: .relaxed) }
     }
@@ -37,23 +35,20 @@ final class TransferTurns<Key: Hashable & Sendable>: Sendable {
         var stalled: Turn?
         while true {
             try Task.checkCancellation()
-            let answer = OnceAnswer<Void>()
             let current = turns.withLock { turns -> Turn? in
                 guard let current = turns[key], current !== stalled else {
                     turns[key] = turn
                     return nil
                 }
-                current.waiters.withLock { $0.append(answer) }
                 return current
             }
             guard let current else { return }
             let before = current.byteCount.load(ordering: .relaxed)
             do {
                 try await Deadline.within(.zero, sleep: { [pause] _ in try await pause() }, otherwise: StillRunning()) {
-                    await answer.value(ifCancelled: ())
+                    try await current.end.value()
                 }
             } catch is StillRunning {
-                current.waiters.withLock { $0.removeAll { $0 === answer } }
                 if current.byteCount.load(ordering: .relaxed) - before < Self.bytesMin { stalled = current }
             }
         }

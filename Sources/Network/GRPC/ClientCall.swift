@@ -1,6 +1,7 @@
 // The client's side of one gRPC call on an HTTP/2 connection.
 import HTTPMessages
 import HTTPTypes
+import Tasks
 import Transport
 
 final class ClientCall: GRPCClientStream {
@@ -34,7 +35,7 @@ final class ClientCall: GRPCClientStream {
             call.request.fail(CancellationError())
             group.cancelAll()
             try await group.waitForAll()
-            try? await call.response.value()?.get().body.abandon()
+            try? await call.response.value().get().body.abandon()
             return try result.get()
         }
     }
@@ -87,7 +88,7 @@ final class ClientCall: GRPCClientStream {
     }
 
     private func answered() async throws -> Response {
-        guard let response = try await response.value()?.get() else { throw CancellationError() }
+        let response = try await response.value().get()
         guard response.head.status == .ok else {
             throw response.status ?? GRPCStatus(.unknown, "the gRPC call got HTTP status \(response.head.status.code)")
         }

@@ -1,5 +1,6 @@
 // A gRPC client whose HTTP/2 connection runs inside the messages of another call, as in BuildKit's `Control.Session`.
 import HTTPMessages
+import Tasks
 import Transport
 
 package final class GRPCTunnel: GRPCChannel {
@@ -50,7 +51,7 @@ package final class GRPCTunnel: GRPCChannel {
     }
 
     /// Returns when the peer has gone, or the task is cancelled.
-    package func ended() async { await end.value() }
+    package func ended() async { try? await end.value() }
 
     // MARK: Carrying
 
@@ -70,13 +71,5 @@ package final class GRPCTunnel: GRPCChannel {
         while let bytes = try? await stream.receive(), let message = BytesMessage(bytes[...]) {
             do { try await incoming.write(message.data) } catch { return }
         }
-    }
-}
-
-private struct BytesMessage: ProtoMessage {
-    var data: [UInt8] = []
-
-    mutating func take(_ field: ProtoField) throws(MalformedMessage) {
-        if field.tag == 1 { data = try field.data() }
     }
 }

@@ -105,7 +105,7 @@ package struct WebAddress: Hashable, Sendable, CustomStringConvertible {
         }
     }
 
-    private static func percentEncoded(_ text: some StringProtocol, keeping keeps: (UInt8) -> Bool) -> String {
+    package static func percentEncoded(_ text: some StringProtocol, keeping keeps: (UInt8) -> Bool) -> String {
         let digits = Array("0123456789ABCDEF".utf8)
         var bytes: [UInt8] = []
         for byte in text.utf8 {

@@ -3,6 +3,7 @@ import CommandSupport
 import GRPC
 import Reports
 import Synchronization
+import Tasks
 
 final class ProgressStream: Sendable {
     private struct State {
@@ -18,7 +19,7 @@ final class ProgressStream: Sendable {
 
     private let state: Mutex<State>
     private let wakeups = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
-    let hasReader = Promise<Void>()
+    let hasReader = SharedAnswer<Void>()
 
     init(ref: String) { state = Mutex(State(feed: ProgressFeed(ref: ref))) }
 
@@ -62,7 +63,7 @@ final class ProgressStream: Sendable {
 
     /// Returns after `finish`.
     func send(to stream: any GRPCStream) async throws {
-        guard hasReader.fulfil(()) else {
+        guard hasReader.give(()) else {
             throw GRPCStatus(.alreadyExists, "the build's progress has a reader already")
         }
         for await _ in wakeups.stream {
