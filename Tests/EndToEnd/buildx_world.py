@@ -53,11 +53,11 @@ class ServerProcess:
 
 
 class Server(ServerProcess):
-    """In a `World`, with an empty store of its own. Without `listen` it has a unix socket."""
+    """In a `World`, by default with an empty store of its own. Without `listen` it has a unix socket."""
 
-    def __init__(self, world, *flags, listen=None, env=None):
+    def __init__(self, world, *flags, listen=None, env=None, store=None):
         name = f'server-{next(SERIALS)}'
-        self.store, self.socket = world.path(f'{name}-store'), world.path(f'{name}.sock')
+        self.store, self.socket = store or world.path(f'{name}-store'), world.path(f'{name}.sock')
         command = world.command('docker', 'serve', f'--listen={listen or "unix://" + self.socket}', *flags,
                                 store=self.store, home=world.path(f'{name}-home'))
         super().__init__([*world.prefix, *command], world.environment(**(env or {})), world.path(f'{name}.log'))

@@ -37,17 +37,19 @@ class Release:
     def unpack(self, world, name):
         subprocess.run([*TAR, '-C', world.folder, '-xpzf', f'{self.folder}/{name}'], check=True)
 
-    def project(self, world, archive='store.tar.gz'):
+    def project(self, world, archive='store.tar.gz', name='shop'):
         """Unpacks a project with what was built from it."""
         if os.uname().machine != 'x86_64':
             raise Skipped('the stored images are for linux/amd64')
         self.unpack(world, archive)
-        return ExistingProject(world.path('shop'))
+        return ExistingProject(world.path(name))
 
 
 # Oldest first. The first has no Stapel, platforms, zstd or `weft mesh join`.
-RELEASES = [Release('0ea29c2'), Release('30c0890b')]
+RELEASES = [Release('0ea29c2'), Release('30c0890b'), Release('917a0f25')]
 LATER_RELEASES = RELEASES[1:]
+# These also have `weft docker`, build records, the dashboard and `weft node --from-env`.
+DOCKER_RELEASES = RELEASES[2:]
 
 
 def for_each(releases):
@@ -61,8 +63,12 @@ def for_each(releases):
 
 
 def cut_to(found, recorded):
-    """`found` without the keys that the release did not have: JSON may gain keys."""
-    return {key: found.get(key) for key in recorded}
+    """`found` without the keys that the release did not have, at any depth: JSON may gain keys."""
+    if isinstance(found, dict) and isinstance(recorded, dict):
+        return {key: cut_to(found.get(key), value) for key, value in recorded.items()}
+    if isinstance(found, list) and isinstance(recorded, list) and len(found) == len(recorded):
+        return [cut_to(*pair) for pair in zip(found, recorded, strict=True)]
+    return found
 
 
 def older_binary():

@@ -1,10 +1,12 @@
 """mesh.tar.gz: a CA directory, a registry token, and configs that have every key."""
 import os
 import re
+import subprocess
 
 import released_world as released
 from mesh_world import Mesh
 from recording import pack, source
+from world import need
 
 NODE = '''name: a
 zone: rack-1
@@ -57,6 +59,7 @@ classes:
     memory: 256MiB
     processes: 512
     time: 10m
+    shellTime: 5m
     reuse: [release]
   - name: release
 administrators: ['client:me']
@@ -67,6 +70,16 @@ uploads:
     plainHTTP: true
 metrics:
   listen: 127.0.0.1:5070
+dashboard:
+  enabled: true
+  listen: 127.0.0.1:5075
+  url: https://weft.example.com
+  tls:
+    certificate: dashboard.pem
+    key: dashboard.key
+records:
+  size: 100MiB
+  age: 7d
 log:
   level: debug
   format: text
@@ -102,8 +115,10 @@ key: ca/clients/ci/ci.key
 authority: ca/authority.pem
 join: [127.0.0.1:5090]
 class: default
+record: true
 work:
   here: never
+  wait: 1m
   slots: 2
   verify: false
   emulate: false
@@ -139,6 +154,9 @@ def record_ca(world, out, commit):
     serial = released.certificates(world, f'{place}/ca', clock)['stolen']['serial']
     weft('ca', 'deny', '--dir=ca', serial, '--reason=lost laptop')
     token = weft('ca', 'token', 'ann', '--file=users').strip()
+    subprocess.run([need('openssl'), 'req', '-x509', '-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-nodes', '-subj',
+                    '/CN=weft.example.com', '-out', 'dashboard.pem', '-keyout', 'dashboard.key'],
+                   cwd=place, env=world.environment(**clock), check=True, capture_output=True)
     assert_all_keys(commit, 'node', CONFIGS['node-voter.yaml'] + CONFIGS['node-etcd.yaml'])
     assert_all_keys(commit, 'client', CONFIGS['client.yaml'])
     for name, text in CONFIGS.items():

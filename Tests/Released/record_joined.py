@@ -1,12 +1,10 @@
 """joined.tar.gz: the directories of a first node, a joined node and a joined client, after a build."""
-import glob
 import signal
-import subprocess
 
 import released_world as released
 from mesh_world import built_by
 from record_store import make_project
-from recording import pack
+from recording import pack_hosts
 from released_joined import JoinedHosts
 
 # `--store` would put an absolute path into the config.
@@ -29,8 +27,5 @@ def record_joined(world, out, _):
     # Killed, so that no results are handed over, and the stores are as after a crash.
     for host in 'ab':
         hosts.end(host, signal.SIGKILL)
-    # etcd allocates 64 MB for its log.
-    for path in glob.glob(f'{hosts.directory("a")}/store/ledger/etcd/member/wal/*'):
-        subprocess.run(['fallocate', '--dig-holes', path], check=True)
-    pack(f'{out}/joined.tar.gz', world.folder, 'shop', 'hosts', without=['node.log', 'node.pid', 'ledger/reserve'])
+    pack_hosts(f'{out}/joined.tar.gz', world, 'shop')
     return {'joined': recorded}

@@ -1,21 +1,15 @@
 """store.tar.gz: a project, the store that built it, and a registry's data with its stages in zstd."""
 import os
 import shutil
-import subprocess
 
 import released_world as released
 from layer_compression import ZSTD, formats
-from recording import pack
+from recording import pack, program
 from stapel_images import stapel
 from world import image, werf
 
 # The RUN of the stored images. It leaves a whiteout, an opaque directory, links, and bytes that no second run would write.
 EDIT = r'''
-#include <sys/syscall.h>
-static long call(long number, const void *a, const void *b, long c) {
-    __asm__ volatile("syscall" : "+a"(number) : "D"(a), "S"(b), "d"(c) : "rcx", "r11", "memory");
-    return number;
-}
 __attribute__((force_align_arg_pointer)) void _start(void) {
     char bytes[16];
     long file = call(SYS_creat, "/data/random", (void *)0640, 0);
@@ -48,20 +42,15 @@ STAPEL = stapel(
 
 
 def make_project(world):
-    subprocess.run(
-        ['cc', '-Os', '-static', '-nostdlib', '-s', '-fno-stack-protector', '-fno-ident',
-         '-Wl,--build-id=none,-z,noseparate-code', '-x', 'c', '-o', world.path('edit'), '-'],
-        input=EDIT, text=True, check=True)
     kinds = ('staged', 'unstaged')
-    with open(world.path('edit'), 'rb') as edit:
-        project = world.project({
-            'edit': edit.read(), 'data/kept': 'kept\n', 'data/deleted': 'deleted\n', 'data/replaced/old': 'old\n',
-            **{f'Dockerfile.{kind}': DOCKERFILE.format(kind=kind, group=group) for group, kind in enumerate(kinds, 8)},
-            # No RUN, so that neither recording nor testing needs an emulator.
-            'Dockerfile.platforms': 'FROM scratch\nARG TARGETARCH\nCOPY linux/$TARGETARCH /platform\n',
-            **{platform: f'{platform}\n' for platform in PLATFORMS}, 'notes': 'first\n',
-            'werf.yaml': werf(*[image(kind, f'Dockerfile.{kind}', staged=kind == 'staged') for kind in kinds],
-                              image('platforms', 'Dockerfile.platforms', staged=True, platform=PLATFORMS), STAPEL)})
+    project = world.project({
+        'edit': program(world, EDIT), 'data/kept': 'kept\n', 'data/deleted': 'deleted\n', 'data/replaced/old': 'old\n',
+        **{f'Dockerfile.{kind}': DOCKERFILE.format(kind=kind, group=group) for group, kind in enumerate(kinds, 8)},
+        # No RUN, so that neither recording nor testing needs an emulator.
+        'Dockerfile.platforms': 'FROM scratch\nARG TARGETARCH\nCOPY linux/$TARGETARCH /platform\n',
+        **{platform: f'{platform}\n' for platform in PLATFORMS}, 'notes': 'first\n',
+        'werf.yaml': werf(*[image(kind, f'Dockerfile.{kind}', staged=kind == 'staged') for kind in kinds],
+                          image('platforms', 'Dockerfile.platforms', staged=True, platform=PLATFORMS), STAPEL)})
     os.chmod(f'{project.folder}/edit', 0o755)
     project.commit()
     shutil.rmtree(f'{project.folder}/.git/hooks', ignore_errors=True)
