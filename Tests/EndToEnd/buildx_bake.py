@@ -2,11 +2,13 @@
 import collections
 import json
 import os
+import shlex
 from pathlib import Path
 
+import git_servers
 from buildx_world import assert_refused, buildx_program, served
 from docker_world import STAMP, WebServer
-from world import Skipped, need
+from world import need
 
 PARENT = STAMP + 'ENV ORIGIN=parent\nLABEL team=blue kind=parent\nWORKDIR /work\nEXPOSE 80\nCMD ["serve"]\nCOPY shared /\n'
 
@@ -55,13 +57,45 @@ def test_linked_targets(world):
     assert 'broke-42' in run.errors and buildx.registry.digests('app') == after, run
 
 
-def test_compose(world):
-    if not os.environ.get('WEFT_COMPOSE'):
-        raise Skipped('WEFT_COMPOSE does not name a Compose binary')
+def test_a_bake_file_at_a_url_is_refused_and_never_skipped(world):
     _, buildx = served(world)
-    if ' v0.0.0' in buildx.docker('buildx', 'version').output:
-        raise Skipped(f'Compose refuses {buildx_program()}, which has no version: name another one with WEFT_BUILDX')
-    os.symlink(os.path.abspath(need(os.environ['WEFT_COMPOSE'])), f'{buildx.config}/cli-plugins/docker-compose')
+    bake = 'target "default" {\n  target = "release"\n}\n'
+    dockerfile = 'FROM scratch AS release\nCOPY Dockerfile /release\nFROM scratch\nCOPY Dockerfile /debug\n'
+    repository = git_servers.repository(world, 'r.git', {'Dockerfile': dockerfile, 'docker-bake.hcl': bake})
+    url, web = git_servers.Backend(world).url(repository), WebServer(world, {'docker-bake.hcl': bake.encode()})
+    directory = buildx.directory('', {'extra.hcl': 'target "default" {\n  output = ["out"]\n}\n'})
+    for words in (['-f', 'cwd://extra.hcl', url], ['-f', 'cwd://extra.hcl', '--print', url], [url],
+                  ['-f', 'docker-bake.hcl', url], ['-f', 'cwd://extra.hcl', f'{web.url}/docker-bake.hcl']):
+        run = buildx.docker('buildx', 'bake', *words, directory=directory)
+        assert_refused(run, 'does not support', '`buildx bake URL`')
+        assert not run.output and not os.path.exists(directory.path('out')), run
+
+    # What the message advises, and a target whose context is the repository.
+    run = buildx.docker('buildx', 'bake', '--set=*.output=out', directory=repository)
+    assert run.code == 0 and os.listdir(f'{repository.folder}/out') == ['release'], run
+    run = buildx.docker('buildx', 'bake', '-f', 'extra.hcl', f'--set=*.context={url}', '--set=*.target=release',
+                        directory=directory)
+    assert run.code == 0 and os.listdir(directory.path('out')) == ['release'], run
+
+
+def report_package_version(buildx):
+    """Compose refuses a buildx that says v0.0.0, as conda-forge's does. A wrapper gives the version of that package instead."""
+    packages = list(Path(buildx_program()).parent.glob('../conda-meta/docker-buildx-*.json'))
+    if not packages:
+        return
+    version, program = json.loads(packages[0].read_text())['version'], shlex.quote(buildx_program())
+    plugin = Path(buildx.config, 'cli-plugins/docker-buildx')
+    plugin.unlink()
+    plugin.write_text(f'#!/bin/sh\n[ "$1" = docker-cli-plugin-metadata ] || exec {program} "$@"\n'
+                      f'{program} "$@" | sed s/v0.0.0+unknown/v{version}/\n')
+    plugin.chmod(0o755)
+
+
+def test_compose(world):
+    _, buildx = served(world)
+    report_package_version(buildx)
+    program = need(os.environ.get('WEFT_COMPOSE') or 'docker-compose')
+    os.symlink(os.path.abspath(program), f'{buildx.config}/cli-plugins/docker-compose')
     services = {
         'base': {'image': buildx.name('base'), 'build': {'context': '.', 'dockerfile': 'base.Dockerfile'}},
         'app': {'image': buildx.name('app'), 'build': {

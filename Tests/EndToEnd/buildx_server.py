@@ -1,4 +1,5 @@
 """`weft docker serve` as a process: its socket, logs and errors, clients that go away, and what it refuses."""
+import json
 import os
 import pty
 import signal
@@ -6,8 +7,8 @@ import stat
 from pathlib import Path
 
 import git_servers
-from buildx_world import CREATE, Server, assert_refused, served
-from docker_world import STAMP, WebServer
+from buildx_world import CREATE, Buildx, Server, assert_refused, served
+from docker_world import STAMP, Builder, WebServer
 from multiarch import HOST
 from services import wait_until
 from traces import areas, mounts, processes
@@ -96,7 +97,7 @@ def test_the_rest_is_refused_by_name(world):
             ([f'--build-arg=BUILDKIT_SYNTAX={frontend}'], ['does not support the frontend', frontend]),
             (['--sbom=true', '--push', '-t', buildx.name('sbom')], ['sbom', 'not supported']),
             (['--check'], ['does not support', '--check']), (['--call=outline'], ['does not support', '--call']),
-            (['-f', f'{web.url}/Dockerfile'], ['does not support raw LLB'])]:
+            (['-f', f'{web.url}/Dockerfile'], ['does not support', '--file URL'])]:
         buildx.fails(directory, *flags, says=says)
     assert buildx.registry.tags('app') == []
     assert_refused(buildx.docker('buildx', 'du'), 'does not support `buildx du`')
@@ -109,6 +110,27 @@ def test_the_rest_is_refused_by_name(world):
     run, image = buildx.attempt(directory, f'--cache-from={cache}', f'--cache-to={cache}')
     assert image and 'cache-from and cache-to are ignored' in run.errors, run
     assert image['/Dockerfile'].data == Path(directory.path('Dockerfile')).read_bytes() and not buildx.registry.tags('cache')
+
+
+def test_no_name_selects_an_image_of_the_store(world):
+    """The store has the images of all callers as `docker_build:TAG`. That name means docker.io, whose mirror the test serves."""
+    registry, daemon = world.registry(), Path(world.path('daemon.json'))
+    daemon.write_text(json.dumps({'registry-mirrors': [f'http://{registry.host}/']}))
+    world.variables['WEFT_DOCKER_DAEMON_CONFIG'] = str(daemon)
+    server = Server(world)
+    owner, other = Buildx(world, server.create, registry), Buildx(world, server.create, registry)
+    owner.build(owner.directory('FROM scratch\nCOPY word /\n', {'word': 'private'}))
+    [tag] = os.listdir(f'{server.store}/repos/docker_build')
+    name = f'docker_build:{tag}'
+    other.build(other.directory('FROM scratch\nCOPY word /\n', {'word': 'public'}),
+                '--push', '-t', f'{registry.host}/library/{name}')
+    other.build(other.directory(f'ONBUILD COPY --from={name} /word /\n'), '--push', '-t', other.name('trigger'))
+    for builder in other, Builder(world, registry, store=server.store):
+        for steps, flags in [
+                (f'FROM {name}\n', []), (f'COPY --from={name} /word /\n', []), (f'FROM {other.name("trigger")}\n', []),
+                (f'RUN --mount=from={name},target=/in cp /in/word /\n', []),
+                ('COPY --from=named /word /\n', [f'--build-context=named=docker-image://{name}'])]:
+            assert builder.image(builder.directory(steps), *flags)['/word'].data == b'public', steps
 
 
 def test_a_policy_is_refused_and_never_skipped(world):

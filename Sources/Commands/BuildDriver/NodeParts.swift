@@ -237,6 +237,8 @@ package struct NodeParts {
 
     /// Base images. A dry run also finds the stages that a build would copy from secondary repos.
     func bases(of project: Project, isDryRun: Bool) throws -> BaseImages {
+        // This repo holds the results of all callers of a server, so no Dockerfile may name one of its images.
+        guard project.name != LocalImages.dockerProject else { return BaseImages(registry: client, own: nil) }
         var own: any OwnStages = try ownStages(project)
         if isDryRun {
             let local = LocalImages(store: store, project: project.name)

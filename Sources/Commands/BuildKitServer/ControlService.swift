@@ -70,9 +70,10 @@ final class ControlService: GRPCHandler {
         case Self.gateway + "StatFile":
             // buildx looks for a policy in a remote context. The build refuses one when it has fetched that context.
             let path = try await call.stream.receive(StatFileRequest.self).path
-            throw path.hasSuffix(".rego")
-                ? GRPCStatus(.notFound, "no such file") : GRPCStatus(.unimplemented, Refusal.rawLLB)
-        case Self.gateway + "ReadFile", Self.gateway + "ReadDir": throw GRPCStatus(.unimplemented, Refusal.rawLLB)
+            if path.hasSuffix(".rego") { throw GRPCStatus(.notFound, "no such file") }
+            throw try await build(Self.ref(of: call), of: rights).refuseFileAccess()
+        case Self.gateway + "ReadFile", Self.gateway + "ReadDir":
+            throw try await build(Self.ref(of: call), of: rights).refuseFileAccess()
         default: throw GRPCStatus(.unimplemented, "weft does not support the call \(call.method.prefix(200))")
         }
     }

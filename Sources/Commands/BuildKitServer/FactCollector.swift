@@ -5,8 +5,8 @@ import Digests
 import DockerOutputs
 import GRPC
 import Images
-import Publishing
 import Reports
+import Stages
 import Synchronization
 
 /// What a build gives those that link to it.
@@ -16,8 +16,8 @@ enum BuiltImage: Sendable {
     case built(ImageRecord, BuildFacts)
     case failed(GRPCStatus)
 
-    /// With its name in the local repo. As in BuildKit, an image of one platform stands for any.
-    func image(for platform: Platform) throws -> (name: String, Materials) {
+    /// The image's stage in the local repo. As in BuildKit, an image of one platform stands for any.
+    func stage(for platform: Platform) throws -> (StageID, Materials) {
         switch self {
         case .failed(let status): throw UsageError("a linked target failed: \(status)")
         case .built(let record, let facts):
@@ -28,7 +28,7 @@ enum BuiltImage: Sendable {
                     "the linked target \(record.name) is not built for \(platform): add that to its platforms")
             }
             let materials = facts.materials.count == 1 ? facts.materials.values.first : facts.materials[platform]
-            return ("\(LocalImages.dockerProject):\(image.facts.id)", (materials ?? [], facts.blobSources))
+            return (image.facts.id, (materials ?? [], facts.blobSources))
         }
     }
 }

@@ -1,9 +1,10 @@
 // What the server says of BuildKit's features that weft lacks, where several calls can ask for them.
 
 enum Refusal {
-    static let rawLLB =
-        "weft does not support raw LLB, which buildx also sends for --file with a URL: build a Dockerfile, or use a "
-        + "BuildKit builder"
+    static let rawLLB = "weft does not support raw LLB: build a Dockerfile, or use a BuildKit builder"
+    static let remoteDefinition =
+        "weft does not support reading a bake file or Dockerfile from a URL, as `buildx bake URL` and `--file URL` do: "
+        + "clone or download it and build there, or use a BuildKit builder. docker/bake-action needs `source: .`"
     static let policy = "weft does not support build policies: pass --policy disabled=true, or use a BuildKit builder"
     static let debugger = "weft does not support `buildx debug`: with a werf.yaml, use `weft build --introspect-error`"
 }

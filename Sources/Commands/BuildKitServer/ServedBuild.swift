@@ -5,6 +5,7 @@ import CommandSupport
 import DockerOutputs
 import GRPC
 import Images
+import Publishing
 import Reports
 import Sandbox
 import Tasks
@@ -32,7 +33,7 @@ final class ServedBuild: Sendable {
     private let solve: ControlSolve
     /// Nil when the client returns without one, as it does to learn the capabilities.
     private let plan = SharedAnswer<Plan?>()
-    /// The client's failure, if it has one.
+    /// The failure with which the client's calls have ended, if any.
     private let returned = SharedAnswer<GRPCStatus?>()
     private let stop = StopSignals.manual()
 
@@ -63,6 +64,15 @@ final class ServedBuild: Sendable {
     func evaluate() async throws {
         guard isStarted else { throw UsageError(Refusal.rawLLB) }
         if case .failed(let status) = try await image.value() { throw status }
+    }
+
+    /// The error for a call that reads a file of a result. It also fails the client's internal build: bake takes any error of
+    /// `StatFile` for a missing file, and would go on without the repository's bake file.
+    func refuseFileAccess() -> GRPCStatus {
+        guard solve.isInternal else { return GRPCStatus(.unimplemented, Refusal.rawLLB) }
+        let refusal = GRPCStatus(.unimplemented, Refusal.remoteDefinition)
+        returned.give(refusal)
+        return refusal
     }
 
     func end(failure: GRPCStatus?) {
@@ -108,7 +118,8 @@ final class ServedBuild: Sendable {
         }
         let caller = SessionCaller(
             plan.request, appliesPolicies: !solve.policySession.isEmpty, rights: host.rights, session: session,
-            links: plan.links, progress: progress,
+            links: plan.links, results: LocalImages(store: host.parts.store, project: LocalImages.dockerProject),
+            progress: progress,
             facts: FactCollector(
                 ref: solve.ref, options: plan.request.options, platforms: platforms, builder: HostPlatforms.host),
             findSession: host.findSession)

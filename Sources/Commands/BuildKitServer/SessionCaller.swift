@@ -10,6 +10,7 @@ import Dockerfiles
 import Git
 import GoCompat
 import Images
+import Publishing
 import Stages
 import Synchronization
 import SystemPackage
@@ -31,6 +32,8 @@ final class SessionCaller: BuildCaller, OutputClient {
     private let session: ClientSession
     private let findSession: @Sendable (_ id: String) async throws -> ClientSession
     private let links: [String: SharedAnswer<BuiltImage>]
+    /// Holds the images of all callers. Only a link of this caller may select one.
+    private let results: LocalImages
     private let progress: ProgressStream
     let facts: FactCollector
     private let source = Mutex<SourceExcerpt?>(nil)
@@ -40,11 +43,12 @@ final class SessionCaller: BuildCaller, OutputClient {
     /// - Parameter links: by the names of `FrontendRequest.links`.
     init(
         _ request: FrontendRequest, appliesPolicies: Bool, rights: CallerRights, session: ClientSession,
-        links: [String: SharedAnswer<BuiltImage>],
+        links: [String: SharedAnswer<BuiltImage>], results: LocalImages,
         progress: ProgressStream, facts: FactCollector,
         findSession: @escaping @Sendable (String) async throws -> ClientSession
     ) {
         (self.request, self.rights, self.session, self.links) = (request, rights, session, links)
+        self.results = results
         (self.progress, self.facts, self.findSession, self.appliesPolicies) = (
             progress, facts, findSession, appliesPolicies
         )
@@ -121,11 +125,11 @@ final class SessionCaller: BuildCaller, OutputClient {
         }
     }
 
-    func linkedImage(named name: String, for platform: Platform, target: Platform) async throws -> String? {
+    func linkedImage(named name: String, for platform: Platform, target: Platform) async throws -> BaseImage? {
         guard let link = links[name] else { return nil }
-        let (image, materials) = try await link.value().image(for: platform)
+        let (stage, materials) = try await link.value().stage(for: platform)
         facts.inherit(materials, target: target)
-        return image
+        return try await results.image(of: stage)
     }
 
     func secret(_ id: String) async throws -> [UInt8]? { try await session.secret(id) }

@@ -71,7 +71,7 @@ package struct ProjectSource: Sendable {
                 let platform = name.platform ?? recipe.platform
                 let linked = try await images.inputs.requested?.caller
                     .linkedImage(named: name.name, for: platform, target: recipe.platform)
-                known[name] = try await bases.image(named: linked ?? name.name, for: platform)
+                known[name] = if let linked { linked } else { try await bases.image(named: name.name, for: platform) }
             }
         }
         throw BuildingError(

@@ -1,6 +1,7 @@
 // A caller on another host or in another process, who gives a build its inputs on request.
 package import Digests
 package import Images
+package import Stages
 
 /// What a build read from elsewhere, for its provenance.
 package enum BuildMaterial: Hashable, Sendable {
@@ -12,9 +13,8 @@ package enum BuildMaterial: Hashable, Sendable {
 }
 
 package protocol RemoteInputs: Sendable {
-    /// The name in the local repo of the image that `name` stands for, once the caller's other build has made it. Nil when
-    /// `name` is no link to another build.
-    func linkedImage(named name: String, for platform: Platform, target: Platform) async throws -> String?
+    /// The image of the caller's other build that `name` links to, once it is built. Nil when `name` is no such link.
+    func linkedImage(named name: String, for platform: Platform, target: Platform) async throws -> BaseImage?
     /// Has at least the files that `sources` can read. `name` is that of `ContentSource.directory`.
     func directory(_ name: String, sources: [String]) async throws -> DirectorySpec
     func secret(_ id: String) async throws -> [UInt8]?

@@ -20,11 +20,12 @@ package final class BaseImages: Sendable {
     }
 
     private let registry: RegistryClient
-    private let own: any OwnStages
+    private let own: (any OwnStages)?
     private let flights = KeyedFlights<String>()
     private let known = Mutex<[String: Resolved]>([:])
 
-    package init(registry: RegistryClient, own: any OwnStages) {
+    /// - Parameter own: nil if every name is looked up in a registry.
+    package init(registry: RegistryClient, own: (any OwnStages)?) {
         self.registry = registry
         self.own = own
     }
@@ -66,7 +67,7 @@ package final class BaseImages: Sendable {
     private func resolve(
         _ name: String, _ platform: Platform, in index: BlobDigest?
     ) async throws -> (image: BaseImage, index: BlobDigest?) {
-        if index == nil, let image = try await own.image(named: name) { return (image, nil) }
+        if index == nil, let image = try await own?.image(named: name) { return (image, nil) }
         let reference = try ImageReference(name)
         let pinned = index.flatMap { ImageReference(reference.repository, tag: reference.tag, digest: $0) }
         let resolved = try await registry.pullManifest(pinned ?? reference, platform: platform)
