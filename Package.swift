@@ -287,7 +287,7 @@ let modules: [Target] = [
         ]),
 
     // The command line, and the one place that joins the parts.
-    .executableTarget(
+    .target(
         name: "weft",
         dependencies: [
             "BlobStore", "BuildDriver", "BuildKitServer", "BuildRecords", "CIEnvironment", "CommandSupport", "Commit",
@@ -298,8 +298,9 @@ let modules: [Target] = [
             "SSH", "Sandbox", "Settings", "Solver", "Stages", "StapelStages", "TLS", "Tasks", "Templates", "Transport",
             "VoterSupervisor", .arguments, .logging, .system,
         ],
-        swiftSettings: .house, linkerSettings: .program
+        swiftSettings: .house
     ),
+    .executableTarget(name: "WeftMain", dependencies: ["weft"], swiftSettings: .program, linkerSettings: .program),
 
     // Tests, a folder per module. All of `tests(of:)` may import TestSupport.
     .target(name: "TestSupport", path: "Tests/TestSupport", swiftSettings: .house),
@@ -499,7 +500,7 @@ let fuzzing: [Target] =
             swiftSettings: .house + [.unsafeFlags(["-parse-as-library"])])
     ]
 
-/// Only Tests/Simulation/run asks for it: it tells the stories that are too long for a debug build.
+/// Only Tests/Simulation/run asks for it: it runs the simulations that are too long for a test target, which is unoptimized.
 let stories: [Target] =
     Context.environment["WEFT_STORIES"] == nil
     ? []
@@ -542,6 +543,9 @@ let benchmarks: [Target] =
         .executableTarget(
             name: "MembershipTable", dependencies: ["Gossip", "GrowthTables", "MembershipSimulation"],
             path: "benchmarks/MembershipTable", swiftSettings: .house),
+        .executableTarget(
+            name: "AvailabilityTable", dependencies: ["Gossip", "GrowthTables", "MembershipSimulation"],
+            path: "benchmarks/AvailabilityTable", swiftSettings: .house),
         .target(
             name: "BenchmarkBodies",
             dependencies: ["BatchHashing", "Digests", "FileTrees", "Layers", "ScheduleShapes", .system],
@@ -557,26 +561,19 @@ let benchmarks: [Target] =
         benchmark(of: "Scheduling"),
     ]
 
-/// Asked for by its own word: it opens a module that nearly all others stand on, and they would be compiled again.
-let gossip: [Target] =
-    Context.environment["WEFT_BENCHMARKS"] != "gossip"
-    ? []
-    : [
-        .executableTarget(
-            name: "AvailabilityTable",
-            dependencies: ["Gossip", "GrowthTables", "MembershipSimulation"],
-            path: "benchmarks/AvailabilityTable", swiftSettings: .house)
-    ]
+let targets = selected(
+    recompiled((stories.isEmpty ? modules : withoutStories(modules) + stories) + fuzzing + benchmarks))
 
-/// What StoryTeller and AvailabilityTable look into, like tests: a release build shows it only when it is told to. All others
-/// stay as they are, so that what is compiled is used.
-let opened: [String] = (stories.isEmpty ? [] : ["Publishing"]) + (gossip.isEmpty ? [] : ["Gossip"])
-for target in modules where opened.contains(target.name) {
-    target.swiftSettings?.append(.unsafeFlags(["-enable-testing"]))
+// The unit tests link the modules of the release build, so that Sources is compiled once and its loops run optimized.
+// Optimizing the tests themselves would take longer than running them.
+for target in targets where target.swiftSettings != nil {
+    let testFlags = ["-Onone", "-no-emit-module-separately-wmo", "-index-ignore-system-modules"]
+    target.swiftSettings?.append(.unsafeFlags(target.isTest ? testFlags : ["-enable-testing"], .release))
 }
 
 let package = Package(
     name: "weft",
+    products: targets.contains { $0.name == "WeftMain" } ? [.executable(name: "weft", targets: ["WeftMain"])] : [],
     dependencies: [
         .package(url: "https://github.com/apple/swift-nio", exact: "2.101.2"),
         .package(url: "https://github.com/apple/swift-argument-parser", exact: "1.8.2"),
@@ -586,8 +583,7 @@ let package = Package(
     ]
         + (benchmarks.isEmpty
             ? [] : [.package(url: "https://github.com/ordo-one/benchmark", exact: "1.38.1", traits: [])]),
-    targets: selected(
-        recompiled((stories.isEmpty ? modules : withoutStories(modules) + stories) + fuzzing + benchmarks + gossip)),
+    targets: targets,
     swiftLanguageModes: [.v6]
 )
 
@@ -645,14 +641,20 @@ extension Target.PluginUsage {
     static var commit: Self { .plugin(name: "CommitPlugin") }
 }
 
+extension BuildSettingCondition {
+    static var release: Self { .when(configuration: .release) }
+}
+
 extension [LinkerSetting] {
-    /// Nobody looks up names in a program; with a static runtime there are 50,000 that each start would go through.
-    static let program = [
-        LinkerSetting.unsafeFlags(["-Xlinker", "--no-export-dynamic"], .when(configuration: .release))
-    ]
+    /// `--static-swift-stdlib` would apply to the tests too, and Swift Testing has no static library. The static runtime has
+    /// 50,000 symbols, which each start would go through if they were exported.
+    static var program: Self { [.unsafeFlags(["-static-stdlib", "-Xlinker", "--no-export-dynamic"], .release)] }
 }
 
 extension [SwiftSetting] {
+    /// With this flag the object file names the archives that the static runtime needs.
+    static var program: Self { house + [.unsafeFlags(["-static-stdlib"], .release)] }
+
     static var house: Self {
         [
             .enableUpcomingFeature("ExistentialAny"),

@@ -37,9 +37,6 @@ def main() -> int:
     if '--large' in options.arguments:
         options.arguments.remove('--large')
         options.large = True
-    if options.name == 'AvailabilityTable':
-        # Package.swift has this target only where it compiles Gossip with -enable-testing.
-        staging.ENVIRONMENT['WEFT_BENCHMARKS'] = 'gossip'
     bounds.enter_setup()
     program = staging.build(options.name)
     bounds.enter(options)

@@ -7,9 +7,8 @@ import NodeDaemon
 import Sandbox
 import TLS
 
-@main
-enum Main {
-    static func main() async {
+package enum Startup {
+    @MainActor package static func run() async {
         let written = Array(CommandLine.arguments.dropFirst())
         // A reader that goes away is an error of `write`, and no reason to die in the middle; children have it as it was.
         signal(SIGPIPE, SIG_IGN)

@@ -89,6 +89,28 @@ def test_quickstart_refuses_a_directory_that_it_did_not_make(world):
         assert 'set WEFT_MESH_HOME to another place' in said and list(file.parent.iterdir()) == [file], said
 
 
+def test_the_release_build_is_tested_until_a_source_changes(world):
+    clone = Path(world.path('clone'))
+    marker, sources = clone / '.build/quickstart/compiled', ['Package.swift', 'Sources/A/a.swift', 'Sources/A']
+    manual = 'Sources/A/Documentation.docc/A.md'
+    for path in (marker, clone / '.build/release/weft', clone / 'cluster-config/test', clone / manual, clone / sources[0],
+                 clone / sources[1]):
+        path.parent.mkdir(parents=True, exist_ok=True)
+        path.touch(0o755)
+    shutil.copy(f'{REPOSITORY}/cluster-config/test', clone / 'cluster-config')
+
+    def chosen(changed, **variables):
+        for path in clone.rglob('*'):
+            os.utime(path, (0, {clone / changed: 3, marker: 2}.get(path, 1)))
+        return re.search(r'else debug \(now: (.*)\)', run(clone / 'cluster-config/test', '--help', **variables))[1]
+
+    assert chosen(manual) == 'release'
+    assert chosen(manual, WEFT_CONFIGURATION='debug') == 'debug'
+    assert [chosen(path) for path in sources] == ['debug'] * 3
+    marker.unlink()
+    assert chosen(manual) == 'debug'
+
+
 def test_the_seed_is_the_committed_one_except_with_long(world):
     def seed(*flags, **variables):
         said = run(f'{REPOSITORY}/cluster-config/test', '--no-install', *flags, 'unit', 'NoSuchModule', code=1, **variables)

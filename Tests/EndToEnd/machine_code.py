@@ -95,5 +95,7 @@ def test_the_check_reads_each_function_to_its_end_and_no_further(world):
 @quick
 def test_no_throwing_function_ends_in_a_tail_call_with_a_stray_error(world):
     need_x86_64()
+    if 'libswiftSwiftOnoneSupport' in subprocess.check_output([need('objdump'), '-p', world.program], text=True):
+        raise Skipped('only optimized code can have the fault: name a release build with WEFT')
     found = faulty_functions(world.program)
     assert not found, f'{found}: see "The release binary" in Testing.md'

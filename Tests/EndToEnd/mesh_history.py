@@ -7,7 +7,7 @@ from tiers import long
 from world import Missing
 
 FOLDER = os.path.dirname(os.path.abspath(__file__))
-PROPOSERS = os.path.join(FOLDER, '../../.build/debug/LedgerProposers')
+PROPOSERS = os.path.join(FOLDER, '../../.build', os.environ.get('WEFT_CONFIGURATION') or 'debug', 'LedgerProposers')
 # Where half of the proposers are: the others are in the client's namespace.
 FAR = 'far'
 # etcd takes 64 MiB for each piece of its log before it writes a word, and has two of them.

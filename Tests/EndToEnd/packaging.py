@@ -59,7 +59,7 @@ def package(world, repository, name):
     """Paths of the Debian package and of the archive."""
     need(*TOOLS)
     if 'libswiftCore' in output('objdump', '-p', world.program):
-        raise Skipped('only a binary built with --static-swift-stdlib can be packaged')
+        raise Skipped('only a release build can be packaged')
     return output(f'{repository}/cluster-config/package', '--binary', world.program, '--output', world.path(name)).splitlines()
 
 

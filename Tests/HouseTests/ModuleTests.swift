@@ -35,7 +35,7 @@ import Testing
     /// The executable and the modules that carry out its commands: they may use FoundationEssentials anywhere.
     static let commands: Set = [
         "weft", "BuildDriver", "CommandSupport", "HelmValues", "HostChecks", "MeshAccess", "MeshAdmin", "NodeDaemon",
-        "VoterSupervisor", "Enrollment", "MeshSetup", "Dashboard",
+        "VoterSupervisor", "Enrollment", "MeshSetup", "Dashboard", "WeftMain",
     ]
 
     /// Where else Foundation is used, and for what.
@@ -74,7 +74,7 @@ import Testing
     @Test func `lie in the groups, beside the executable`() throws {
         let entries = try FileManager.default.contentsOfDirectory(
             atPath: SourceTree.root.appending(path: "Sources").path)
-        #expect(entries.sorted() == (Self.groups.map(\.name) + ["weft"]).sorted())
+        #expect(entries.sorted() == (Self.groups.map(\.name) + SourceFile.ungrouped).sorted())
     }
 
     @Test func `import only from their own group and from those below it`() {
@@ -92,7 +92,7 @@ import Testing
 
     @Test func `are listed group by group`() {
         let listed = ModuleTable.rows.compactMap { [groups = Self.groupsOfModules] in groups[$0.name] }
-        let order = Self.groups.map(\.name) + ["weft"]
+        let order = Self.groups.map(\.name) + SourceFile.ungrouped
         #expect(listed == order.flatMap { group in listed.filter { $0 == group } })
     }
 

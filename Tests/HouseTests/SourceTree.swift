@@ -3,6 +3,9 @@ import Foundation
 
 /// One file of Swift or C.
 struct SourceFile: CustomStringConvertible {
+    /// The modules of Sources that belong to no group: the command line, and the executable that starts it.
+    static let ungrouped = ["weft", "WeftMain"]
+
     /// Relative to the repository.
     let path: String
     let lines: [String]
@@ -25,7 +28,7 @@ struct SourceFile: CustomStringConvertible {
     var group: String { path.split(separator: "/").dropFirst().first.map(String.init) ?? "" }
     /// The path from the module's directory on. The executable and the tests belong to no group.
     var pathInGroup: String {
-        let isGrouped = path.hasPrefix("Sources/") && !path.hasPrefix("Sources/weft/")
+        let isGrouped = path.hasPrefix("Sources/") && !Self.ungrouped.contains(group)
         return path.split(separator: "/").dropFirst(isGrouped ? 2 : 1).joined(separator: "/")
     }
     var isSwift: Bool { path.hasSuffix(".swift") }
