@@ -2,6 +2,7 @@
 import json
 import os
 import pty
+import re
 import signal
 import stat
 from pathlib import Path
@@ -120,7 +121,8 @@ def test_no_name_selects_an_image_of_the_store(world):
     server = Server(world)
     owner, other = Buildx(world, server.create, registry), Buildx(world, server.create, registry)
     owner.build(owner.directory('FROM scratch\nCOPY word /\n', {'word': 'private'}))
-    [tag] = os.listdir(f'{server.store}/repos/docker_build')
+    [tag] = [path.name for path in Path(server.store, 'repos/docker_build').rglob('*') if path.is_file()]
+    assert re.fullmatch(r'[0-9a-f]{56}-\d{13}', tag), tag
     name = f'docker_build:{tag}'
     other.build(other.directory('FROM scratch\nCOPY word /\n', {'word': 'public'}),
                 '--push', '-t', f'{registry.host}/library/{name}')
