@@ -31,6 +31,7 @@ let modules: [Target] = [
     module("FileTrees", in: .content, uses: ["BatchHashing", "CLinux", "Digests", "GoCompat", "Linux", .system]),
     module("Git", in: .content, uses: ["Digests", "FileTrees", "GoCompat", "Linux", "SSH", .system]),
     module("Layers", in: .content, uses: ["CArchive", "CISAL", "CLinux", "Digests", "GoCompat", "Linux", .system]),
+    module("Mirroring", in: .content, uses: ["Digests", "Layers", "Linux", "Wire", .system]),
     module("BlobStore", in: .content, uses: ["CLinux", "Digests", "Layers", "Linux", .system]),
 
     // Network: TLS, HTTP, RPC and the registry client.
@@ -111,8 +112,8 @@ let modules: [Target] = [
     module(
         "Executor", in: .execute,
         uses: [
-            "BlobStore", "CAnsible", "Digests", "Fetching", "GoCompat", "Images", "Layers", "Linux", "Registry",
-            "Reports", "SSH", "Sandbox", "Stages", "Tasks", .system,
+            "BlobStore", "CAnsible", "Digests", "Fetching", "GoCompat", "Images", "Layers", "Linux", "Mirroring",
+            "Registry", "Reports", "SSH", "Sandbox", "Stages", "Tasks", "Wire", .system,
         ]),
 
     // Publish: repos, ledgers and locks.
@@ -178,7 +179,8 @@ let modules: [Target] = [
         uses: [
             "BlobExchange", "BlobStore", "BuildInputs", "BuildRecords", "Claims", "Digests", "Executor", "Fetching",
             "FileTrees", "GoCompat", "Gossip", "HTTPMessages", "Images", "Layers", "LedgerRPC", "Linux", "MeshProtocol",
-            "NodeState", "PKI", "PeerConnections", "RPC", "Reports", "Sandbox", "Scheduling", "Solver", "Stages",
+            "Mirroring", "NodeState", "PKI", "PeerConnections", "RPC", "Reports", "Sandbox", "Scheduling", "Solver",
+            "Stages",
             "Tasks", "Transport", .httpTypes, .logging, .system,
         ]),
     module(

@@ -24,6 +24,12 @@ package struct BlobDigest: Hashable, Comparable, Sendable, CustomStringConvertib
         self.bytes = bytes
     }
 
+    /// Nil unless there are 32 bytes.
+    package init?(rawBytes: ArraySlice<UInt8>) {
+        guard rawBytes.count == Self.byteCount else { return nil }
+        bytes = unsafe rawBytes.withUnsafeBytes { unsafe DigestBytes($0) }
+    }
+
     /// The digest of `bytes`.
     package init(of bytes: [UInt8]) {
         var hasher = Hasher(.sha256)

@@ -11,6 +11,8 @@ package struct BuildOptions: Sendable {
     package var finalImagesOnly: Bool
     package var publishTimeout: String
     let noCache: NoCache
+    /// As `BuildRequest.emptiesCacheMounts`.
+    var emptiesCacheMounts = false
     package var introspection = IntrospectionOptions()
 
     package init(

@@ -180,7 +180,8 @@ package struct BuildSession {
             frontend: try frontend(reading, mode, on: backend), repo: backend.repo, nodes: backend.nodes,
             report: report, now: { Scheduler.Moment(nanoseconds: start.duration(to: clock.now).nanoseconds) },
             deliver: { [supply = backend.supply, repo = backend.repo] in try await deliver($0, supply, repo) })
-        (request.introspection, world.terminal) = (flags.introspection.onError, terminal)
+        (request.introspection, request.emptiesCacheMounts) = (flags.introspection.onError, flags.emptiesCacheMounts)
+        world.terminal = terminal
         return Coordinator(request, world: world, isVerified: backend.isVerified)
     }
 

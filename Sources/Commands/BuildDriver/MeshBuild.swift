@@ -212,7 +212,7 @@ private struct NotingWorker: WorkerLink {
         try await worker.remembered(steps).merging(adopted(steps)) { own, _ in own }
     }
 
-    func warmCaches(_ uses: [CacheUse]) async throws -> [CacheUse: CacheWarmth] { try await worker.warmCaches(uses) }
+    func caches(_ query: CacheQuery) async throws -> CacheReport { try await worker.caches(query) }
 
     func perform(
         _ shard: [StageOrder], report: @escaping @Sendable (BuildEvent) -> Void,

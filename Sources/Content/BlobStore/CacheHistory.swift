@@ -40,8 +40,14 @@ package struct CacheHistory: Hashable, Sendable {
         steps = steps.suffix(Self.stepsMax - 1) + [step]
     }
 
+    /// Adds what another host recorded. For a step that both know, the later use counts.
+    package mutating func merge(_ other: CacheHistory) {
+        let newest = Dictionary((steps + other.steps).map { ($0.name, $0) }) { $0.usedAt >= $1.usedAt ? $0 : $1 }
+        steps = newest.values.sorted { ($0.usedAt, $0.name) < ($1.usedAt, $1.name) }.suffix(Self.stepsMax)
+    }
+
     /// The directory, then a line for each step; `-` is a duration that is not known.
-    var encoded: [UInt8] {
+    package var encoded: [UInt8] {
         let lines = steps.map { step in
             ([step.name.hex] + [step.usedAt, step.firstRun, step.laterRuns].map { $0.map(String.init) ?? "-" })
                 .joined(separator: " ")
@@ -49,7 +55,7 @@ package struct CacheHistory: Hashable, Sendable {
         return Array(([directory.hex] + lines).joined(separator: "\n").utf8)
     }
 
-    init?(encoded: [UInt8]) {
+    package init?(encoded: [UInt8]) {
         let lines = String(decoding: encoded, as: UTF8.self).split(separator: "\n")
         guard let first = lines.first, let directory = BlobDigest(hex: first) else { return nil }
         self.directory = directory
@@ -87,7 +93,11 @@ package struct CacheHistories: Sendable {
         try Disk.replace(file(key), with: record.sealed(history.encoded), draft: work.temporaryPath("history"))
     }
 
-    package func hasCache(_ directory: BlobDigest) -> Bool { Disk.modified(path.appending(directory.hex)) != nil }
+    package func hasCache(_ directory: BlobDigest) -> Bool {
+        (0..<CacheFolder.copiesMax).contains {
+            Disk.isDirectory(path.appending(CacheFolder.name(of: directory, copy: $0)))
+        }
+    }
 
     /// Removes the histories of caches that are gone.
     func removeOrphans() {

@@ -14,6 +14,7 @@ package final class Store: Sendable {
     package let layers: LayerFolder
     package let steps: StepFolder
     package let cacheHistories: CacheHistories
+    package let cacheFolder: CacheFolder
     package let tags: TagFolder
     package let work: WorkArea
     package let pins: Pins
@@ -40,6 +41,7 @@ package final class Store: Sendable {
         layers = LayerFolder(path: root.appending("layers"), form: form, blobs: blobs, work: work, pins: pins, log: log)
         steps = StepFolder(path: root.appending("steps"), work: work, log: log)
         cacheHistories = CacheHistories(path: root.appending("caches"), work: work, log: log)
+        cacheFolder = CacheFolder(path: root.appending("caches"), work: work, log: log)
         tags = TagFolder(path: root.appending("repos"), work: work, log: log)
         do {
             try blobs.removeOldPartials(now: UnixTime.seconds)

@@ -74,6 +74,13 @@ extension Directory {
         }
     }
 
+    /// Replaces a file that has the name.
+    package func move(_ other: [UInt8], from directory: Directory, to name: [UInt8]) throws(LayerError) {
+        do {
+            try Kernel.rename(FileName(bytes: other), to: FileName(bytes: name), at: directory.handle, newAt: handle)
+        } catch { throw failure("move a file to", name, error) }
+    }
+
     package func remove(_ name: [UInt8]) throws(LayerError) {
         do { try Kernel.remove(FileName(bytes: name), at: handle) } catch { throw failure("remove", name, error) }
     }

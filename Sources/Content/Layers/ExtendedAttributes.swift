@@ -25,6 +25,8 @@ package struct ExtendedAttribute: Hashable, Sendable {
         name == capability || name.starts(with: userPrefix) || isACL(name)
     }
 
+    package var isCarried: Bool { Self.isCarried(name) }
+
     static func isACL(_ name: [UInt8]) -> Bool { name == accessACL || name == defaultACL }
 }
 

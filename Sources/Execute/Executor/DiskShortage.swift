@@ -13,7 +13,8 @@ package enum DiskShortage {
         let (result, lowest) = try await store.freeSpace.watching { () -> Result<Value, any Error> in
             do { return .success(try await step()) } catch { return .failure(error) }
         }
-        guard case .failure(let error) = result, !(error is CancellationError), let evictor = store.evictor,
+        guard case .failure(let error) = result, !(error is CancellationError || error is CacheUnavailable),
+            let evictor = store.evictor,
             lowest < max(FreeSpaceWatch.bytesMin, RoomKeeper.floor(ofReserve: evictor.reserve))
                 || (error as? StageTrouble)?.cause == .fullDisk
         else { return try result.get() }

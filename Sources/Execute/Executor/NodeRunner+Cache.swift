@@ -82,9 +82,11 @@ extension NodeRunner {
             if memory.isOwn(found.result, as: found.key, by: scope) {
                 try? memory.keep(step, as: keys.keys.filter { $0 != found.key }, by: scope)
             }
-            return StageResult(
+            var result = StageResult(
                 layer: step.layer, pulledFrom: nil, duration: start.duration(to: .now), statement: statement,
                 isCached: true)
+            result.cacheWrite = step.cacheWrite
+            return result
         }
     }
 

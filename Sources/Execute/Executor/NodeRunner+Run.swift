@@ -83,7 +83,7 @@ extension NodeRunner {
         } catch SandboxError.image(let text) {
             throw SandboxError.image(text + hint(text))
         }
-        record(mounts.writtenCaches, duration: outcome.exitCode == 0 ? start.duration(to: .now) : nil)
+        mounts.caches?.noteRun(duration: outcome.exitCode == 0 ? start.duration(to: .now) : nil)
         if outcome.exitCode != 0, !hasNetwork.withLock({ $0 }) {
             throw HostFault("the step's network went down, and the command failed: \(order.title.text)")
         }

@@ -19,6 +19,7 @@ package struct NodeRunner: StageRunner {
     let scope: StepScope
     package let memory: StepMemory
     package let temporaries: TemporaryDirectories
+    package let hostCaches: HostCaches
     let threads: BlockingThreads
     let stateRoot: String
     let mountPoints: MountPoints
@@ -32,8 +33,11 @@ package struct NodeRunner: StageRunner {
         let hostCheck = OnceValue<Void>()
         let flights = KeyedFlights<StepFlight>()
         let temporaries: TemporaryDirectories
+        let caches: HostCaches
 
-        package init(store: Store) { temporaries = TemporaryDirectories(store: store) }
+        package init(store: Store, peers: (any CachePeers)? = nil) {
+            (temporaries, caches) = (TemporaryDirectories(store: store), HostCaches(store: store, peers: peers))
+        }
     }
 
     package init(
@@ -52,14 +56,14 @@ package struct NodeRunner: StageRunner {
         freeSpace = store.freeSpace
         let shared = shared ?? Shared(store: store)
         (mountPoints, temporaries) = (shared.mountPoints, shared.temporaries)
-        (hostCheck, flights) = (shared.hostCheck, shared.flights)
+        (hostCheck, flights, hostCaches) = (shared.hostCheck, shared.flights, shared.caches)
     }
 
     private init(_ other: NodeRunner, inputs: any StageInputs, policy: StepPolicy, scope: StepScope) {
         (store, supply, runtimes) = (other.store, other.supply, other.runtimes)
         (memory, hostCheck, temporaries) = (other.memory, other.hostCheck, other.temporaries)
         (threads, stateRoot, mountPoints) = (other.threads, other.stateRoot, other.mountPoints)
-        (flights, freeSpace) = (other.flights, other.freeSpace)
+        (flights, freeSpace, hostCaches) = (other.flights, other.freeSpace, other.hostCaches)
         self.inputs = inputs
         self.policy = policy
         self.scope = scope
@@ -72,6 +76,10 @@ package struct NodeRunner: StageRunner {
 
     package func remembered(_ steps: [StageDigest]) async -> [StageDigest: RememberedStep] {
         memory.remembered(steps, by: scope).mapValues(\.step)
+    }
+
+    @concurrent package func caches(_ query: CacheQuery) async -> CacheReport {
+        await withTaskExecutorPreference(threads) { hostCaches.answer(query, for: scope.buildClass) }
     }
 
     @concurrent package func run(
@@ -95,21 +103,27 @@ package struct NodeRunner: StageRunner {
             throw BuildingError("a request for a shell must not have a digest")
         }
         try hostCheck.value { try store.requireHostForSteps() }
-        let start = ContinuousClock.now
-        let made: Made
+        let (start, order) = (ContinuousClock.now, order.withCacheWrite)
+        var made: Made
         do {
             made = try await withTaskExecutorPreference(threads) { try await make(order, keys, peers, report: report) }
         } catch  where !(error is CancellationError) {
             // With one host there is nobody to make a lost layer again.
-            if error is any MissedLayer { throw error }
+            if error is any MissedLayer || error is CacheUnavailable { throw error }
             let text = order.title.place.isEmpty ? "\(error)" : "\(order.title.place): \(error)"
             throw StageTrouble(error, text) ?? BuildingError(text)
         }
+        made.step.cacheWrite = order.cacheWrite
         try memory.keep(made.step, as: keys.keys, by: scope)
-        return StageResult(
+        var result = StageResult(
             layer: made.step.layer, pulledFrom: made.pulledFrom, duration: start.duration(to: .now),
             statement: order.digest.flatMap { memory.statement(of: made.step, as: $0, by: scope) },
             isCached: made.isCached)
+        result.cacheWrite = order.cacheWrite
+        result.cacheMoveTime = await withTaskExecutorPreference(threads) {
+            hostCaches.moveTime(after: order, for: scope.buildClass)
+        }
+        return result
     }
 
     private typealias Made = (step: RememberedStep, isCached: Bool, pulledFrom: BaseSource?)

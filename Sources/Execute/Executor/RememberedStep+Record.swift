@@ -3,8 +3,8 @@ package import Digests
 package import Stages
 
 /// `layer DIFFID BYTES BASE SOURCE…` or `empty BASE SOURCE…`; the store checks that the bytes are whole. BASE is `any`,
-/// `none` or the chain's digest, a SOURCE one of the last two. `refreshed MILLISECONDS` may stand in front. A record of
-/// another form is of no use.
+/// `none` or the chain's digest, a SOURCE one of the last two. `refreshed MILLISECONDS` and then `wrote ID` may
+/// stand in front. A record of another form is of no use.
 extension RememberedStep {
     init?(record: [UInt8]) {
         var words = String(decoding: record, as: UTF8.self).split(separator: " ")[...]
@@ -12,6 +12,11 @@ extension RememberedStep {
         if words.first == "refreshed" {
             guard let time = words.dropFirst().first.flatMap({ Int64($0) }) else { return nil }
             (refreshedAt, words) = (time, words.dropFirst(2))
+        }
+        var cacheWrite: BlobDigest?
+        if words.first == "wrote" {
+            guard let id = words.dropFirst().first.flatMap({ BlobDigest($0) }) else { return nil }
+            (cacheWrite, words) = (id, words.dropFirst(2))
         }
         var layer: LayerName?
         switch words.popFirst() {
@@ -30,6 +35,7 @@ extension RememberedStep {
             sources.append(chain)
         }
         self.init(layer: layer, on: base, reading: sources, refreshedAt: refreshedAt)
+        self.cacheWrite = cacheWrite
     }
 
     /// The layer that a step's record names, for those who clean the store; nil for a record of another form, which is
@@ -56,7 +62,8 @@ extension RememberedStep {
             }
         let first = layer.map { "layer \($0.diffID) \($0.byteCount)" } ?? "empty"
         let refreshed = refreshedAt == 0 ? [] : ["refreshed \(refreshedAt)"]
-        return Array((refreshed + [first, below] + sources.map(Self.word)).joined(separator: " ").utf8)
+        let wrote = cacheWrite.map { ["wrote \($0)"] } ?? []
+        return Array((refreshed + wrote + [first, below] + sources.map(Self.word)).joined(separator: " ").utf8)
     }
 }
 

@@ -14,11 +14,9 @@ struct StepMountSet {
     var secretEnvironment: [String] = []
     /// Values that must not show in the step's output.
     var secrets: [[UInt8]] = []
-    /// By the cache's id.
-    var leases: [String: CacheMounts.Lease] = [:]
+    var caches: StepCaches?
     /// What is mounted of them.
     var parts: [CacheMounts.Lease] = []
-    var writtenCaches: [WrittenCache] = []
     var temporaries: [TemporaryDirectories.Lease] = []
     var roots: [RootDirectory] = []
     /// Open while the step runs.
@@ -106,35 +104,24 @@ struct StepMountMaker {
         return try target.openFile("/file")
     }
 
-    /// Every cache of the step, in the order of their ids: two steps that lock the same ones never wait for each other.
     /// What each mount asks for, nil for one that is no cache.
     private func takeCaches(
         _ mounts: [RunMount], for set: inout StepMountSet
     ) async throws -> [CacheMounts.Request?] {
         var requests: [CacheMounts.Request?] = []
         for mount in mounts { requests.append(try await cacheRequest(mount)) }
-        for (mount, request) in zip(mounts, requests) {
-            guard case .cache(_, _, _, _, _, false, _, _, _) = mount, let id = mount.cacheID, let request,
-                !set.writtenCaches.contains(where: { $0.directory == request.directory })
-            else { continue }
-            set.writtenCaches.append(
-                WrittenCache(
-                    use: CacheUse(cacheID: id, of: order.title), directory: request.directory,
-                    isNew: !runner.store.cacheHistories.hasCache(request.directory)))
-        }
-        for request in requests.compactMap({ $0 }).sorted(by: { $0.id < $1.id }) where set.leases[request.id] == nil {
-            set.leases[request.id] = try await caches().take(request)
-        }
+        var caches = StepCaches(runner.hostCaches, for: order, buildClass: runner.scope.buildClass)
+        for case let (mount, request?) in zip(mounts, requests) { caches.add(mount, as: request) }
+        try await caches.take(report: report)
+        set.caches = caches
         return requests
     }
-
-    private func caches() throws -> CacheMounts { try CacheMounts(path: runner.store.prepareCaches().string) }
 
     private func addCache(
         _ request: CacheMounts.Request, _ target: String, readOnly: Bool, to set: inout StepMountSet
     ) throws {
-        guard let lease = set.leases[request.id] else { return }
-        let own = try caches().take(request, from: lease)
+        guard let lease = set.caches?.lease(of: request) else { return }
+        let own = try runner.hostCaches.copies.mounts().take(request, from: lease)
         set.mounts.append(.bind(own.descriptor, at: target, readOnly: readOnly))
         set.parts.append(own)
     }

@@ -6,9 +6,12 @@ package import Stages
 package struct BuiltInArguments: Sendable {
     /// The host name of RUN; nil for the default.
     let hostname: String?
+    /// In front of the id of each cache mount; empty without a namespace.
+    let cachePrefix: String
     private let epoch: Result<Int64?, StagingError>
 
     private static let hostnameKey = "BUILDKIT_SANDBOX_HOSTNAME"
+    private static let namespaceKey = "BUILDKIT_CACHE_MOUNT_NS"
     private static let epochKey = "SOURCE_DATE_EPOCH"
     /// The eleven octal digits of a tar header.
     private static let epochMax: Int64 = 0o777_7777_7777
@@ -17,6 +20,8 @@ package struct BuiltInArguments: Sendable {
         let given = recipe.givenArguments
         let place = recipe.image.location.description
         hostname = try Self.hostname(given[Self.hostnameKey] ?? "", place: place)
+        let namespace = given[Self.namespaceKey] ?? ""
+        cachePrefix = namespace.isEmpty ? "" : "namespace \(namespace.utf8.count) \(namespace)\n"
         let text = given[Self.epochKey] ?? globals.values[Self.epochKey] ?? ""
         if text.isEmpty || Int64(text).map((0...Self.epochMax).contains) == true {
             epoch = .success(Int64(text))

@@ -32,7 +32,7 @@ extension DockerfileLowering {
         case .cache:
             try check(target, place)
             return .cache(
-                id: mount.id.isEmpty ? Self.cacheID(mount.target) : mount.id,
+                id: builtIns.cachePrefix + (mount.id.isEmpty ? Self.cacheID(mount.target) : mount.id),
                 from: mount.from.isEmpty ? nil : content(of: mount, located.location, &sources),
                 source: PathText.absolute(mount.source, from: "/"), target: target, sharing: sharing(mount),
                 readOnly: mount.isReadOnly, mode: mount.mode, uid: mount.uid, gid: mount.gid)

@@ -122,7 +122,7 @@ extension ImageExpansion {
         return commands
     }
 
-    private func runMount(_ mount: StapelMount) -> RunMount {
+    func runMount(_ mount: StapelMount) -> RunMount {
         switch mount.source {
         case .temporaryDirectory:
             let id = JoinedHash.sha256([settings.buildID, image.name, platform.description, mount.to])

@@ -9,10 +9,13 @@ package import RPC
 package import Transport
 
 package struct PeerService: HTTPService {
+    package typealias CacheRoutes = @Sendable (ServedRequest, _ node: String) async -> ServedResponse
+
     private let system: MeshSystem
     private let blobs: BlobService
     private let uploads: UploadService?
     private let relay: RelayService?
+    private let caches: CacheRoutes?
     private let registry: any HTTPService
     private let denied: DeniedPeers
     private let refusals: Refusals
@@ -24,13 +27,13 @@ package struct PeerService: HTTPService {
     ///   - refusals: of the listener that this answers on.
     package init(
         system: MeshSystem, blobs: BlobService, uploads: UploadService? = nil, relay: RelayService? = nil,
-        registry: any HTTPService,
+        caches: CacheRoutes? = nil, registry: any HTTPService,
         denied: DeniedPeers, refusals: Refusals, logger: Logger
     ) {
         self.system = system
         self.blobs = blobs
         self.uploads = uploads
-        self.relay = relay
+        (self.relay, self.caches) = (relay, caches)
         self.registry = registry
         self.denied = denied
         self.refusals = refusals
@@ -74,6 +77,9 @@ package struct PeerService: HTTPService {
             return uploads?.answer(request, from: peer) ?? .text(.notFound, "\(request.path) not found")
         case (.get, PeerPath.relay), (.post, PeerPath.relay):
             return await relay?.answer(request, from: peer) ?? .text(.notFound, "\(request.path) not found")
+        case (.post, PeerPath.caches), (.post, PeerPath.cacheOffers):
+            guard peer.role == .node else { return .text(.forbidden, "only nodes may exchange cache mounts") }
+            return await caches?(request, peer.name) ?? .text(.notFound, "\(request.path) not found")
         case (.post, PeerPath.files): return await blobs.takeFiles(request)
         case (.post, PeerPath.wantedFiles): return await blobs.sendFiles(request)
         case (.get, let path) where path.hasPrefix(PeerPath.blobs): return blobs.send(path, request)

@@ -1,4 +1,4 @@
-// How a node ends: it finishes its running stages, hands their results to a peer, and waits for downloads.
+// How a node ends: it finishes its running stages, hands their results and its cache mounts to peers, and waits for downloads.
 import BlobExchange
 import Gossip
 import MeshProtocol
@@ -49,6 +49,7 @@ extension NodeProcess {
         host.end("it is shutting down")
         let deadline = ContinuousClock.now.advanced(by: settings.drainTimeout)
         await finishAndHandOver(until: deadline)
+        await caches.handOver(within: max(ContinuousClock.now.duration(to: deadline), Self.answerTime))
         while isNeeded, ContinuousClock.now < deadline { try? await Task.sleep(for: Self.endInterval) }
         gossip.member.tell(.leave)
         try? await Task.sleep(for: Self.goodbyeTime)

@@ -64,7 +64,7 @@ extension NodeProcess {
 
     static func runner(
         _ store: Store, _ registry: RegistryClient, _ threads: BlockingThreads, _ layers: PeerLayers,
-        _ verdicts: StepVerdicts, _ logger: Logger
+        _ caches: CacheFetcher, _ verdicts: StepVerdicts, _ logger: Logger
     ) -> NodeRunner {
         let runtimes = RuntimeChoice(preferred: ProcessInfo.processInfo.environment["WEFT_OCI_RUNTIME"]) {
             logger.warning("\($0)")
@@ -73,7 +73,8 @@ extension NodeProcess {
             store: store,
             supply: LayerSupply(store: store, registry: registry, published: NoStages(), elsewhere: layers),
             runtimes: runtimes, inputs: NoInputs(),
-            threads: threads, stateRoot: RuntimeState.root(of: store.work.path), witness: verdicts)
+            threads: threads, stateRoot: RuntimeState.root(of: store.work.path), witness: verdicts,
+            shared: NodeRunner.Shared(store: store, peers: caches))
     }
 
     static func health(_ runner: NodeRunner, _ bounds: StepBounds, _ logger: Logger) -> NodeHealth {

@@ -50,7 +50,8 @@ extension NodeProcess {
             group.addTask { await gossip.member.run() }
             group.addTask { await followMembers() }
             group.addTask { await gossip.availability.run() }
-            group.addTask { await tellHoldings() }
+            group.addTask { await gossip.advertise(store, to: view, on: threads, logger) }
+            group.addTask { await caches.run() }
             group.addTask { await claims.run() }
             group.addTask { await host.lasting.run() }
             group.addTask { await host.demands.run() }
@@ -96,36 +97,10 @@ extension NodeProcess {
         repeat { try? await networks.serve() } while (try? await Task.sleep(for: Self.networksRetryInterval)) != nil
     }
 
-    /// Between two looks at what came to the store, or went; more where a look takes long, as when events were lost.
-    private static let storeInterval = Duration.milliseconds(200)
-    private static let storePausesPerLook = 10
-
-    /// Tells the mesh what the store holds, and keeps who is there to be told.
-    private func tellHoldings() async {
-        do {
-            let watch = try StoreWatch(store)
-            var met: [Holdings.Peer] = []
-            while !Task.isCancelled {
-                let begun = ContinuousClock.now
-                let news = try await withTaskExecutorPreference(threads) { try watch.news() }
-                await gossip.availability.note(
-                    held: news.held.map { HeldName($0) }, dropped: news.dropped.map { HeldName($0) })
-                let peers = view.peers
-                if peers != met { await gossip.availability.meet(peers) }
-                met = peers
-                let took = begun.duration(to: .now)
-                try await Task.sleep(for: max(Self.storeInterval, took * Self.storePausesPerLook))
-            }
-        } catch is CancellationError {
-        } catch {
-            logger.error("this node stopped advertising its content", metadata: ["reason": "\(error)"])
-        }
-    }
-
     private func listen() async throws -> Listeners {
         let relay = RelayService(own: PeerAddress(host: peers.advertise.host, port: peers.advertise.port), view, links)
         let service = PeerService(
-            system: links.system, blobs: blobs, uploads: uploads, relay: relay,
+            system: links.system, blobs: blobs, uploads: uploads, relay: relay, caches: caches.answer,
             registry: ownRegistry.forPeers, denied: trust.denied, refusals: refusals, logger: logger)
         let peerListener = try await Listener.bind(
             address: peers.listen.host, port: peers.listen.port, tls: trust.server,

@@ -50,6 +50,7 @@ package struct NodeProcess {
     let bounds: StepBounds
     let ledger: NodeLedger
     let host: NodeHost
+    let caches: CacheExchange
     /// Held: the system knows its actors weakly.
     private let desk: NodeDesk
     /// Of the peers listener.
@@ -111,7 +112,8 @@ package struct NodeProcess {
         let world = NodeVoter.World(view, links) { [card = gossip.card] votes in card.change { $0.isVoter = votes } }
         ledger = NodeLedger(settings, peers, world, logger)
         locks = try NodeLocks(settings, ledger, logger)
-        let runner = Self.runner(store, bases, threads, layers, trust.verdicts, logger)
+        let fetcher = CacheFetcher(store: store, links: links, logger: logger) { view.nearest }
+        let runner = Self.runner(store, bases, threads, layers, fetcher, trust.verdicts, logger)
         var surroundings = Self.surroundings(settings, view, gossip, trust, bounds, claims, ledger, refusals, store)
         surroundings.viewer = { try await trust.viewer($0) }
         surroundings.given = blobs.given
@@ -121,6 +123,7 @@ package struct NodeProcess {
             health: Self.health(runner, bounds, logger), records: Self.records(settings, store),
             surroundings: surroundings, logger: logger)
         host.restoreDrain()
+        caches = CacheExchange(host, links: links) { view.nearest }
         desk = NodeDesk.open(host, on: system)
         dashboard = try settings.dashboard.map { [host, desk, links] in
             try NodeDashboard($0, trust, host, desk, links, logger)

@@ -16,6 +16,10 @@ package enum PeerPath {
     package static let uploads = "/weft/uploads"
     /// Locks a layer of a repo for as long as the request lasts.
     package static let uploadLocks = "/weft/upload-locks"
+    /// Sends a copy of a cache mount to the node that asks.
+    package static let caches = "/weft/caches"
+    /// Has the node fetch a copy of a cache mount from the node that asks.
+    package static let cacheOffers = "/weft/caches/offers"
     /// Whom the mesh denies.
     package static let denied = "/weft/denied"
     /// GET: the node's own peer address. POST: a tunnel to the member at `weftRelayTarget`.

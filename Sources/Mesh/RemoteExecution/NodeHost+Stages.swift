@@ -143,12 +143,14 @@ extension NodeHost {
         } catch is CancellationError {
             logger.info("stage stopped", metadata: ["stage": "\(title)"])
             return .stopped
+        } catch let unavailable as CacheUnavailable {
+            return .lacksCache(message: "on \(facts.name), \(unavailable)")
         } catch let small as NodeTooSmall {
             logger.info("stage failed", metadata: ["stage": "\(title)", "reason": "\(small)"])
             return .outOfMemory(message: "\(small)", memory: small.memory)
         } catch {
             guard (error as? StageTrouble)?.cause != .base, let fault = await health.fault(since: trials) else {
-                return outcome(of: title, error)
+                return StageOutcome(failureOf: title, error, logger)
             }
             logger.warning("stage could not run", metadata: ["stage": "\(title)", "reason": "\(error)"])
             let reason = "\(facts.name) is unhealthy: \(fault)"
@@ -156,16 +158,19 @@ extension NodeHost {
             return .refused(reason: reason)
         }
     }
+}
 
+extension StageOutcome {
     /// Of a step that failed on a healthy host.
-    private func outcome(of title: String, _ error: any Error) -> StageOutcome {
-        if let trouble = error as? StageTrouble {
-            logger.warning("stage could not run", metadata: ["stage": "\(title)", "reason": "\(trouble)"])
-            return trouble.cause == .base
-                ? .unsupplied(message: "\(trouble)")
-                : .failed(message: "\(trouble)", isRetryable: true)
+    fileprivate init(failureOf title: String, _ error: any Error, _ logger: Logger) {
+        guard let trouble = error as? StageTrouble else {
+            logger.info("stage failed", metadata: ["stage": "\(title)", "reason": "\(error)"])
+            self = .failed(message: "\(error)", isRetryable: error is any RetryableFailure)
+            return
         }
-        logger.info("stage failed", metadata: ["stage": "\(title)", "reason": "\(error)"])
-        return .failed(message: "\(error)", isRetryable: error is any RetryableFailure)
+        logger.warning("stage could not run", metadata: ["stage": "\(title)", "reason": "\(trouble)"])
+        self =
+            trouble.cause == .base
+            ? .unsupplied(message: "\(trouble)") : .failed(message: "\(trouble)", isRetryable: true)
     }
 }

@@ -233,7 +233,10 @@ package final class NodeHost: NodeServices {
         let (runner, threads, scope) = (runner, threads, surroundings.scope(query.buildClass))
         let (steps, caches) = await store.pins.serving {
             await withTaskExecutorPreference(threads) {
-                (runner.memory.remembered(query.steps, by: scope), runner.warmCaches(query.caches, by: scope))
+                (
+                    runner.memory.remembered(query.steps, by: scope),
+                    runner.hostCaches.answer(query.caches, for: scope.buildClass)
+                )
             }
         }
         noteUse(Array(steps.keys), [], query.buildClass)

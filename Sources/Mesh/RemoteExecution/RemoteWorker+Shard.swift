@@ -145,9 +145,10 @@ extension RemoteWorker.Build {
     /// statement comes with it.
     fileprivate func problem(of result: StageResult, _ order: StageOrder, from node: String) -> String? {
         guard let digest = order.digest else { return nil }
-        guard let step = order.step(making: result.layer) else {
+        guard var step = order.step(making: result.layer) else {
             return "cannot verify the result of \(order.title): its input layers are unknown"
         }
+        step.cacheWrite = result.cacheWrite
         let stated = StatedStep(step, result.statement)
         if let refusal = verdicts.refusal(of: stated, as: digest, from: node) {
             return "result from \(node) rejected: \(refusal)"
@@ -172,6 +173,7 @@ extension StageOutcome {
         case .outOfMemory(let message, let memory): throw NodeTooSmall(message, memory: memory)
         case .stopped: throw NodeTrouble("the node stopped it")
         case .unsupplied(let message): throw NodeTrouble(message)
+        case .lacksCache(let message): throw CacheUnavailable(message)
         case .refused(let reason): throw NodeRefusal(description: reason)
         }
     }

@@ -102,9 +102,9 @@ package struct RemoteWorker: WorkerLink {
         return found
     }
 
-    package func warmCaches(_ uses: [CacheUse]) async throws -> [CacheUse: CacheWarmth] {
+    package func caches(_ query: CacheQuery) async throws -> CacheReport {
         let (_, desk) = try await build.links.node(at: address)
-        return try await desk.remembered(StepQuery(steps: [], buildClass: build.buildClass, caches: uses)).caches
+        return try await desk.remembered(StepQuery(steps: [], buildClass: build.buildClass, caches: query)).caches
     }
 
     /// What the stage stands on that this client may fetch and the node may not: bases, and stages of the repo. Credentials

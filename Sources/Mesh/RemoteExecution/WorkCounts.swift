@@ -27,7 +27,7 @@ package final class WorkCounts: Sendable {
             switch outcome {
             case .made: "made"
             case .failed, .outOfMemory, .unsupplied: "failed"
-            case .refused: "refused"
+            case .refused, .lacksCache: "refused"
             case .stopped: "stopped"
             }
         state.withLock { $0.ends[end, default: 0] += 1 }

@@ -1,4 +1,5 @@
 // What a worker answers for a stage that it built.
+package import Digests
 package import Stages
 
 package struct StageResult: Sendable {
@@ -13,6 +14,10 @@ package struct StageResult: Sendable {
     package let isCached: Bool
     /// Bytes that its program needed at most, without the page cache; 0: not measured.
     package var peakMemory: Int64 = 0
+    /// As `RememberedStep.cacheWrite`.
+    package var cacheWrite: BlobDigest?
+    /// The longest `CacheCopy.moveTime` of the copies that it wrote to.
+    package var cacheMoveTime: Int64 = 0
 
     package init(
         layer: LayerName?, pulledFrom: BaseSource?, duration: Duration, statement: StepStatement? = nil,

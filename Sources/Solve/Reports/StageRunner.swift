@@ -6,8 +6,7 @@ package import Stages
 package protocol StageRunner: Sendable {
     /// Layers of steps that this node remembers; a step without an entry is not known.
     func remembered(_ steps: [StageDigest]) async -> [StageDigest: RememberedStep]
-    /// Those of `uses` whose cache this node has.
-    func warmCaches(_ uses: [CacheUse]) async -> [CacheUse: CacheWarmth]
+    func caches(_ query: CacheQuery) async -> CacheReport
     /// Blocks its thread while it works on files: never called on an actor.
     ///
     /// - Parameter began: called before the work begins; never for a result that is found in a cache at once.
@@ -18,5 +17,5 @@ package protocol StageRunner: Sendable {
 
 /// For a node without cache mounts.
 extension StageRunner {
-    package func warmCaches(_ uses: [CacheUse]) async -> [CacheUse: CacheWarmth] { [:] }
+    package func caches(_ query: CacheQuery) async -> CacheReport { CacheReport() }
 }

@@ -119,6 +119,7 @@ struct BuildGraph: Sendable {
     mutating func setOwner(_ stage: Int, _ owner: Int32) { stages[stage].owner = owner }
     mutating func bind(_ stage: Int, to node: Int32) { stages[stage].bound = node }
     mutating func setMemory(_ stage: Int, _ bytes: Int64) { works[stage].memory = bytes }
+    mutating func setBenefit(_ benefit: Scheduler.CacheBenefit?, of stage: Int32) { benefits[stage] = benefit }
     mutating func setNode(_ stage: Int, _ node: Int32) { stages[stage].node = node }
     mutating func changePending(_ stage: Int, by difference: Int32) { stages[stage].pending += difference }
 

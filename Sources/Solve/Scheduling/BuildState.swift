@@ -17,6 +17,8 @@ struct BuildState: Sendable {
     var cacheWaiters: [CacheWaiter] = []
     /// Since when stages wait for a node with warm caches.
     var cacheWaitStarts: [Int: Scheduler.Moment] = [:]
+    /// Nanoseconds that a node stood idle while the stage waited for one that has its data.
+    var idleWaits: [Int: Int64] = [:]
     /// Shards of class `run` by node, and the nodes where they reached `limits.tasksPerNode`.
     var runsOnNode: [Int] = []
     var fullNodes = NodeBits()

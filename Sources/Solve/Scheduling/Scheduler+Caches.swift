@@ -1,4 +1,4 @@
-// Places stages where their cache mounts are warm, and lets them wait for such a node (MeshInternals.md#warm-cache-mounts).
+// Places stages where their cache mounts are warm, and lets them wait for such a node (CacheMounts.md#placement).
 
 extension Scheduler {
     /// What warm caches do for a stage. Nanoseconds.
@@ -7,6 +7,10 @@ extension Scheduler {
         package var savings: [NodeID: Int64]
         /// Of a warm run; 0: unknown.
         package var duration: Int64
+        /// The stage needs what earlier ones wrote. `savings` are then the time to move that from the nodes that have it.
+        package var needsData = false
+        /// With `needsData`: it goes to no other node while one of these may run it. Nil for all nodes.
+        package var allowed: Set<NodeID>?
 
         package init(savings: [NodeID: Int64], duration: Int64 = 0) {
             (self.savings, self.duration) = (savings, duration)
@@ -26,6 +30,7 @@ extension Scheduler {
     mutating func placeByCaches(_ offer: ShardOffer, of build: Int, usual: Int, notOn closed: NodeBits) -> Int? {
         let stage = Int(offer.shard[0].raw)
         let warm = warmNodes(for: offer, of: build)
+        if builds[build].graph.needsData(stage) { return placeByData(offer, of: build, usual: usual, holders: warm) }
         guard !warm.isEmpty else { return usual }
         builds[build].cacheWaiters.removeAll { $0.stage == stage }
         let duration = builds[build].graph.warmDuration(of: offer.shard)
@@ -54,6 +59,33 @@ extension Scheduler {
         builds[build].cacheWaiters.append(CacheWaiter(stage: stage, node: awaited.node, duration: duration))
         hasCacheWaiters = true
         return nil
+    }
+
+    /// A node with the data if one has room. Otherwise the stage waits until another node has stood idle for as long as the
+    /// move takes: a node that has other work to do never fetches a cache.
+    private mutating func placeByData(
+        _ offer: ShardOffer, of build: Int, usual: Int, holders: [(node: Int, saving: Int64)]
+    ) -> Int? {
+        let stage = Int(offer.shard[0].raw)
+        builds[build].cacheWaiters.removeAll { $0.stage == stage }
+        let allowed = builds[build].graph.benefits[Int32(stage)]?.allowed ?? []
+        let able = workers.filter { allowed.contains(nodes[$0].id) && mayRun(stage, of: build, on: $0) }
+        let free = openNodes[SlotClass.run.index].members.filter {
+            !builds[build].fullNodes.contains($0) && nodes[$0].fits(offer.memory)
+        }
+        let open = holders.map(\.node).filter(free.contains)
+        if let node = open.max(by: { nodes[$0].idleSlots(.run) < nodes[$1].idleSlots(.run) }) { return node }
+        let other = able.isEmpty || able.contains(usual) ? usual : able.first(where: free.contains)
+        if let other, nodes[other].idleSlots(.run) > 0 { builds[build].idleWaits[stage, default: 0] += tickLength }
+        if let other, builds[build].idleWaits[stage, default: 0] >= holders.map(\.saving).max() ?? 0 { return other }
+        builds[build].cacheWaiters.append(CacheWaiter(stage: stage, node: holders.first?.node ?? able[0], duration: 0))
+        hasCacheWaiters = true
+        return nil
+    }
+
+    /// For a stage that is not assigned. It may then return to a node from which it was recalled.
+    package mutating func setCacheBenefit(_ benefit: CacheBenefit?, of stage: StageIndex, in id: BuildID) {
+        if let build = buildSlots[id] { builds[build].setBenefit(benefit, of: stage) }
     }
 
     /// Queues the waiting stages again whose node has room or is gone; `all` of them, so that they are weighed anew.
@@ -112,10 +144,7 @@ extension Scheduler {
     }
 
     private func fetchTime(_ offer: ShardOffer, of build: Int, to node: Int) -> Int64 {
-        let stage = offer.shard[0].raw
-        guard Int(builds[build].graph.stages[Int(stage)].parentNode) != node else { return 0 }
-        let held = builds[build].graph.held[stage]?[nodes[node].id] ?? 0
-        return min(PlacementCost.time(toFetch: builds[build].graph.works[Int(stage)].bytes - held), Self.estimateMax)
+        min(builds[build].graph.fetchTime(of: Int(offer.shard[0].raw), to: node, nodes[node].id), Self.estimateMax)
     }
 
     /// Nanoseconds until a slot of the node is free, and the stages that wait for it already have had theirs.
@@ -139,7 +168,23 @@ struct CacheWaiter: Sendable {
     let duration: Int64
 }
 
+extension BuildState {
+    fileprivate mutating func setBenefit(_ benefit: Scheduler.CacheBenefit?, of stage: Scheduler.StageIndex) {
+        graph.setBenefit(benefit, of: stage.raw)
+        setbacks[stage.raw]?.node = -1
+        idleWaits[Int(stage.raw)] = nil
+    }
+}
+
 extension BuildGraph {
+    func needsData(_ stage: Int) -> Bool { !benefits.isEmpty && benefits[Int32(stage)]?.needsData == true }
+
+    /// Nanoseconds until the node has the layers below the stage.
+    fileprivate func fetchTime(of stage: Int, to node: Int, _ id: Scheduler.NodeID) -> Int64 {
+        guard Int(stages[stage].parentNode) != node else { return 0 }
+        return PlacementCost.time(toFetch: works[stage].bytes - (held[Int32(stage)]?[id] ?? 0))
+    }
+
     fileprivate func savings(of shard: Scheduler.Shard) -> [Scheduler.NodeID: Int64] {
         guard !benefits.isEmpty else { return [:] }
         return shard.reduce(into: [:]) { sums, stage in

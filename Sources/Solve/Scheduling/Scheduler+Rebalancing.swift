@@ -46,7 +46,10 @@ extension Scheduler {
         else { return }
         let remaining = assignment.shard.indices.filter { !assignment.isReported($0) }.map { assignment.shard[$0] }
         // A parent's result may have been lost since the shard began: its node still has it, another can't.
-        guard let head = remaining.first, builds[build].graph.stages[Int(head.raw)].pending == 0 else { return }
+        // Nor can another node fetch a cache mount that the stage is using.
+        guard let head = remaining.first, builds[build].graph.stages[Int(head.raw)].pending == 0,
+            !builds[build].graph.needsData(Int(head.raw))
+        else { return }
         var shard = Shard(head)
         for stage in remaining.dropFirst() { shard.append(stage) }
         let offer = builds[build].graph.offer(shard)

@@ -57,6 +57,10 @@ package struct Scheduler: Sendable {
     /// Some node has had work of other clients.
     var sharesNodes = false
 
+    var lastTick: Moment?
+    /// Nanoseconds since the tick before, while the dispatch of a tick runs; otherwise 0.
+    var tickLength: Int64 = 0
+
     package init() {}
 
     package mutating func step(_ event: Event, now: Moment) -> [Effect] {
@@ -89,10 +93,13 @@ package struct Scheduler: Sendable {
             forget(build, stages)
             if let node { lose(node, &effects) }
         case .replaced(let build, let stage): replace(build, stage, &effects)
-        case .tick: if hasCacheWaiters { wakeCacheWaiters(all: true) }
+        case .tick:
+            (tickLength, lastTick) = (lastTick.map { now.nanoseconds(since: $0) } ?? 0, now)
+            if hasCacheWaiters { wakeCacheWaiters(all: true) }
         }
         dispatch(&effects)
         if case .tick = event {
+            tickLength = 0
             emulateParked(&effects)
             rebalance(&effects)
         }

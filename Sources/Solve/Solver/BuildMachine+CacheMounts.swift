@@ -1,73 +1,71 @@
-// Asks the nodes where an image's cache mounts are warm, and estimates what that saves (MeshInternals.md#warm-cache-mounts).
+// Connects the build to its `CacheMountPlan`: the questions to nodes, and steps that lack their data.
+import Digests
+import Reports
 import Scheduling
 import Stages
 
-/// What the nodes said of the cache mounts of one image.
-struct WarmCaches: Sendable {
-    /// Of the stages that came since the last query.
-    var unasked: [CacheUse] = []
-    private var found: [CacheUse: [Scheduler.NodeID: CacheWarmth]] = [:]
-    /// The node that saves most. It is the home of the image's other stages, so that their layers need not move.
-    private(set) var warmest: Scheduler.NodeID?
-
-    /// Milliseconds that a cache is taken to save where no node has timed the step.
-    private static let unknownSaving: Int64 = 2_000
-    /// Milliseconds: six hours. A node's figures are not trusted beyond this.
-    private static let runMax: Int64 = 21_600_000
-    private static let nanosecondsPerMillisecond: Int64 = 1_000_000
-
-    mutating func note(_ answers: [Scheduler.NodeID: [CacheUse: CacheWarmth]]) {
-        for (node, caches) in answers {
-            for (use, warmth) in caches { found[use, default: [:]][node] = warmth }
-        }
-        warmest = benefit(of: Array(found.keys))?.savings.max { ($0.value, $1.key.raw) < ($1.value, $0.key.raw) }?.key
-    }
-
-    /// Nil when no cache is warm anywhere. Each cache of a step has an equal share of its saving.
-    func benefit(of uses: [CacheUse]) -> Scheduler.CacheBenefit? {
-        var benefit = Scheduler.CacheBenefit(savings: [:])
-        for use in uses {
-            guard let nodes = found[use] else { continue }
-            let (saving, duration) = Self.estimate(Array(nodes.values))
-            let share = saving * Self.nanosecondsPerMillisecond / Int64(uses.count)
-            let latest = nodes.values.compactMap(\.idle).min()
-            for (node, warmth) in nodes {
-                // The latest run left the most that the next one needs; other steps left only what they have in common.
-                let quarters: Int64 = warmth.idle == latest ? 4 : warmth.idle == nil ? 1 : 3
-                benefit.savings[node, default: 0] += max(share / 4, 1) * quarters
-            }
-            benefit.duration = max(benefit.duration, duration * Self.nanosecondsPerMillisecond)
-        }
-        return benefit.savings.isEmpty ? nil : benefit
-    }
-
-    /// Milliseconds. Until a warm run was timed it is taken to be half of the cold one.
-    private static func estimate(_ nodes: [CacheWarmth]) -> (saving: Int64, duration: Int64) {
-        guard let longest = nodes.compactMap(\.coldRun).max() else { return (unknownSaving, 0) }
-        let cold = min(max(longest, 0), runMax)
-        let warm = min(max(nodes.compactMap(\.warmRun).min() ?? cold / 2, 0), runMax)
-        return (max(cold - warm, 0), warm)
-    }
-}
-
 extension BuildMachine {
-    /// Called before a stage of the image is built; no effect for an image without new cache mounts.
-    mutating func askWarmCaches(_ image: Int) -> [Effect] {
-        guard !images[image].caches.unasked.isEmpty, hasOtherNodes, !request.mode.isPlan else { return [] }
-        let uses = Array(images[image].caches.unasked.prefix(CacheUse.countMax))
-        images[image].caches.unasked.removeFirst(uses.count)
-        images[image].pending += 1
-        return [.findCaches(image: image, uses)]
+    var cacheWriters: CacheWriters { CacheWriters(images: images, makers: makers, nodes: carryover.arrivals) }
+
+    /// Called before a stage of the image is built. The step caches come first: they name the writes to ask for.
+    mutating func askCaches(_ image: Int, withSteps: Bool) -> [Effect] {
+        if withSteps, images[image].cachedSteps == nil { return askStepCaches(image) }
+        guard !images[image].caches.unasked.isEmpty, !request.mode.isPlan else { return [] }
+        let query = carryover.caches.query(images[image].caches.unasked, of: image, cacheWriters)
+        (images[image].caches.unasked, images[image].pending) = ([], images[image].pending + 1)
+        return [.findCaches(image: image, query)]
     }
 
-    mutating func cachesFound(_ image: Int, _ answers: [Scheduler.NodeID: [CacheUse: CacheWarmth]]) -> [Effect] {
-        images[image].caches.note(answers)
+    mutating func cachesFound(_ image: Int?, _ query: CacheQuery, _ reports: [Scheduler.NodeID: CacheReport])
+        -> [Effect]
+    {
+        guard let image else {
+            openCount -= 1
+            return endIfOver()
+        }
+        if let reset = carryover.caches.note(reports, for: query, cacheWriters) {
+            return [.findCaches(image: image, reset)]
+        }
+        images[image].caches.note(reports.mapValues(\.warmth))
         images[image].pending -= 1
         return advance(image)
     }
 
-    func cacheBenefit(of index: StageIndex) -> Scheduler.CacheBenefit? {
-        guard images[index.image].caches.warmest != nil else { return nil }
-        return images[index.image].caches.benefit(of: images[index.image].stages[index.number].cacheUses)
+    /// The build stays open until the nodes have heard it.
+    mutating func announceWrites(of index: StageIndex, as stage: PublishedStage) -> [Effect] {
+        guard phase == .building, let query = carryover.caches.alias(index, as: stage.facts.imageID, cacheWriters)
+        else { return [] }
+        openCount += 1
+        return [.findCaches(image: nil, query)]
+    }
+
+    mutating func placeByCaches(_ stage: StageIndex, _ vertex: Scheduler.StageIndex) {
+        scheduler.setCacheBenefit(carryover.caches.benefit(of: stage, cacheWriters), of: vertex, in: Self.build)
+    }
+
+    /// The job's node could not get a cache mount: the step is placed again by what the nodes say now.
+    mutating func lackedCache(_ job: Job, _ message: String, _ reports: [Scheduler.NodeID: CacheReport]) -> [Effect] {
+        guard case .run(let index) = vertices[job.vertex] else { return [] }
+        let effects: [Effect] = [
+            .report(.stageStopped(title(of: index))), .report(.detail("\(title(of: index)): \(message)")),
+        ]
+        guard carryover.caches.noteSetback(of: job, index, reports, cacheWriters) || phase != .building else {
+            let again = runWritersAgain(after: job, "cannot start")
+            return effects + (again ?? fail("stage \(title(of: index)): \(message)")) + finished(job, .stopped)
+        }
+        placeByCaches(index, job.vertex)
+        return effects + finished(job, .stopped)
+    }
+
+    /// Nil unless the job lacked what earlier steps wrote, for the first time.
+    mutating func runWritersAgain(after job: Job, _ outcome: String) -> [Effect]? {
+        guard phase == .building, request.retries > 0, case .run(let index) = vertices[job.vertex] else { return nil }
+        let lost = carryover.caches.lostWriters(of: job, index, cacheWriters)
+        guard carryover.caches.renewals.runAgain(lost, for: index, cacheWriters) else { return nil }
+        carryover.addSpareRound()
+        let names = lost.map { title(of: $0).description }.joined(separator: ", ")
+        return planAgain(
+            "\(title(of: index)) \(outcome) without the lost files of its cache mount, so \(names) will run again before one retry"
+        )
     }
 }

@@ -59,7 +59,8 @@ extension BuildMachine {
 
     mutating func expandedEarly(_ image: Int, _ steps: EarlySteps?) -> [Effect] {
         guard images[image].phase == .waiting else { return [] }
-        guard let steps, images[image].early?.phase == .asked else {
+        guard let steps, images[image].early?.phase == .asked, !cacheWriters.areNeeded(by: steps.stages, of: image)
+        else {
             images[image].early = nil
             return []
         }
@@ -82,8 +83,7 @@ extension BuildMachine {
         guard phase == .building, images[image].pending == 0 else { return [] }
         var effects: [Effect] = []
         if images[image].early?.phase == .unplanned {
-            var questions = askWarmCaches(image)
-            if images[image].cachedSteps == nil { questions += askStepCaches(image) }
+            let questions = askCaches(image, withSteps: true)
             guard questions.isEmpty else { return questions }
             images[image].early?.phase = .planned
             var batch = Scheduler.StageBatch(first: vertices.next)

@@ -11,7 +11,7 @@ extension BuildMachine {
         case expandedEarly(image: Int, EarlySteps?)
         /// The step cache of each node that was asked.
         case remembered(image: Int, [NodeMemory])
-        case cachesFound(image: Int, [Scheduler.NodeID: [CacheUse: CacheWarmth]])
+        case cachesFound(image: Int?, CacheQuery, [Scheduler.NodeID: CacheReport])
         /// Answers `describe` and `inspect`. Nil: the publication can't be used.
         case described(StageID, PublishedStage?)
         case adopted(StageID, PublishedStage?)
@@ -65,8 +65,8 @@ extension BuildMachine {
         case expand(ExpansionRequest)
         case expandEarly(EarlyRequest)
         case remember(image: Int, [StageDigest])
-        /// Ask each node which of these cache mounts are warm there.
-        case findCaches(image: Int, [CacheUse])
+        /// Ask each node about cache mounts, for an image that waits for the answer or for none.
+        case findCaches(image: Int?, CacheQuery)
         case describe(StageID)
         /// Like `describe`, of any repo and without changing it.
         case inspect(StageID, repo: Int)
@@ -76,6 +76,8 @@ extension BuildMachine {
         case checkAncestry(AncestryQuestion)
         /// The orders of one shard: its node goes from one to the next, and each job has an end of its own.
         case run([Job], [StageOrder])
+        /// Instead of `run`: end the job with `lacksCache`.
+        case relocate(Job, StageOrder)
         case publish(Job, PublishOrder)
         case stop(Job)
         /// Take the job back from its node if it did not begin.
@@ -97,7 +99,7 @@ extension BuildMachine {
                 .deliver,
                 .rejectBroken:
                 true
-            case .run, .publish, .stop, .recall, .report, .end: false
+            case .run, .relocate, .publish, .stop, .recall, .report, .end: false
             }
         }
     }
@@ -120,6 +122,8 @@ extension BuildMachine {
         case missed(BlobDigest)
         /// All of its node's memory, so many bytes, was not enough.
         case outOfMemory(Int64)
+        /// Its node could not get a cache mount. With what all nodes said afterwards of the writes that it needs.
+        case lacksCache([Scheduler.NodeID: CacheReport])
         /// It was asked to stop.
         case stopped
         /// It was taken back before it began.

@@ -67,7 +67,11 @@ extension BuildMachine {
         if let restart = restartImage(after: job, message, end) {
             return [.report(.stageStopped(title))] + restart + finished(job, .stopped)
         }
+        if end == .failed, let again = runWritersAgain(after: job, "failed (\(message))") {
+            return [.report(.stageStopped(title))] + again + finished(job, .stopped)
+        }
         switch end {
+        case .lacksCache(let reports): return lackedCache(job, message, reports)
         case .stopped: return [.report(.stageStopped(title))] + finished(job, .stopped)
         case .returned:
             troubles[job.vertex] = message

@@ -63,6 +63,7 @@ extension BuildMachine {
             effects.append(.report(.warning(text)))
         }
         var expansion = expansion
+        carryover.caches.renewals.prepare(&expansion, of: images[image], emptiesMounts: request.emptiesCacheMounts)
         carryover.temporaries.disableCache(in: &expansion, of: image, after: images[image].stages)
         images[image].append(expansion)
         images[image].nameStages()
@@ -102,9 +103,9 @@ extension BuildMachine {
     // MARK: The end of an image
 
     private mutating func done(_ image: Int, _ published: PublishedStage) -> [Effect] {
-        let inner = internalRecords(image)
+        let inner = images[image].internalRecords(in: request.repo)
         let target = images[image].target
-        let stages = inner.isEmpty ? images[image].states.compactMap(\.record) : records(image, of: target.name)
+        let stages = inner.isEmpty ? images[image].states.compactMap(\.record) : images[image].records(of: target.name)
         let nanoseconds = now.nanoseconds - images[image].startedAt.nanoseconds
         let record = ImageRecord(
             name: target.name, configType: target.configType, repo: request.repo, facts: published.facts,
@@ -120,25 +121,6 @@ extension BuildMachine {
         }
         if record.isRebuilt { carryover.measured[DurationKey.image(target.label)] = nanoseconds }
         return (inner + [record]).map { .report(.imageFinished($0)) } + requestIndex(after: image) + close(image)
-    }
-
-    /// The images inside an image, which werf keeps and reports like any other.
-    func internalRecords(_ image: Int) -> [ImageRecord] {
-        images[image].internalImages.filter { $0.level > 0 }.compactMap { inner in
-            let stages = records(image, of: inner.name)
-            guard let facts = images[image].states[inner.last.number].record?.facts else { return nil }
-            return ImageRecord(
-                name: inner.name, configType: .unknown, repo: request.repo, facts: facts,
-                platform: images[image].target.platform.description, isFinal: false,
-                isRebuilt: stages.contains(where: \.isRebuilt),
-                duration: stages.reduce(.zero) { $0 + $1.duration }, stages: stages,
-                showsPlatform: images[image].target.showsPlatform)
-        }
-    }
-
-    private func records(_ image: Int, of name: String) -> [StageRecord] {
-        let label = images[image].target.label(of: name)
-        return zip(images[image].stages, images[image].states).compactMap { $0.title.image == label ? $1.record : nil }
     }
 
     mutating func miss(_ image: Int, _ title: StageTitle, _ digest: StageDigest) -> [Effect] {

@@ -64,7 +64,7 @@ extension BuildMachine {
         images.indices.flatMap { image -> [ImageRecord] in
             let targets = platformTargets(of: image)
             guard let record = targets.count == 1 ? images[image].record : images[image].indexRecord else { return [] }
-            return targets.flatMap(internalRecords) + [record]
+            return targets.flatMap { images[$0].internalRecords(in: request.repo) } + [record]
         }
     }
 }

@@ -21,11 +21,13 @@ extension BuildMachine {
         var orders: [StageOrder] = []
         for job in jobs {
             guard case .run(let index) = vertices[job.vertex],
-                let order = stageOrder(index, after: orders.map(\.stage))
+                var order = stageOrder(index, after: orders.map(\.stage))
             else { return nil }
+            carryover.caches.complete(&order, for: job, cacheWriters)
             noteUser(job.vertex, of: [order.parent] + order.sources.values)
             orders.append(order)
         }
+        if carryover.caches.isMisplaced(jobs[0]) { return [.relocate(jobs[0], orders[0])] }
         return begun(jobs[0], isQueued: true) + [.run(jobs, orders)]
     }
 
@@ -123,6 +125,9 @@ extension BuildMachine {
         carryover.temporaries.noteRun(of: stage, in: index.image, on: job.node, named: nodeNames[job.node] ?? "")
         images[index.image].states[index.number].result = result
         images[index.image].states[index.number].node = result.isCached ? "" : nodeNames[job.node] ?? ""
+        for (stage, vertex) in carryover.caches.noteResult(result, of: job, index, cacheWriters) {
+            placeByCaches(stage, vertex)
+        }
         let report = Effect.report(
             result.isCached
                 ? .stepRemembered(stage.title)
@@ -162,13 +167,14 @@ extension BuildMachine {
         var effects: [Effect] = [
             .report(.stagePublished(title(of: index), published.facts, duration: outcome.duration, adopted: isRaced))
         ]
-        let record = record(of: index, outcome)
+        let record = images[index.image].record(of: index.number, outcome)
         images[index.image].underWay -= 1
         if !outcome.isAdopted { carryover.measured[publishKey(index)] = outcome.duration.wholeNanoseconds }
         // The layer may have been made again while this one was being published. Nothing is built on collected steps
         // before they are published.
         let made = [images[index.image].states[index.number].result?.layer].compactMap { $0 }
         let isAsMade = images[index.image].stages[index.number].collectsSteps || outcome.layers == made
+        if isAsMade { effects += announceWrites(of: index, as: published) }
         effects += publicationEnded(index.image, outcome)
         effects += take(index, published, record, isAsMade: isAsMade) + advance(index.image)
         for follower in followers.removeValue(forKey: index) ?? [] {
@@ -177,20 +183,6 @@ extension BuildMachine {
             effects += share(published, with: follower) + advance(follower.image)
         }
         return effects + finished(job, .done)
-    }
-
-    /// A stage that was built and published, with the steps that it collects.
-    private func record(of index: StageIndex, _ outcome: PublishOutcome) -> StageRecord {
-        let image = images[index.image]
-        let steps = zip(image.stages, image.states).lazy.filter { $0.0.publicity == .step }.map(\.1)
-        let states = image.stages[index.number].collectsSteps ? Array(steps) : [image.states[index.number]]
-        let results = states.compactMap(\.result)
-        let nodes = outcome.isAdopted ? [] : Set(states.compactMap(\.node)).subtracting([""])
-        return StageRecord(
-            name: title(of: index).keyword, facts: outcome.published.facts,
-            pulledFrom: results.lazy.compactMap(\.pulledFrom).first ?? outcome.pulledFrom,
-            isRebuilt: !outcome.isAdopted, nodes: nodes.sorted(),
-            duration: results.reduce(outcome.duration) { $0 + $1.duration })
     }
 
     mutating func began(_ job: Job) -> [Effect] {

@@ -7,7 +7,7 @@ extension BuildMachine {
     /// Replans when a stage waits for a node that accepts no work while another one does.
     mutating func restartStrandedImages() -> [Effect] {
         for image in carryover.temporaries.images where phase == .building && isStranded(image) {
-            let waiting = unpublishedRuns(withTemporariesOf: image).first { number, vertex in
+            let waiting = images[image].unpublishedRunsWithTemporaries.first { number, vertex in
                 images[image].states[number].result == nil && !running.contains { $0.vertex == vertex }
             }
             guard waiting != nil, let host = carryover.temporaries.host(of: image) else { continue }
@@ -25,7 +25,7 @@ extension BuildMachine {
             guard carryover.arrivals.values.contains(where: { $0.takesWork && $0.capacity.memory ?? 0 > bytes }) else {
                 return nil
             }
-        case .failed, .missed, .stopped, .returned, .refused: return nil
+        case .failed, .missed, .lacksCache, .stopped, .returned, .refused: return nil
         }
         guard phase == .building, case .run(let index) = vertices[job.vertex],
             carryover.temporaries.pinnedNode(of: images[index.image].stages[index.number].work, in: index.image) != nil
@@ -37,7 +37,7 @@ extension BuildMachine {
     /// stage a second time in the directory that it has changed.
     mutating func abandonUnusableTemporaries() {
         for image in carryover.temporaries.images {
-            let runs = unpublishedRuns(withTemporariesOf: image)
+            let runs = images[image].unpublishedRunsWithTemporaries
             let runsTwice = runs.contains { number, _ in
                 images[image].stages[number].ignoresCache && images[image].states[number].result != nil
             }
@@ -66,16 +66,5 @@ extension BuildMachine {
     private func isStranded(_ image: Int) -> Bool {
         guard let node = carryover.temporaries.host(of: image)?.node, node != Self.ownNode else { return false }
         return carryover.arrivals[node]?.takesWork != true && carryover.arrivals.values.contains(where: \.takesWork)
-    }
-
-    private func unpublishedRuns(withTemporariesOf image: Int) -> [(number: Int, vertex: Scheduler.StageIndex)] {
-        let state = images[image]
-        guard state.phase == .building, !state.hasFailed else { return [] }
-        return state.stages.indices.compactMap { number in
-            guard case .made(let vertex?, _) = state.states[number].fate, state.states[number].published == nil,
-                !state.stages[number].work.temporaryDirectories.isEmpty
-            else { return nil }
-            return (number, vertex)
-        }
     }
 }

@@ -69,8 +69,7 @@ extension BuildMachine {
             follow(maker, index)
             return []
         }
-        var questions = askWarmCaches(index.image)
-        if stage.collectsSteps, images[index.image].cachedSteps == nil { questions += askStepCaches(index.image) }
+        let questions = askCaches(index.image, withSteps: stage.collectsSteps)
         guard questions.isEmpty else {
             images[index.image].postponed.append(index.number)
             return questions
@@ -107,8 +106,12 @@ extension BuildMachine {
     mutating func addRun(
         _ index: StageIndex, after parents: [Scheduler.StageIndex], _ batch: inout Scheduler.StageBatch
     ) -> Scheduler.StageIndex {
-        let vertex = batch.append(runWork(index), parents: parents, held: ground(below: index).held)
-        if let benefit = cacheBenefit(of: index) { batch.setBenefit(benefit, of: vertex) }
+        var work = runWork(index)
+        if carryover.caches.dependsOnWrites(index, cacheWriters) { work.chainable = false }
+        let partners = hasOtherNodes ? cacheWriters.partnerRuns(of: index).filter { !parents.contains($0) } : []
+        let vertex = batch.append(work, parents: parents + partners, held: ground(below: index).held)
+        carryover.caches.add(index, vertex: vertex, cacheWriters)
+        if let benefit = carryover.caches.benefit(of: index, cacheWriters) { batch.setBenefit(benefit, of: vertex) }
         let abandoned = carryover.temporaries.abandonedNodes(of: index.image)
         if !abandoned.isEmpty { scheduler.noteFailures(of: vertex, in: Self.build, on: abandoned) }
         images[index.image].underWay += 1

@@ -15,6 +15,7 @@ extension BuildMachine {
 
     mutating func remembered(_ image: Int, _ memories: [NodeMemory]) -> [Effect] {
         images[image].cachedSteps = memories
+        carryover.caches.note(memories, of: images[image])
         images[image].pending -= 1
         return advance(image)
     }
@@ -23,7 +24,7 @@ extension BuildMachine {
     mutating func planSteps(upTo tops: [StageIndex], of image: Int, _ batch: inout Scheduler.StageBatch) -> [Effect] {
         markCached(image)
         var effects: [Effect] = []
-        let needed = neededSteps(upTo: tops, of: images[image])
+        let needed = images[image].neededSteps(upTo: tops)
         for number in Set(images[image].stages.indices).subtracting(needed).sorted() {
             guard case .remembered = images[image].states[number].fate else { continue }
             effects.append(.report(.stepSkipped(images[image].stages[number].title)))
@@ -77,22 +78,6 @@ extension BuildMachine {
             guard hasOtherNodes, let layer = step.layer, layers[key] == .some(layer) else { continue }
             places.add(layer.diffID, at: memory.node)
         }
-    }
-
-    /// From the last step backwards: what is available needs nothing more. Ascending.
-    private func neededSteps(upTo tops: [StageIndex], of image: ImageState) -> [Int] {
-        var needed: Set<Int> = []
-        var open = tops
-        while let index = open.popLast() {
-            guard needed.insert(index.number).inserted, !image.states[index.number].isAtHand else { continue }
-            let stage = image.stages[index.number]
-            if case .remembered = image.states[index.number].fate {
-                if let parent = stage.parent { open.append(parent) }
-            } else {
-                open += stage.inputs
-            }
-        }
-        return needed.sorted()
     }
 
     /// Gives the step a vertex, or follows another image's step with the same key.

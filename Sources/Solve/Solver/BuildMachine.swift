@@ -77,7 +77,7 @@ package struct BuildMachine: Sendable {
     var durations: ExpectedDurations
     /// Of each image, nanoseconds that are likely to pass after it; empty while nobody asked.
     var expectedAfterImages: [Int64] = []
-    /// Images that are being opened or built, and indexes that are under way.
+    /// Images that are being opened or built, and indexes and aliases of cache writes that are under way.
     var openCount = 0
     var now: Scheduler.Moment
     var failure: String?
@@ -169,7 +169,7 @@ package struct BuildMachine: Sendable {
         case .expanded(let image, let expansion): return expanded(image, expansion)
         case .expandedEarly(let image, let steps): return expandedEarly(image, steps)
         case .remembered(let image, let steps): return remembered(image, steps)
-        case .cachesFound(let image, let caches): return cachesFound(image, caches)
+        case .cachesFound(let image, let query, let reports): return cachesFound(image, query, reports)
         case .described(let id, let published): return described(id, published)
         case .adopted(let id, let published): return adopted(id, published)
         case .verified(let key, let isCurrent): return verified(key, isCurrent)

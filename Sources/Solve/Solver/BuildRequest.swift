@@ -36,6 +36,8 @@ package struct BuildRequest: Sendable {
     package let repo: String
     /// Unix milliseconds of the host when the build began; tags far ahead of it are ignored.
     package let beganAt: Int64
+    /// Docker's rule: the steps that ignore the cache start with empty cache mounts.
+    package var emptiesCacheMounts = false
     /// For steps that fail.
     package var introspection: Introspection?
 

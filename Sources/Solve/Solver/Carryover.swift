@@ -22,11 +22,14 @@ struct Carryover: Sendable {
     /// Nanoseconds that work of this build took, by `DurationKey`.
     var measured: [String: Int64] = [:]
     var temporaries = TemporaryHosts()
+    /// A new round keeps only its `renewals`.
+    var caches: CacheMountPlan
 
     init(_ request: BuildRequest, nodes: [NodeArrival], hasFixedNodes: Bool, startedAt: Scheduler.Moment) {
         self.request = request
         self.hasFixedNodes = hasFixedNodes
         self.startedAt = startedAt
+        caches = CacheMountPlan(beganAt: request.beganAt)
         for node in nodes { arrivals[node.id] = node }
     }
 
@@ -35,13 +38,14 @@ struct Carryover: Sendable {
     /// - Returns: the nodes that the round begins with, in the order in which they join.
     mutating func beginNextRound() -> [NodeArrival] {
         round += 1
+        caches = CacheMountPlan(beganAt: request.beganAt, renewals: caches.renewals)
         return arrivals.values.sorted { $0.id.raw < $1.id.raw }
     }
 
     mutating func addSpareRound() { spareRounds += 1 }
 
     /// For early steps, which are discarded in the first round only: one round replaces them all.
-    mutating func setOneSpareRound() { spareRounds = 1 }
+    mutating func setOneSpareRound() { spareRounds = max(spareRounds, 1) }
 
     /// Called for every event, in every phase.
     mutating func noteNodes(_ event: BuildMachine.Event) {

@@ -19,8 +19,8 @@ extension Coordinator.World {
                 return .ancestryChecked(question, isAncestor: try await ancestry.isAncestor(question))
             case .remember(let image, let steps):
                 return .remembered(image: image, await memories(of: steps, Array(nodes.values)))
-            case .findCaches(let image, let uses):
-                return .cachesFound(image: image, await warmCaches(uses, Array(nodes.values)))
+            case .findCaches(let image, let query):
+                return .cachesFound(image: image, query, await caches(query, Array(nodes.values)))
             case .describe(let id): return .described(id, try await repo.describe(id))
             case .inspect(let id, let place): return .described(id, try await repo.inspect(id, in: place))
             case .adopt(let id, let place, let selection):
@@ -37,7 +37,8 @@ extension Coordinator.World {
             case .list:
                 async let secondary = repo.secondaryTags()
                 return .listed(try await repo.tags(), secondary: try await secondary)
-            case .run, .publish, .stop, .recall, .report, .end: preconditionFailure("only questions are answered")
+            case .run, .relocate, .publish, .stop, .recall, .report, .end:
+                preconditionFailure("only questions are answered")
             }
         } catch {
             switch question {
@@ -65,16 +66,15 @@ extension Coordinator.World {
         }
     }
 
-    /// A node that does not answer counts as cold.
-    private func warmCaches(
-        _ uses: [CacheUse], _ nodes: [NodeArrival]
-    ) async -> [Scheduler.NodeID: [CacheUse: CacheWarmth]] {
-        await withTaskGroup(of: (Scheduler.NodeID, [CacheUse: CacheWarmth]).self) { group in
-            for node in nodes.sorted(by: { $0.id.raw < $1.id.raw }) where node.capacity.run > 0 {
-                group.addTask { (node.id, (try? await node.worker.warmCaches(uses)) ?? [:]) }
+    /// A node that does not answer has nothing. One that takes no work is not warm, but may still send its copies.
+    func caches(_ query: CacheQuery, _ nodes: [NodeArrival]) async -> [Scheduler.NodeID: CacheReport] {
+        await withTaskGroup(of: (Scheduler.NodeID, CacheReport?).self) { group in
+            for node in nodes.sorted(by: { $0.id.raw < $1.id.raw }) {
+                let query = CacheQuery(uses: node.capacity.run > 0 ? query.uses : [], items: query.items)
+                group.addTask { (node.id, try? await node.worker.caches(query)) }
             }
-            var found: [Scheduler.NodeID: [CacheUse: CacheWarmth]] = [:]
-            for await (node, caches) in group where !caches.isEmpty { found[node] = caches }
+            var found: [Scheduler.NodeID: CacheReport] = [:]
+            for await (node, report) in group { found[node] = report }
             return found
         }
     }

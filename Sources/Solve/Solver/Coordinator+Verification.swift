@@ -26,6 +26,8 @@ struct MadeStage: Sendable {
     var failedAt: [Scheduler.NodeID] = []
 
     static let failedCopiesMax = 3
+    /// `CacheNeed.patience` of the second run, which fetches its cache mounts from the node of the first.
+    static let cachePatience: Int64 = 60_000
 }
 
 extension Coordinator {
@@ -138,7 +140,13 @@ extension MadeStage {
         let title = order.title
         do {
             let copy = Mutex<StageResult?>(nil)
-            try await node.worker.perform([order.filled(by: layers).unnamed], report: { _ in }) { progress in
+            var again = order.filled(by: layers).unnamed
+            for index in again.cacheNeeds.indices {
+                again.cacheNeeds[index].holders = [nodeName].filter { !$0.isEmpty && $0 != node.name }
+                (again.cacheNeeds[index].fallback, again.cacheNeeds[index].keepsSpare) = (.empty, false)
+                again.cacheNeeds[index].patience = Self.cachePatience
+            }
+            try await node.worker.perform([again], report: { _ in }) { progress in
                 if case .made(_, let result) = progress { copy.withLock { $0 = result } }
             }
             let copies = StageCopies(

@@ -122,6 +122,9 @@ package actor Coordinator {
             case .stop(let job): stoppers[job]?.stop()
             case .recall(let job): recall(job)
             case .run(let jobs, let orders): run(jobs, orders, in: &group)
+            case .relocate(let job, let order):
+                let reason = CacheUnavailable("its node does not have what earlier steps wrote to a cache mount")
+                start([job], in: &group) { _ in throw await self.located(reason, order) }
             case .publish(let job, var order):
                 let check = machine.commitCheck(of: order.stage)
                 order.isCurrent = { [world] in await check.isCurrent(at: $0, by: world.frontend) }
@@ -230,19 +233,27 @@ package actor Coordinator {
         let (report, sender) = (world.report, sender)
         let (purpose, terminal) = (machine.request.introspection, world.terminal)
         start(jobs, in: &group) { end in
-            try await node.perform(orders, introspecting: purpose, on: terminal, report: report) { progress in
-                switch progress {
-                case .inputTransfer(let isUnderWay): sender.yield(.supply(jobs[0], isUnderWay: isUnderWay))
-                case .began(let title):
-                    sender.yield(.began(jobs[0]))
-                    report(.stageStarted(title))
-                case .made(let number, let result):
-                    // A shard that begins with a cache hit has begun, too.
-                    if number == 0, result.isCached { sender.yield(.began(jobs[0])) }
-                    end(.ran(jobs[number], result))
+            do {
+                try await node.perform(orders, introspecting: purpose, on: terminal, report: report) { progress in
+                    switch progress {
+                    case .inputTransfer(let isUnderWay): sender.yield(.supply(jobs[0], isUnderWay: isUnderWay))
+                    case .began(let title):
+                        sender.yield(.began(jobs[0]))
+                        report(.stageStarted(title))
+                    case .made(let number, let result):
+                        // A shard that begins with a cache hit has begun, too.
+                        if number == 0, result.isCached { sender.yield(.began(jobs[0])) }
+                        end(.ran(jobs[number], result))
+                    }
                 }
-            }
+            } catch let reason as CacheUnavailable { throw await self.located(reason, orders[0]) }
         }
+    }
+
+    /// Asks all nodes for the writes that the step needs. Only the first step of a shard needs any.
+    private func located(_ reason: CacheUnavailable, _ order: StageOrder) async -> LocatedCaches {
+        let reports = await world.caches(CacheQuery(refreshing: order.cacheNeeds), Array(nodes.values))
+        return LocatedCaches(description: reason.description, reports: reports)
     }
 
     /// Runs jobs, one after the other, that the machine can stop; the end of each, whatever it is, becomes an event.
@@ -279,8 +290,14 @@ package actor Coordinator {
     }
 }
 
+private struct LocatedCaches: Error, CustomStringConvertible {
+    let description: String
+    let reports: [Scheduler.NodeID: CacheReport]
+}
+
 private func end(_ error: any Error, isStopped: Bool) -> BuildMachine.JobEnd {
     if isStopped { return .stopped }
+    if let located = error as? LocatedCaches { return .lacksCache(located.reports) }
     if error is any RefusedOrder { return .refused }
     if let small = error as? NodeTooSmall { return .outOfMemory(small.memory) }
     if let missed = error as? any MissedLayer { return .missed(missed.layer) }

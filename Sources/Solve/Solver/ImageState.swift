@@ -37,6 +37,7 @@ struct ImageState: Sendable {
     /// What nodes have cached of its steps; nil while they were not asked.
     var cachedSteps: [NodeMemory]?
     var caches = WarmCaches()
+    private(set) var cacheGraph = CacheGraph()
     var published: PublishedStage?
     /// By `StageTitle.name`, once the image is done and only if another depends on it.
     var publishedStages: [String: PublishedStage] = [:]
@@ -128,13 +129,14 @@ struct ImageState: Sendable {
             followings.append([])
         }
         if let carried = carriedState.take(), !states.isEmpty { states[states.count - 1] = carried }
-        (cachedSteps, expectedAfter) = (nil, [])
+        (cachedSteps, expectedAfter, cacheGraph) = (nil, [], CacheGraph(stages))
     }
 
     mutating func removeLast() -> Stage {
         let stage = stages.removeLast()
         states.removeLast()
         followings.removeLast()
+        if !cacheGraph.isEmpty { cacheGraph = CacheGraph(stages) }
         for input in stage.inputs { followings[input.number].removeAll { $0 == stages.count } }
         return stage
     }
@@ -150,6 +152,31 @@ struct ImageState: Sendable {
         guard let id = states[number].id else { return nil }
         while stages.count > number { _ = removeLast() }
         return id
+    }
+
+    /// From the last step backwards: what is available needs nothing more. Ascending.
+    func neededSteps(upTo tops: [StageIndex]) -> [Int] {
+        var needed: Set<Int> = []
+        var open = tops
+        while let index = open.popLast() {
+            guard needed.insert(index.number).inserted, !states[index.number].isAtHand else { continue }
+            if case .remembered = states[index.number].fate {
+                if let parent = stages[index.number].parent { open.append(parent) }
+            } else {
+                open += stages[index.number].inputs
+            }
+        }
+        return needed.sorted()
+    }
+
+    var unpublishedRunsWithTemporaries: [(number: Int, vertex: Scheduler.StageIndex)] {
+        guard phase == .building, !hasFailed else { return [] }
+        return stages.indices.compactMap { number in
+            guard case .made(let vertex?, _) = states[number].fate, states[number].published == nil,
+                !stages[number].work.temporaryDirectories.isEmpty
+            else { return nil }
+            return (number, vertex)
+        }
     }
 
     /// Nil while the stage has no digest.

@@ -12,9 +12,7 @@ package actor Worker: WorkerLink {
         await runner.remembered(steps)
     }
 
-    package nonisolated func warmCaches(_ uses: [CacheUse]) async -> [CacheUse: CacheWarmth] {
-        await runner.warmCaches(uses)
-    }
+    package nonisolated func caches(_ query: CacheQuery) async -> CacheReport { await runner.caches(query) }
 
     package nonisolated func perform(
         _ shard: [StageOrder], report: @escaping @Sendable (BuildEvent) -> Void,

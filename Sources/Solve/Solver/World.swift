@@ -129,7 +129,7 @@ package enum StageProgress: Sendable {
 /// The way to a worker, in this process or on another node.
 package protocol WorkerLink: Sendable {
     func remembered(_ steps: [StageDigest]) async throws -> [StageDigest: RememberedStep]
-    func warmCaches(_ uses: [CacheUse]) async throws -> [CacheUse: CacheWarmth]
+    func caches(_ query: CacheQuery) async throws -> CacheReport
     /// Makes the stages of one shard, each on what those before it made; the first that fails ends it.
     ///
     /// - Parameter report: takes what is only shown to people; nothing is decided by it.
@@ -141,5 +141,5 @@ package protocol WorkerLink: Sendable {
 
 /// For a node without cache mounts.
 extension WorkerLink {
-    package func warmCaches(_ uses: [CacheUse]) async throws -> [CacheUse: CacheWarmth] { [:] }
+    package func caches(_ query: CacheQuery) async throws -> CacheReport { CacheReport() }
 }

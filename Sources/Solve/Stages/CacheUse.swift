@@ -1,4 +1,4 @@
-// A step's use of a cache mount, and how warm that cache is on a host (MeshInternals.md#warm-cache-mounts).
+// A step's use of a cache mount, and how warm that cache is on a host (CacheMounts.md#placement).
 package import Digests
 
 /// Stays the same from commit to commit, and on every client.
@@ -42,8 +42,38 @@ extension RunMount {
     }
 }
 
-extension Stage {
-    package var cacheUses: [CacheUse] {
-        work.mounts.compactMap { mount in mount.cacheID.map { CacheUse(cacheID: $0, of: title) } }
+/// A cache as one step mounts it, however often.
+package struct MountedCache: Hashable, Sendable {
+    /// Steps that mount the same one see each other's writes. It equals `CacheUse.cache` unless the mount has a `from=`.
+    package let id: BlobDigest
+    package let use: CacheUse
+    package fileprivate(set) var isWritable: Bool
+
+    /// Nil for a mount that is no cache.
+    package init?(_ mount: RunMount, of step: StageTitle) {
+        guard case .cache(_, let from, let source, _, _, let readOnly, _, _, _) = mount, let cacheID = mount.cacheID
+        else { return nil }
+        (use, isWritable) = (CacheUse(cacheID: cacheID, of: step), !readOnly)
+        id = from == nil ? use.cache : BlobDigest(of: Array("\(cacheID)\nfrom \(source)".utf8))
     }
+
+    /// Each cache once, in the order of its first mount.
+    package static func all(in mounts: [RunMount], of step: StageTitle) -> [MountedCache] {
+        var caches: [MountedCache] = []
+        for cache in mounts.compactMap({ MountedCache($0, of: step) }) {
+            if let known = caches.firstIndex(where: { $0.id == cache.id }) {
+                if cache.isWritable { caches[known].isWritable = true }
+            } else {
+                caches.append(cache)
+            }
+        }
+        return caches
+    }
+}
+
+extension Stage {
+    /// Also those of a deferred stage.
+    package var caches: [MountedCache] { MountedCache.all(in: work.mounts + deferredMounts, of: title) }
+
+    package var cacheUses: [CacheUse] { MountedCache.all(in: work.mounts, of: title).map(\.use) }
 }

@@ -12,6 +12,8 @@ package struct RememberedStep: Hashable, Sendable {
     /// Unix milliseconds at which a build that ignored the cache produced it; 0 for any other. Among results that fit, the
     /// greatest wins. It is not signed: it only orders results that are valid by themselves.
     package let refreshedAt: Int64
+    /// `CacheWrite.id` of the run, which is not signed either. Nil if it wrote to no cache mount, or that was not tracked.
+    package var cacheWrite: BlobDigest?
 
     package init(layer: LayerName?, on base: StepBase, reading sources: [BlobDigest?] = [], refreshedAt: Int64 = 0) {
         self.layer = layer

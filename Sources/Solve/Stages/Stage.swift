@@ -1,5 +1,5 @@
 // A vertex of the build graph: one layer, or one change of an image's configuration.
-import Digests
+package import Digests
 
 /// The place of a stage in its build's graph: the image that brought it, and its place among that image's stages,
 /// parents first.
@@ -82,6 +82,10 @@ package struct Stage: Sendable {
     package var ignoresCache = false
     /// A published stage that can only be looked up. On a cache miss its frontend is asked for what builds it.
     package var isDeferred = false
+    /// Of a deferred stage, the cache mounts of the work that built it.
+    package var deferredMounts: [RunMount] = []
+    /// Of a deferred stage without a parent, the image ID of its base if that is another image of the project.
+    package var deferredBase: BlobDigest?
     /// Only in a dry run.
     package var changedFiles: [ChangedFiles] = []
 

@@ -16,7 +16,8 @@ extension StageOrder {
             guard let chain = content.layerChain else { return nil }
             words[stage] = [StepOrigins.word(for: chain)]
         }
-        return StepOrigins(platform: origins?.platform, below: below, sources: words, salt: origins?.salt)
+        let salt = cacheSalt.map { .chain($0, on: origins?.salt) } ?? origins?.salt
+        return StepOrigins(platform: origins?.platform, below: below, sources: words, salt: salt)
     }
 
     /// Nil when `origins` have words that are not filled in.

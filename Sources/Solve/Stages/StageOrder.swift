@@ -25,6 +25,12 @@ package struct StageOrder: Sendable {
     package var ignoresCache = false
     /// Ids of the `tmp_dir` mounts that an earlier stage used: the step fails on a host that does not have them.
     package var existingDirectories: [String] = []
+    /// One for each of its caches. None from a client before protocol version 7, whose steps' writes are not tracked.
+    package var cacheNeeds: [CacheNeed] = []
+    /// Stands for the writes to its caches in its content key: equal layers below it do not mean equal files there.
+    package var cacheSalt: BlobDigest?
+    /// The ID under which this run's writes are recorded. It is not sent: the host that runs the step draws it.
+    package var cacheWrite: BlobDigest?
     package var introspection: Introspection?
     /// For `introspection`. It is not sent: a node calls the client back.
     package var terminal: TerminalExchange?

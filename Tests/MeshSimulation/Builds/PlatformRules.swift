@@ -100,7 +100,7 @@ private struct CheckedWorker: WorkerLink {
         try await worker.remembered(steps)
     }
 
-    func warmCaches(_ uses: [CacheUse]) async throws -> [CacheUse: CacheWarmth] { try await worker.warmCaches(uses) }
+    func caches(_ query: CacheQuery) async throws -> CacheReport { try await worker.caches(query) }
 
     func perform(
         _ shard: [StageOrder], report: @escaping @Sendable (BuildEvent) -> Void,

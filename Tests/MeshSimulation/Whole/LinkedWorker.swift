@@ -103,6 +103,7 @@ struct LinkedWorker: WorkerLink {
         case .outOfMemory(let message, let memory): throw NodeTooSmall(message, memory: memory)
         case .stopped: throw NodeTrouble("the node stopped it")
         case .unsupplied(let message): throw NodeTrouble(message)
+        case .lacksCache(let message): throw CacheUnavailable(message)
         case .refused(let reason): throw RefusedSimulatedOrder(description: reason)
         }
     }

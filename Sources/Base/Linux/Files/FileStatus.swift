@@ -77,6 +77,8 @@ package struct FileStatus: Sendable {
     package let size: Int64
     package let accessed: FileTime
     package let modified: FileTime
+    /// The ctime, which no program can set.
+    package let changed: FileTime
     package let linkCount: UInt64
     package let identity: Identity
     /// Of a character or block device.
@@ -94,6 +96,7 @@ package struct FileStatus: Sendable {
         size = Int64(status.st_size)
         accessed = FileTime(seconds: Int64(status.st_atim.tv_sec), nanoseconds: Int64(status.st_atim.tv_nsec))
         modified = FileTime(seconds: Int64(status.st_mtim.tv_sec), nanoseconds: Int64(status.st_mtim.tv_nsec))
+        changed = FileTime(seconds: Int64(status.st_ctim.tv_sec), nanoseconds: Int64(status.st_ctim.tv_nsec))
         linkCount = UInt64(status.st_nlink)
         identity = Identity(device: UInt64(status.st_dev), inode: UInt64(status.st_ino))
         device = DeviceNumber(major: linux_major(UInt64(status.st_rdev)), minor: linux_minor(UInt64(status.st_rdev)))

@@ -71,9 +71,10 @@ package struct DockerBuild {
     private func build<Value: Sendable>(
         _ opened: OpenedProject, _ repositories: [RepositoryName], _ deliver: @escaping Delivery<Value>
     ) async throws -> Value {
-        let flags = BuildOptions(
+        var flags = BuildOptions(
             parallel: true, parallelTasksLimit: 0, keepGoing: false, checkBuiltImages: false, finalImagesOnly: false,
             publishTimeout: "1m", noCache: request.noCache, noCacheFilter: request.noCacheFilter)
+        flags.emptiesCacheMounts = true
         let session = BuildSession(opened: opened, parts: parts, flags: flags)
         for repository in repositories {
             parts.client.expectPush(to: repository)

@@ -62,7 +62,10 @@ package struct StoreCleaner: Sendable {
             let isEnough = try Disk.availableBytes(store.root) >= request.reserve
             if locked.isEmpty, isEnough || report.freedBytes == before { break }
         }
-        if !request.isDryRun, report.freed[.cache] != nil { store.cacheHistories.removeOrphans() }
+        if !request.isDryRun, report.freed[.cache] != nil {
+            store.cacheHistories.removeOrphans()
+            store.cacheFolder.removeOrphans()
+        }
         report.available = try Disk.availableBytes(store.root)
         return report
     }

@@ -53,7 +53,7 @@ struct StorePlaces: Sendable {
         return BlobDigest(hex: text.dropFirst(LayerFolder.flatPrefix.utf8.count)) != nil
     }
 
-    /// The digest of its id, and the number of a private one.
+    /// The digest of its id, and the number of a further copy.
     private static func isCache(_ text: String) -> Bool {
         let parts = text.split(separator: "-", omittingEmptySubsequences: false)
         guard parts.count <= 2, let first = parts.first, BlobDigest(hex: first) != nil else { return false }

@@ -28,7 +28,7 @@ final class TreeUsages: Sendable {
     }
 
     /// As far as it can be read.
-    private static func walk(_ path: FilePath) -> Usage {
+    static func walk(_ path: FilePath) -> Usage {
         var (open, total) = ([path], Usage())
         while let folder = open.popLast() {
             for name in (try? Directory(folder).names()) ?? [] {

@@ -1,5 +1,4 @@
 // Directories that outlive steps: `RUN --mount=type=cache`.
-import CLinux
 package import Digests
 import Glibc
 package import Linux
@@ -40,7 +39,7 @@ package struct CacheMounts: Sendable {
             self.source = source
         }
 
-        /// The name of its directory: an id is never a path (CVE-2024-9675).
+        /// Names the directories of its copies: an id is never a path (CVE-2024-9675).
         package var directory: BlobDigest { BlobDigest(of: Array(id.utf8)) }
     }
 
@@ -68,9 +67,6 @@ package struct CacheMounts: Sendable {
         package func end() { lock.release() }
     }
 
-    /// Directories of one private cache that may be in use at once.
-    static let privateMax = 64
-
     private let root: RootDirectory
 
     /// `path` is an existing directory that only weft uses.
@@ -81,34 +77,18 @@ package struct CacheMounts: Sendable {
         Lease(lock: lease.lock, whole: lease.whole, directory: try subdirectory(request.source, of: lease.whole))
     }
 
-    /// Takes a cache; a locked one that is in use is awaited on a thread of its own, and cancellation ends the wait.
-    package func take(_ request: Request) async throws -> Lease {
-        if let lease = try attempt(request) { return lease }
-        return try await onOwnThread { stop in
-            while true {
-                if let lease = try attempt(request) { return lease }
-                // flock can't be awaited beside a descriptor; a step that waits for another's end has time.
-                let stopped = try Kernel.checkShim(
-                    unsafe linux_wait_readable([stop.handle.raw], 1, 20), "wait for", "a cache")
-                if stopped != 0 { throw CancellationError() }
-            }
-        }
-    }
-
-    /// Nil when a locked cache is in use.
-    private func attempt(_ request: Request) throws -> Lease? {
-        let key = request.directory.hex
-        switch request.sharing {
-        case .shared: return try lease(key, exclusive: false, request)
-        case .locked: return try lease(key, exclusive: true, request)
-        case .private:
-            for number in 0..<Self.privateMax {
-                if let lease = try lease(number == 0 ? key : "\(key)-\(number)", exclusive: true, request) {
-                    return lease
-                }
-            }
-            throw SandboxError.host("the private cache \"\(request.id)\" is in use \(Self.privateMax) times")
-        }
+    /// Never waits. Nil while the copy is locked against this use, and when it neither exists nor is to be created.
+    ///
+    /// - Parameter name: of the copy's directory.
+    package func lease(_ name: String, exclusive: Bool, creating request: Request? = nil) throws -> Lease? {
+        guard let lock = try lock(name, exclusive: exclusive) else { return nil }
+        let file = try FileName(name)
+        if let request { try make(file, request, number: lock.file.rawValue) }
+        guard try Kernel.status(file, at: root.handle) != nil else { return nil }
+        // Its last use, for those who clean.
+        _ = futimens(lock.file.rawValue, nil)
+        let directory = try Kernel.openDirectory(file, at: root.handle)
+        return Lease(lock: lock, whole: directory, directory: directory)
     }
 
     /// Nil while another kind of use holds it: a shared user waits for an exclusive one, too.
@@ -124,17 +104,9 @@ package struct CacheMounts: Sendable {
         } catch { throw SystemError(call: "lock", path: key, code: error.rawValue) }
     }
 
-    private func lease(_ key: String, exclusive: Bool, _ request: Request) throws -> Lease? {
-        guard let lock = try lock(key, exclusive: exclusive) else { return nil }
-        // Its last use, for those who clean.
-        _ = futimens(lock.file.rawValue, nil)
-        let directory = try make(try FileName(key), request, number: lock.file.rawValue)
-        return Lease(lock: lock, whole: directory, directory: try subdirectory(request.source, of: directory))
-    }
-
     /// Makes the directory under another name first: nobody sees it with the wrong owner. `number` tells users in this
     /// process apart.
-    private func make(_ key: FileName, _ request: Request, number: CInt) throws -> Handle {
+    private func make(_ key: FileName, _ request: Request, number: CInt) throws {
         if try Kernel.status(key, at: root.handle) == nil {
             let draft = try FileName("\(Self.draftPrefix)-\(getpid())-\(number)-\(key.text)")
             try Kernel.removeTree(draft, at: root.handle)
@@ -143,7 +115,6 @@ package struct CacheMounts: Sendable {
             // Another user of a shared cache may have been faster, and be in it already.
             if try !Kernel.renameNew(draft, key, at: root.handle) { try Kernel.removeTree(draft, at: root.handle) }
         }
-        return try Kernel.openDirectory(key, at: root.handle)
     }
 
     private static let draftPrefix = "draft"

@@ -1,5 +1,5 @@
-// The parts of `StepQuery` and `RememberedSteps` that ask which cache mounts are warm on a node.
-import Digests
+// The parts of `StepQuery` and `RememberedSteps` about cache mounts, and what a step needs of them.
+package import Digests
 package import RPC
 package import Stages
 
@@ -52,5 +52,117 @@ private struct WarmCache: Message {
         warmth = CacheWarmth(
             idle: try fields.optionalCount(2, "idle"), coldRun: try fields.optionalCount(3, "coldRun"),
             warmRun: try fields.optionalCount(4, "warmRun"))
+    }
+}
+
+// MARK: Copies
+
+extension CacheWrite: Message {
+    package func write(to fields: inout FieldWriter) {
+        fields.digest(1, id)
+        fields.count(2, present: untrackedAt)
+    }
+
+    package init(from fields: inout FieldReader) throws(MessageError) {
+        self.init(id: try fields.blobDigest(1, "id"), untrackedAt: try fields.optionalCount(2, "untrackedAt"))
+    }
+}
+
+extension CacheNeed: Message {
+    package func write(to fields: inout FieldWriter) {
+        fields.digest(1, cache)
+        fields.messages(2, writes)
+        fields.count(3, generation)
+        fields.count(4, fallback.rawValue)
+        fields.texts(5, holders)
+        fields.count(6, patience)
+        fields.flag(7, keepsSpare)
+    }
+
+    package init(from fields: inout FieldReader) throws(MessageError) {
+        self.init(
+            cache: try fields.blobDigest(1, "cache"), writes: try fields.messages(2, "writes", max: Self.countMax),
+            generation: try fields.count(3, "generation"))
+        fallback = Fallback(rawValue: try fields.count(4, "fallback")) ?? .none
+        holders = Array(try fields.texts(5, "holders").prefix(Self.holdersMax))
+        (patience, keepsSpare) = (try fields.count(6, "patience"), try fields.flag(7, "keepsSpare"))
+    }
+}
+
+extension CacheQuery.Item: Message {
+    package func write(to fields: inout FieldWriter) {
+        fields.digest(1, cache)
+        fields.digests(2, writes)
+        fields.count(3, generation)
+        fields.digest(4, alias)
+    }
+
+    package init(from fields: inout FieldReader) throws(MessageError) {
+        self.init(
+            cache: try fields.blobDigest(1, "cache"), writes: try fields.blobDigests(2, "writes"),
+            generation: try fields.count(3, "generation"), alias: try fields.optionalBlobDigest(4, "alias"))
+    }
+}
+
+extension CacheReport.Item: Message {
+    /// A cache with `from=` has copies for each content of that source.
+    private static let copiesMax = 1_024
+
+    package func write(to fields: inout FieldWriter) {
+        fields.digest(1, cache)
+        fields.count(2, generation)
+        fields.messages(3, copies)
+    }
+
+    package init(from fields: inout FieldReader) throws(MessageError) {
+        self.init(
+            cache: try fields.blobDigest(1, "cache"), generation: try fields.count(2, "generation"),
+            copies: try fields.messages(3, "copies", max: Self.copiesMax))
+    }
+}
+
+extension CacheCopy: Message {
+    package func write(to fields: inout FieldWriter) {
+        fields.digests(1, writes)
+        fields.digests(2, missing)
+        fields.count(3, generation)
+        fields.count(4, present: untrackedUntil)
+        fields.count(5, moveTime)
+    }
+
+    package init(from fields: inout FieldReader) throws(MessageError) {
+        self.init(
+            writes: try fields.blobDigests(1, "writes"), missing: try fields.blobDigests(2, "missing"),
+            generation: try fields.count(3, "generation"))
+        (untrackedUntil, moveTime) = (try fields.optionalCount(4, "untrackedUntil"), try fields.count(5, "moveTime"))
+    }
+}
+
+/// The first frame of a node's request for a copy, and of its offer of one (MeshInternals.md#moving-cache-mounts).
+package struct CacheTransfer: Message, Hashable, Sendable {
+    package let buildClass: String
+    package let directory: BlobDigest
+    package let need: CacheNeed
+    /// In an offer: when steps used the cache and how long they took, as the store has it.
+    package let history: [UInt8]
+
+    package static let bytesMax = 256 << 10
+
+    package init(buildClass: String, directory: BlobDigest, need: CacheNeed, history: [UInt8] = []) {
+        (self.buildClass, self.directory, self.need, self.history) = (buildClass, directory, need, history)
+    }
+
+    package func write(to fields: inout FieldWriter) {
+        fields.text(1, buildClass)
+        fields.digest(2, directory)
+        fields.message(3, need)
+        fields.data(4, history)
+    }
+
+    package init(from fields: inout FieldReader) throws(MessageError) {
+        self.init(
+            buildClass: try fields.text(1, "buildClass", max: WireName.nodeBytesMax),
+            directory: try fields.blobDigest(2, "directory"), need: try fields.message(3, "need"),
+            history: try fields.data(4, "history", max: Self.bytesMax))
     }
 }

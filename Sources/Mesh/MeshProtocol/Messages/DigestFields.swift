@@ -64,7 +64,7 @@ extension FieldReader {
     }
 
     private func blobDigest(_ range: Range<Int>, _ name: String) throws(MessageError) -> BlobDigest {
-        guard let digest = BlobDigest(hex: Hexadecimal.text(Array(self[range]))) else {
+        guard let digest = BlobDigest(rawBytes: self[range]) else {
             throw MessageError(name, .invalid("isn't a digest of \(Self.blobDigestBytes) bytes"))
         }
         return digest

@@ -7,10 +7,10 @@ package struct StepQuery: Hashable, Sendable {
     package let steps: [StageDigest]
     /// The class of the build that asks: one of the client's certificate, or of an order that the node was given.
     package let buildClass: String
-    /// A node that does not know the field reports none as warm.
-    package let caches: [CacheUse]
+    /// A node that does not know its fields reports nothing of them.
+    package let caches: CacheQuery
 
-    package init(steps: [StageDigest], buildClass: String, caches: [CacheUse] = []) {
+    package init(steps: [StageDigest], buildClass: String, caches: CacheQuery = CacheQuery()) {
         self.caches = caches
         self.steps = steps
         self.buildClass = buildClass
@@ -20,9 +20,9 @@ package struct StepQuery: Hashable, Sendable {
 /// Nothing is checked that signatures are for: whoever takes a result looks at its statement.
 package struct RememberedSteps: Hashable, Sendable {
     package let steps: [StageDigest: StatedStep]
-    package let caches: [CacheUse: CacheWarmth]
+    package let caches: CacheReport
 
-    package init(steps: [StageDigest: StatedStep], caches: [CacheUse: CacheWarmth] = [:]) {
+    package init(steps: [StageDigest: StatedStep], caches: CacheReport = CacheReport()) {
         (self.steps, self.caches) = (steps, caches)
     }
 }
@@ -31,13 +31,16 @@ extension StepQuery: Message {
     package func write(to fields: inout FieldWriter) {
         fields.digests(1, steps)
         fields.text(2, buildClass)
-        fields.messages(3, caches)
+        fields.messages(3, caches.uses)
+        fields.messages(4, caches.items)
     }
 
     package init(from fields: inout FieldReader) throws(MessageError) {
         steps = try fields.stageDigests(1, "steps")
         buildClass = try fields.text(2, "buildClass", max: WireName.nodeBytesMax)
-        caches = try fields.messages(3, "caches", max: CacheUse.countMax)
+        caches = CacheQuery(
+            uses: try fields.messages(3, "caches", max: CacheUse.countMax),
+            items: try fields.messages(4, "cacheItems", max: CacheNeed.countMax))
     }
 }
 
@@ -49,6 +52,7 @@ extension RememberedStep: Message {
         }
         fields.messages(3, sources.map(SourceChain.init))
         fields.count(4, refreshedAt)
+        fields.digest(5, cacheWrite)
     }
 
     package init(from fields: inout FieldReader) throws(MessageError) {
@@ -63,6 +67,7 @@ extension RememberedStep: Message {
         let sources: [SourceChain] = try fields.messages(3, "sources")
         self.init(
             layer: layer, on: base, reading: sources.map(\.chain), refreshedAt: try fields.count(4, "refreshedAt"))
+        cacheWrite = try fields.optionalBlobDigest(5, "cacheWrite")
     }
 }
 
@@ -130,7 +135,8 @@ extension RememberedSteps: Message {
         }
         fields.messages(1, named)
         for certificate in certificates { fields.data(2, present: certificate) }
-        fields.warmCaches(3, caches)
+        fields.warmCaches(3, caches.warmth)
+        fields.messages(4, caches.items)
     }
 
     package init(from fields: inout FieldReader) throws(MessageError) {
@@ -148,7 +154,9 @@ extension RememberedSteps: Message {
             }
         }
         self.steps = steps
-        caches = try fields.warmCaches(3, "caches")
+        caches = CacheReport(
+            warmth: try fields.warmCaches(3, "caches"),
+            items: try fields.messages(4, "cacheItems", max: CacheNeed.countMax))
     }
 }
 

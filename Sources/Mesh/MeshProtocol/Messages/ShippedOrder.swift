@@ -57,6 +57,8 @@ package enum StageOutcome: Sendable {
     case stopped
     /// The node could not fetch a base: whoever may can send it, and ask again.
     case unsupplied(message: String)
+    /// As `CacheUnavailable`. Only a step that states needs ends so, and older clients state none.
+    case lacksCache(message: String)
     /// The node drains or is full: give the order to another.
     case refused(reason: String)
 }
@@ -122,6 +124,7 @@ extension StageOutcome: Message {
         case .stopped: fields.group(3) { _ in }
         case .refused(let reason): fields.group(4) { $0.text(1, reason) }
         case .unsupplied(let message): fields.group(5) { $0.text(1, message) }
+        case .lacksCache(let message): fields.group(6) { $0.text(1, message) }
         }
     }
 
@@ -144,6 +147,10 @@ extension StageOutcome: Message {
         case 5:
             self = try fields.group(5, "unsupplied") { fields throws(MessageError) in
                 .unsupplied(message: try fields.text(1, "message"))
+            }
+        case 6:
+            self = try fields.group(6, "lacksCache") { fields throws(MessageError) in
+                .lacksCache(message: try fields.text(1, "message"))
             }
         case let tag: throw MessageError("", .unknownCase(tag))
         }

@@ -20,6 +20,8 @@ extension StageOrder: Message {
         fields.flag(10, ignoresCache)
         fields.texts(11, existingDirectories)
         fields.count(12, introspection?.rawValue ?? 0)
+        fields.messages(13, cacheNeeds)
+        fields.digest(14, cacheSalt)
     }
 
     package init(from fields: inout FieldReader) throws(MessageError) {
@@ -41,6 +43,8 @@ extension StageOrder: Message {
         ignoresCache = try fields.flag(10, "ignoresCache")
         existingDirectories = try fields.texts(11, "existingDirectories")
         introspection = Introspection(rawValue: try fields.count(12, "introspection"))
+        cacheNeeds = try fields.messages(13, "cacheNeeds", max: CacheNeed.countMax)
+        cacheSalt = try fields.optionalBlobDigest(14, "cacheSalt")
     }
 }
 
@@ -132,6 +136,8 @@ extension StageResult: Message {
         fields.message(4, statement)
         fields.flag(5, isCached)
         fields.count(6, peakMemory)
+        fields.digest(7, cacheWrite)
+        fields.count(8, cacheMoveTime)
     }
 
     package init(from fields: inout FieldReader) throws(MessageError) {
@@ -143,5 +149,8 @@ extension StageResult: Message {
             layer: layer, pulledFrom: source.flatMap(BaseSource.init(rawValue:)), duration: .nanoseconds(nanoseconds),
             statement: try fields.optionalMessage(4, "statement"), isCached: try fields.flag(5, "isCached"))
         peakMemory = try fields.count(6, "peakMemory")
+        (cacheWrite, cacheMoveTime) = (
+            try fields.optionalBlobDigest(7, "cacheWrite"), try fields.count(8, "cacheMoveTime")
+        )
     }
 }

@@ -1,0 +1,88 @@
+// The files beside the copies of cache mounts: a record for each cache, and a content index for each copy.
+package import Digests
+import Layers
+package import SystemPackage
+
+/// A copy is the directory `DIGEST` or `DIGEST-NUMBER`. What a record says is its writer's business, except for the first
+/// line, which names the copies: a record whose copies were all evicted is removed.
+package struct CacheFolder: Sendable {
+    /// Of one cache.
+    package static let copiesMax = 64
+
+    package let path: FilePath
+    private let work: WorkArea
+    private let record: SealedRecord
+
+    init(path: FilePath, work: WorkArea, log: @escaping @Sendable (String) -> Void) {
+        (self.path, self.work) = (path, work)
+        record = SealedRecord(kind: "cache-copies", version: 1, bytesMax: 32 << 20, log: log)
+    }
+
+    package static func name(of directory: BlobDigest, copy number: Int) -> String {
+        number == 0 ? directory.hex : "\(directory.hex)-\(number)"
+    }
+
+    package func contains(_ copy: String) -> Bool { Disk.isDirectory(path.appending(copy)) }
+
+    package func index(of copy: String) -> FilePath { path.appending(copy + ".index") }
+
+    /// Walks through the copy.
+    package func usage(of copy: String) -> (bytes: Int64, files: Int64) {
+        let usage = TreeUsages.walk(path.appending(copy))
+        return (usage.bytes, usage.inodes)
+    }
+
+    /// Moves a copy whose lock the caller holds into the work area, and gives its new place.
+    package func detach(_ copy: String) throws -> FilePath {
+        let place = work.temporaryPath("cache")
+        try Disk.rename(path.appending(copy), to: place)
+        for file in [index(of: copy), path.appending(copy + ".lock")] { try? Disk.remove(file) }
+        return place
+    }
+
+    // MARK: Records
+
+    /// Of all records.
+    package var keys: [BlobDigest] { names(ending: ".copies").compactMap { BlobDigest(hex: $0) } }
+
+    package func hasRecord(_ key: BlobDigest) -> Bool { Disk.modified(file(key)) != nil }
+
+    /// Excludes other threads and processes from the record. The folder must exist.
+    package func withLock<Value>(_ key: BlobDigest, _ body: () throws -> Value) throws -> Value {
+        let lock = try FileLock.wait(path.appending(".\(key.hex).lock")) {}
+        defer { lock.removeFile() }
+        return try body()
+    }
+
+    package func read(_ key: BlobDigest) -> [UInt8]? { parts(key).map { Array($0.body) } }
+
+    package func write(_ key: BlobDigest, _ body: [UInt8], copies: [String]) throws {
+        let bytes = Array((copies.joined(separator: " ") + "\n").utf8) + body
+        try Disk.replace(file(key), with: record.sealed(bytes), draft: work.temporaryPath("copies"))
+    }
+
+    /// Removes the records and indexes of copies that are gone.
+    func removeOrphans() {
+        for copy in names(ending: ".index") where !contains(copy) { try? Disk.remove(index(of: copy)) }
+        for key in keys {
+            try? withLock(key) {
+                if parts(key)?.copies.contains(where: contains) != true { try Disk.remove(file(key)) }
+            }
+        }
+    }
+
+    private func parts(_ key: BlobDigest) -> (copies: [String], body: ArraySlice<UInt8>)? {
+        guard let bytes = record.read(file(key)), let end = bytes.firstIndex(of: UInt8(ascii: "\n")) else { return nil }
+        return (
+            String(decoding: bytes[..<end], as: UTF8.self).split(separator: " ").map(String.init), bytes[(end + 1)...]
+        )
+    }
+
+    /// Without the suffix.
+    private func names(ending suffix: String) -> [String] {
+        ((try? Directory(path).names()) ?? []).map { String(decoding: $0, as: UTF8.self) }
+            .filter { $0.hasSuffix(suffix) }.map { String($0.dropLast(suffix.count)) }
+    }
+
+    private func file(_ key: BlobDigest) -> FilePath { path.appending(key.hex + ".copies") }
+}

@@ -1,0 +1,103 @@
+// Makes a directory equal to a listing, with as few bytes from the listing's source as possible.
+import Digests
+package import Layers
+import Linux
+import Wire
+
+// Safety: bytes are hashed and written within one call.
+
+/// All content is first collected in a staging directory and verified against its hash. The target is touched only by
+/// `apply`, so a transfer that fails leaves it as it was.
+package final class TreeUpdate {
+    private struct Incoming {
+        let index: Int
+        let file: OpenFile
+        var offset: Int64 = 0
+    }
+
+    private let difference: TreeDifference
+    private let staging: Directory
+    /// Regular files that are not staged yet, ascending.
+    private var wanted: ArraySlice<Int>
+    private var incoming: Incoming?
+    private var hasher = Hasher(.sha256)
+
+    private var listing: TreeListing { difference.new }
+
+    /// - Parameters:
+    ///   - current: of the target; nil for an empty one.
+    ///   - staging: an empty directory on the target's file system.
+    package init(to listing: TreeListing, from current: TreeListing?, staging: Directory) {
+        let difference = TreeDifference(old: current, new: listing)
+        (self.difference, self.staging) = (difference, staging)
+        wanted = listing.entries.indices.filter { !difference.isKept($0) && listing.size(of: $0) > 0 }[...]
+    }
+
+    /// Stages the wanted files that `root` has at the same path with the same content. Others may write to it meanwhile.
+    package func reuseFiles(of root: Directory) throws {
+        let (tree, buffer) = (TreeHandles(listing, at: root), FileBuffer())
+        var absentParent: Int?
+        wanted = try wanted.filter { index in
+            let parent = listing.entries[index].parent
+            guard parent != absentParent, (try? tree.directory(parent)) != nil else {
+                absentParent = parent
+                return true
+            }
+            guard let file = try? tree.file(index) else { return true }
+            let (size, content) = try buffer.hash(file, copyingTo: try staging.makeFile(Self.stagedName(index)))
+            if listing.entries[index].kind == .regular(size: size, content: content) { return false }
+            try staging.remove(Self.stagedName(index))
+            return true
+        }[...]
+    }
+
+    /// The files that are still wanted, for a `ContentReader`.
+    package var request: [UInt8] {
+        var bytes: [UInt8] = []
+        for (index, before) in zip(wanted, [0] + wanted) { bytes.append(varint: UInt64(index - before)) }
+        return bytes
+    }
+
+    package var wantedBytes: Int64 { wanted.reduce(0) { $0 &+ listing.size(of: $1) } }
+
+    /// Takes the next bytes of the `ContentReader`.
+    package func take(_ piece: ArraySlice<UInt8>) throws {
+        var rest = piece
+        while !rest.isEmpty {
+            var current = try incoming.take() ?? beginFile()
+            let size = listing.size(of: current.index)
+            let part = rest.prefix(Int(min(size - current.offset, Int64(rest.count))))
+            try unsafe part.withUnsafeBytes { bytes in
+                unsafe hasher.update(bytes)
+                try unsafe current.file.write(bytes, at: current.offset)
+            }
+            (rest, current.offset) = (rest.dropFirst(part.count), current.offset + Int64(part.count))
+            if current.offset < size {
+                incoming = current
+            } else if listing.entries[current.index].kind
+                != .regular(size: size, content: BlobDigest(finishing: &hasher))
+            {
+                throw MirrorError("a file does not match its hash")
+            }
+        }
+    }
+
+    private func beginFile() throws -> Incoming {
+        guard let index = wanted.popFirst() else { throw MirrorError("more was sent than was requested") }
+        hasher.restart()
+        return Incoming(index: index, file: try staging.makeFile(Self.stagedName(index)))
+    }
+
+    package var isComplete: Bool { wanted.isEmpty && incoming == nil }
+
+    /// Changes the target, which nothing else may use. After a failure it is neither the old tree nor the new one.
+    ///
+    /// - Parameter index: that of the target's scan; the new files are added.
+    package func apply(to target: Directory, index: inout ContentIndex) throws {
+        guard isComplete else { throw MirrorError("the transfer ended early") }
+        var writer = TreeWriter(difference, at: target, staging: staging)
+        try writer.run(&index)
+    }
+
+    static func stagedName(_ index: Int) -> [UInt8] { Array(String(index).utf8) }
+}

@@ -1,0 +1,130 @@
+// Makes a copy of a cache mount on this host that equals another node's.
+import BlobStore
+import Digests
+import Layers
+import Linux
+import Mirroring
+import Sandbox
+import Stages
+import SystemPackage
+import Wire
+
+/// It updates an own copy in place only if that loses nothing. Otherwise it makes a further one, for which files that an
+/// own copy has at the same path are copied and not sent.
+package final class CacheReceiver {
+    private struct Target {
+        let entry: CacheCopies.Entry
+        let lease: CacheMounts.Lease
+        let listing: TreeListing
+        let index: ContentIndex
+    }
+
+    /// Own copies that are searched for files.
+    private static let sourcesMax = 2
+
+    private let wanted: CacheRequest
+    private let source: CacheCopies.Entry
+    private let files: BlobDigest
+    private let copies: CopyStore
+    private let mounts: CacheMounts
+    private let isSpare: Bool
+    private let target: Target?
+    private let staging: Staging
+    private let update: TreeUpdate
+
+    /// - Parameter header: `FrozenCopy.header`.
+    package convenience init(_ request: CacheRequest, header: [UInt8], listing: [UInt8], into caches: HostCaches) throws
+    {
+        var reader = ByteReader(header[...], varints: .canonical)
+        let entry = try CacheCopies.Entry(from: &reader)
+        guard entry.copy.covers(request.need.writes), entry.copy.generation >= request.need.generation else {
+            throw CacheUnavailable("it offered another copy")
+        }
+        try self.init(request, entry: entry, listing: TreeListing(encoded: listing), caches.copies, isSpare: false)
+    }
+
+    init(_ request: CacheRequest, entry: CacheCopies.Entry, listing: TreeListing, _ copies: CopyStore, isSpare: Bool)
+        throws
+    {
+        let mounts = try copies.mounts()
+        let own = try copies.update(request.key, directory: request.directory) { $0.entries }
+            .filter { $0.place.directory == request.directory }.sorted { $0.usedAt > $1.usedAt }
+        let target = try Self.target(among: own, for: entry, request.key, copies, mounts)
+        let staging = try Staging(in: copies.store)
+        let update = TreeUpdate(to: listing, from: target?.listing, staging: try Directory(staging.path))
+        let sources = isSpare ? [entry] : own.sorted { $0.sharesHistory(with: entry) && !$1.sharesHistory(with: entry) }
+        for other in sources.prefix(Self.sourcesMax) where update.wantedBytes > 0 {
+            if let root = try? Directory(copies.path(other.place)) { try update.reuseFiles(of: root) }
+        }
+        (wanted, source, files, self.isSpare) = (request, entry, listing.digest, isSpare)
+        (self.copies, self.mounts, self.target, self.staging, self.update) = (copies, mounts, target, staging, update)
+    }
+
+    /// An idle copy that `source` descends from, or that has not changed since it equalled one of which that holds.
+    private static func target(
+        among own: [CacheCopies.Entry], for source: CacheCopies.Entry, _ key: CacheKey, _ copies: CopyStore,
+        _ mounts: CacheMounts
+    ) throws -> Target? {
+        for place in own.filter({ $0.sharesHistory(with: source) }).map(\.place) {
+            let taken = try copies.update(key, directory: nil) { record in
+                try copies.lease(place, exclusive: true, of: &record, in: mounts).flatMap { lease in
+                    record[place].map { ($0, lease) }
+                }
+            }
+            guard let (entry, lease) = taken, let (listing, index) = try? copies.scan(place, lease) else { continue }
+            let isUnchanged = entry.origin.map { source.copy.writes.contains($0.head) && $0.files == listing.digest }
+            if source.copy.writes.contains(entry.head) || isUnchanged == true {
+                return Target(entry: entry, lease: lease, listing: listing, index: index)
+            }
+        }
+        return nil
+    }
+
+    /// Names the files whose contents must be sent.
+    package var request: [UInt8] { update.request }
+
+    package var wantedBytes: Int64 { update.wantedBytes }
+
+    package func take(_ piece: ArraySlice<UInt8>) throws { try update.take(piece) }
+
+    package func commit() throws {
+        guard update.isComplete else { throw CacheUnavailable("the transfer ended early") }
+        let (place, lease) = try copies.update(wanted.key, directory: wanted.directory) { record in
+            let (place, lease) =
+                try target.map { ($0.entry.place, $0.lease) }
+                ?? copies.create(in: wanted.directory, CacheMounts.Request(id: ""), exclusive: true, in: mounts)
+            if target == nil { record[place] = CopyStore.damaged(place) }
+            record[place]?.isUpdating = true
+            return (place, lease)
+        }
+        var index = target?.index ?? ContentIndex()
+        try update.apply(to: Directory(duplicating: lease.descriptor), index: &index)
+        try? index.write(to: copies.index(place))
+        try copies.update(wanted.key, directory: nil) { record in
+            let usedAt = isSpare ? 0 : NodeRunner.unixMilliseconds
+            record.noteArrival(
+                of: source, at: place, files: files, replaced: target == nil ? nil : record[place], usedAt: usedAt)
+        }
+        copies.store.pins.noteUse([ItemName(.cache, CopyStore.name(place))])
+        if !isSpare { copies.removeSurplus(of: wanted.key, in: mounts) }
+        lease.end()
+    }
+}
+
+/// A directory in the work area that goes with this object.
+private final class Staging {
+    let path: FilePath
+
+    init(in store: Store) throws {
+        path = store.work.temporaryPath("cache")
+        try Kernel.ensureDirectory(path.string)
+    }
+
+    deinit { try? Kernel.removeTree(try FileName(path.string)) }
+}
+
+extension CacheCopies.Entry {
+    fileprivate func sharesHistory(with other: CacheCopies.Entry) -> Bool {
+        other.copy.writes.contains(head) || origin.map { other.copy.writes.contains($0.head) } == true
+    }
+}

@@ -1,0 +1,98 @@
+// The stored record of one cache's copies on a host, and the part of it that travels with a copy.
+package import Digests
+import Mirroring
+import Stages
+import Wire
+
+/// A cache of one build class: builds of other classes never see it.
+package struct CacheKey: Hashable, Sendable {
+    /// `MountedCache.id`, or `CacheUse.cache` for a history.
+    package let cache: BlobDigest
+    package let buildClass: String
+
+    package init(cache: BlobDigest, buildClass: String) { (self.cache, self.buildClass) = (cache, buildClass) }
+
+    /// Names its files in the store.
+    var digest: BlobDigest { BlobDigest(of: Array("\(cache.hex) \(buildClass)".utf8)) }
+}
+
+/// The format is a sequence of varints, digests of 32 bytes, and lists with their count in front. An optional value is a
+/// list of at most one.
+struct CacheRecord: Equatable {
+    let key: CacheKey
+    var copies: CacheCopies
+
+    init(key: CacheKey, copies: CacheCopies = CacheCopies()) { (self.key, self.copies) = (key, copies) }
+
+    var encoded: [UInt8] {
+        var bytes = key.cache.rawBytes
+        bytes.append(lengthPrefixed: key.buildClass.utf8)
+        bytes.append(signed: copies.generation)
+        bytes.append(list: copies.entries) { $0 += $1.encoded }
+        return bytes
+    }
+
+    init(encoded bytes: [UInt8]) throws {
+        var reader = ByteReader(bytes[...], varints: .canonical)
+        key = CacheKey(cache: try reader.digest(), buildClass: String(decoding: try reader.bytes(), as: UTF8.self))
+        copies = CacheCopies()
+        copies.generation = try reader.signed()
+        copies.entries = try reader.list { try CacheCopies.Entry(from: &$0) }
+    }
+}
+
+extension CacheCopies.Entry {
+    var encoded: [UInt8] {
+        var bytes = place.directory.rawBytes + head.rawBytes
+        bytes.append(varint: UInt64(place.number))
+        for ids in [copy.writes, copy.missing] { bytes.append(list: ids) { $0 += $1.rawBytes } }
+        for number in [copy.generation, usedAt, copy.moveTime, measureAt] { bytes.append(signed: number) }
+        bytes.append(list: [copy.untrackedUntil].compactMap(\.self)) { $0.append(signed: $1) }
+        bytes.append(list: steps.sorted { $0.key < $1.key }) { bytes, step in
+            bytes += step.key.rawBytes
+            bytes.append(signed: step.value)
+        }
+        bytes.append(list: [origin].compactMap(\.self)) { $0 += $1.head.rawBytes + $1.files.rawBytes }
+        bytes.append(isUpdating ? 1 : 0)
+        return bytes
+    }
+
+    init(from reader: inout ByteReader) throws {
+        let (directory, head) = (try reader.digest(), try reader.digest())
+        let place = CacheCopies.Place(directory: directory, number: try reader.number())
+        let copy = CacheCopy(
+            writes: try reader.list { try $0.digest() }, missing: try reader.list { try $0.digest() },
+            generation: try reader.signed())
+        self.init(place: place, copy: copy, head: head, usedAt: try reader.signed())
+        self.copy = copy
+        (self.copy.moveTime, measureAt) = (try reader.signed(), try reader.signed())
+        self.copy.untrackedUntil = try reader.list { try $0.signed() }.first
+        steps = Dictionary(try reader.list { (try $0.digest(), try $0.signed()) }) { $1 }
+        origin = try reader.list { CacheCopies.Origin(head: try $0.digest(), files: try $0.digest()) }.first
+        isUpdating = try reader.byte() == 1
+    }
+}
+
+extension [UInt8] {
+    fileprivate mutating func append(signed number: Int64) { append(varint: number.zigzag) }
+
+    fileprivate mutating func append<Value>(list: [Value], _ write: (inout [UInt8], Value) -> Void) {
+        append(varint: UInt64(list.count))
+        for value in list { write(&self, value) }
+    }
+}
+
+extension ByteReader {
+    /// Far beyond any time or generation, and small enough for sums of two.
+    private static let numberMax: Int64 = 1 << 61
+
+    fileprivate mutating func signed() throws -> Int64 {
+        Swift.min(Swift.max(Int64(zigzag: try varint()), -Self.numberMax), Self.numberMax)
+    }
+
+    fileprivate mutating func list<Value>(_ read: (inout ByteReader) throws -> Value) throws -> [Value] {
+        var values: [Value] = []
+        for _ in 0..<(try number() as Int) { values.append(try read(&self)) }
+        return values
+    }
+}

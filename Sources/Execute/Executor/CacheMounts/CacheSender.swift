@@ -1,0 +1,93 @@
+// Locks a copy of a cache mount against steps, and reads it for other nodes.
+import BlobStore
+import Layers
+package import Mirroring
+import Sandbox
+import Stages
+import Synchronization
+import Tasks
+
+/// A copy that no step uses while this object lives. A copy that was read during a step could hold half of a write for ever.
+package final class FrozenCopy: Sendable {
+    let entry: CacheCopies.Entry
+    package let listing: TreeListing
+    private let lease: CacheMounts.Lease
+
+    fileprivate init(_ entry: CacheCopies.Entry, _ listing: TreeListing, _ lease: CacheMounts.Lease) {
+        (self.entry, self.listing, self.lease) = (entry, listing, lease)
+    }
+
+    /// For `CacheReceiver`.
+    package var header: [UInt8] { entry.encoded }
+
+    /// - Parameter request: `CacheReceiver.request`.
+    package func contents(_ request: [UInt8]) throws -> ContentReader {
+        try ContentReader(listing, at: Directory(duplicating: lease.descriptor), request: request)
+    }
+}
+
+package final class CacheSender: Sendable {
+    private struct Shared: Sendable {
+        weak var copy: FrozenCopy?
+    }
+
+    private static let patienceMax: Int64 = 120_000
+
+    private let copies: CopyStore
+    /// Nodes that fetch one copy at the same time share its lock and its listing.
+    private let frozen = Mutex<[CacheCopies.Place: Shared]>([:])
+    private let scans = KeyedFlights<CacheKey>()
+
+    init(_ copies: CopyStore) { self.copies = copies }
+
+    /// Any idle copy that covers the need. If all are in use, it holds new steps back from one and waits for the need's
+    /// `patience`.
+    package func freeze(_ request: CacheRequest) async throws -> FrozenCopy {
+        let mounts = try copies.mounts()
+        let deadline = ContinuousClock.now + .milliseconds(min(max(request.need.patience, 0), Self.patienceMax))
+        var attempt = try await scans.run(request.key) { try freezeIdle(request, mounts) }
+        if let copy = attempt.copy { return copy }
+        return try await copies.gating(attempt.busy) {
+            while ContinuousClock.now < deadline {
+                try await Task.sleep(for: HostCaches.lockInterval)
+                attempt = try await scans.run(request.key) { try freezeIdle(request, mounts) }
+                if let copy = attempt.copy { return copy }
+            }
+            throw CacheUnavailable("a running step is using it")
+        }
+    }
+
+    private func freezeIdle(
+        _ request: CacheRequest, _ mounts: CacheMounts
+    ) throws -> (copy: FrozenCopy?, busy: CacheCopies.Place) {
+        var (shared, taken) = (FrozenCopy?.none, (entry: CacheCopies.Entry, lease: CacheMounts.Lease)?.none)
+        let place = try copies.update(request.key, directory: request.directory) { record in
+            let found = record.candidates(for: request.need, in: request.directory, step: nil)
+            guard let first = found.first else { throw CacheUnavailable("it has no such copy") }
+            // The least recently used first: a spare keeps no step waiting.
+            for entry in found.reversed() where entry.copy.isComplete == first.copy.isComplete {
+                shared = frozen.withLock { $0[entry.place]?.copy }
+                if shared == nil, let lease = try copies.lease(entry.place, exclusive: true, of: &record, in: mounts) {
+                    taken = (entry, lease)
+                }
+                if shared != nil || taken != nil { break }
+            }
+            return first.place
+        }
+        guard let (entry, lease) = taken else { return (shared, place) }
+        let copy = FrozenCopy(entry, try copies.scan(entry.place, lease).listing, lease)
+        frozen.withLock { $0 = $0.filter { $0.value.copy != nil }.merging([entry.place: Shared(copy: copy)]) { $1 } }
+        return (copy, place)
+    }
+}
+
+extension CopyStore {
+    /// - Parameter lease: an exclusive one.
+    func scan(_ place: Place, _ lease: CacheMounts.Lease) throws -> (listing: TreeListing, index: ContentIndex) {
+        let (listing, index) = try TreeScan.run(
+            Directory(duplicating: lease.descriptor), known: ContentIndex(at: self.index(place)))
+        // Without it the next scan reads all files again.
+        try? index.write(to: self.index(place))
+        return (listing, index)
+    }
+}

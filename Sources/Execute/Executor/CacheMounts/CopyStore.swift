@@ -1,0 +1,121 @@
+// The copies of cache mounts in a store: their records, their locks, and the removal of those that nobody wants.
+import BlobStore
+import Digests
+import Linux
+import Sandbox
+import Stages
+import Synchronization
+import SystemPackage
+
+/// Several processes may use one store. A record changes only under its lock, which is never held while waiting for a copy.
+final class CopyStore: Sendable {
+    typealias Place = CacheCopies.Place
+
+    let store: Store
+    /// Copies that steps must leave alone, so that those who use them now are the last before a transfer.
+    private let gates = Mutex<[Place: Int]>([:])
+
+    init(_ store: Store) { self.store = store }
+
+    private var folder: CacheFolder { store.cacheFolder }
+
+    static func name(_ place: Place) -> String { CacheFolder.name(of: place.directory, copy: place.number) }
+
+    func path(_ place: Place) -> FilePath { folder.path.appending(Self.name(place)) }
+
+    func index(_ place: Place) -> FilePath { folder.index(of: Self.name(place)) }
+
+    func mounts() throws -> CacheMounts { try CacheMounts(path: store.prepareCaches().string) }
+
+    static func randomID() -> BlobDigest { BlobDigest(of: (0..<32).map { _ in UInt8.random(in: .min ... .max) }) }
+
+    // MARK: Records
+
+    /// Those of all caches of the store.
+    var records: [CacheRecord] { folder.keys.compactMap { folder.read($0).flatMap { try? CacheRecord(encoded: $0) } } }
+
+    /// Runs `body` under the record's lock, and stores what it changed. The folder of caches must exist.
+    ///
+    /// - Parameter directory: where copies may be that an earlier release made.
+    func update<Value>(
+        _ key: CacheKey, directory: BlobDigest?, _ body: (inout CacheCopies) throws -> Value
+    ) throws -> Value {
+        try folder.withLock(key.digest) {
+            let stored = folder.read(key.digest).flatMap { try? CacheRecord(encoded: $0) }
+            var record = stored ?? CacheRecord(key: key)
+            record.copies.entries.removeAll { !folder.contains(Self.name($0.place)) }
+            if let directory {
+                adopt(directory, into: &record.copies, count: stored == nil ? CacheFolder.copiesMax : 1)
+            }
+            let value = try body(&record.copies)
+            if record != stored, stored != nil || !record.copies.entries.isEmpty {
+                try folder.write(key.digest, record.encoded, copies: record.copies.entries.map { Self.name($0.place) })
+            }
+            return value
+        }
+    }
+
+    /// Directories without an entry have the writes of a release that recorded none.
+    private func adopt(_ directory: BlobDigest, into copies: inout CacheCopies, count: Int) {
+        for place in (0..<count).map({ Place(directory: directory, number: $0) })
+        where copies[place] == nil && folder.contains(Self.name(place)) {
+            var copy = CacheCopy()
+            copy.untrackedUntil = NodeRunner.unixMilliseconds
+            copies[place] = CacheCopies.Entry(place: place, copy: copy, head: Self.randomID(), usedAt: 1)
+        }
+    }
+
+    // MARK: Locks
+
+    /// Nil while the copy is in use in a way that excludes this one. A copy whose update was cut short is written off.
+    func lease(
+        _ place: Place, exclusive: Bool, of copies: inout CacheCopies, in mounts: CacheMounts
+    ) throws -> CacheMounts.Lease? {
+        guard let lease = try mounts.lease(Self.name(place), exclusive: exclusive) else { return nil }
+        guard copies[place]?.isUpdating == true else { return lease }
+        copies[place] = Self.damaged(place)
+        return nil
+    }
+
+    /// An entry that no step gets, and that goes with the next surplus.
+    static func damaged(_ place: Place) -> CacheCopies.Entry {
+        CacheCopies.Entry(place: place, copy: CacheCopy(generation: -1), head: randomID(), usedAt: 0)
+    }
+
+    /// Makes the directory of a further copy. The caller adds its entry.
+    func create(
+        in directory: BlobDigest, _ request: CacheMounts.Request, exclusive: Bool, in mounts: CacheMounts
+    ) throws -> (place: Place, lease: CacheMounts.Lease) {
+        for place in (0..<CacheFolder.copiesMax).map({ Place(directory: directory, number: $0) })
+        where !folder.contains(Self.name(place)) {
+            guard let lease = try mounts.lease(Self.name(place), exclusive: exclusive, creating: request) else {
+                continue
+            }
+            try? Kernel.remove(try FileName(index(place).string), at: Kernel.workingDirectory)
+            return (place, lease)
+        }
+        throw SandboxError.host("all \(CacheFolder.copiesMax) copies of a cache mount are in use")
+    }
+
+    func isGated(_ place: Place) -> Bool { gates.withLock { $0[place] != nil } }
+
+    /// Steps of this process do not start on the copy while `body` runs.
+    func gating<Value>(_ place: Place, _ body: () async throws -> Value) async rethrows -> Value {
+        gates.withLock { $0[place, default: 0] += 1 }
+        defer { gates.withLock { $0[place] = $0[place].flatMap { $0 > 1 ? $0 - 1 : nil } } }
+        return try await body()
+    }
+
+    /// A copy that can't be removed stays until eviction.
+    func removeSurplus(of key: CacheKey, in mounts: CacheMounts) {
+        let detached = try? update(key, directory: nil) { copies in
+            try copies.surplus(now: NodeRunner.unixMilliseconds).compactMap { place -> FilePath? in
+                guard let lease = try mounts.lease(Self.name(place), exclusive: true) else { return nil }
+                defer { withExtendedLifetime(lease) {} }
+                copies[place] = nil
+                return try folder.detach(Self.name(place))
+            }
+        }
+        for path in detached ?? [] { try? Kernel.removeTree(try FileName(path.string)) }
+    }
+}

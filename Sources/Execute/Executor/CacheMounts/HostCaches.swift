@@ -1,0 +1,248 @@
+// Gives steps the right copies of their cache mounts, and tells builds which copies this host has.
+package import BlobStore
+package import Digests
+import Linux
+import Sandbox
+package import Stages
+import SystemPackage
+import Tasks
+
+/// Fetches copies from other nodes.
+package protocol CachePeers: Sendable {
+    /// Returns when this host has the copy, with the bytes of file contents that were sent.
+    func fetch(_ request: CacheRequest, from node: String, into caches: HostCaches) async throws -> Int64
+}
+
+/// Asks for a copy that covers `need`.
+package struct CacheRequest: Hashable, Sendable {
+    package let buildClass: String
+    /// As `CacheCopies.Place.directory`.
+    package let directory: BlobDigest
+    package let need: CacheNeed
+
+    package init(buildClass: String, directory: BlobDigest, need: CacheNeed) {
+        (self.buildClass, self.directory, self.need) = (buildClass, directory, need)
+    }
+
+    var key: CacheKey { CacheKey(cache: need.cache, buildClass: buildClass) }
+}
+
+/// One for each process. All calls block their thread.
+package final class HostCaches: Sendable {
+    /// A copy that a step has mounted.
+    struct Mounted {
+        let lease: CacheMounts.Lease
+        let place: CacheCopies.Place
+        let isNew: Bool
+        let isComplete: Bool
+    }
+
+    /// Between two tries of a lock: flock can't be awaited.
+    static let lockInterval = Duration.milliseconds(20)
+    /// What a move is expected to take (RESULTS.md#cache-mounts).
+    private static let bytesPerMillisecond: Int64 = 100_000
+    private static let filesPerMillisecond: Int64 = 10
+    /// A copy is measured again after so many times the duration of the last walk.
+    private static let pausesPerWalk: Int64 = 50
+
+    let copies: CopyStore
+    package let sender: CacheSender
+    private let peers: (any CachePeers)?
+    /// Steps that need the same cache fetch it one after the other: the second often finds it there.
+    private let fetches = KeyedFlights<CacheKey>()
+
+    package init(store: Store, peers: (any CachePeers)? = nil) {
+        (copies, self.peers) = (CopyStore(store), peers)
+        sender = CacheSender(copies)
+    }
+
+    private var histories: CacheHistories { copies.store.cacheHistories }
+
+    // MARK: Queries
+
+    package func answer(_ query: CacheQuery, for buildClass: String) -> CacheReport {
+        var report = CacheReport()
+        var superseded: Set<BlobDigest> = []
+        for item in query.items {
+            let key = CacheKey(cache: item.cache, buildClass: buildClass)
+            // The user of the host has no class in the directory's name.
+            let directory = histories.read(key.digest)?.directory ?? (buildClass.isEmpty ? item.cache : nil)
+            guard copies.store.cacheFolder.hasRecord(key.digest) || directory.map(histories.hasCache) == true else {
+                continue
+            }
+            try? copies.update(key, directory: directory) { copies in
+                report.items.append(copies.answer(item))
+                if !copies.isWarm { superseded.insert(item.cache) }
+            }
+        }
+        let now = NodeRunner.unixMilliseconds
+        for (cache, uses) in Dictionary(grouping: query.uses, by: \.cache) where !superseded.contains(cache) {
+            guard let history = histories.read(CacheKey(cache: cache, buildClass: buildClass).digest) else { continue }
+            for use in uses {
+                let step = history.steps.last { $0.name == use.step }
+                report.warmth[use] = CacheWarmth(
+                    idle: step.map { max(now - $0.usedAt, 0) }, coldRun: step?.firstRun, warmRun: step?.laterRuns)
+            }
+        }
+        return report
+    }
+
+    // MARK: Steps
+
+    /// Fetches a copy unless this host has one. The caller holds no copy: a sender may be waiting for it.
+    ///
+    /// - Returns: from where and how many bytes, if it did.
+    func obtain(_ request: CacheRequest) async throws -> (node: String, bytes: Int64)? {
+        guard let peers, !request.need.writes.isEmpty else { return nil }
+        return try await fetches.run(request.key) {
+            _ = try copies.mounts()
+            let own = try candidates(request)
+            guard own.isEmpty else {
+                // Without a spare the other nodes wait longer, which fails nothing.
+                if request.need.keepsSpare, own.count == 1 { try? await keepSpare(request) }
+                return nil
+            }
+            var reasons: [String] = []
+            for node in request.need.holders {
+                do { return (node, try await peers.fetch(request, from: node, into: self)) } catch {
+                    try Task.checkCancellation()
+                    reasons.append("\(node): \(error)")
+                }
+            }
+            guard !reasons.isEmpty, request.need.fallback != .empty else { return nil }
+            throw CacheUnavailable("cannot fetch a cache mount from " + reasons.joined(separator: "; "))
+        }
+    }
+
+    private func candidates(_ request: CacheRequest) throws -> [CacheCopies.Entry] {
+        try copies.update(request.key, directory: request.directory) {
+            $0.candidates(for: request.need, in: request.directory, step: nil)
+        }
+    }
+
+    private func keepSpare(_ request: CacheRequest) async throws {
+        var need = request.need
+        need.patience = 0
+        let frozen = try await sender.freeze(
+            CacheRequest(buildClass: request.buildClass, directory: request.directory, need: need))
+        try CacheReceiver(request, entry: frozen.entry, listing: frozen.listing, copies, isSpare: true).commit()
+        withExtendedLifetime(frozen) {}
+    }
+
+    /// Waits while the copy is locked. A private mount takes another copy instead, unless it needs writes.
+    ///
+    /// - Parameters:
+    ///   - write: nil for a read-only mount.
+    ///   - step: nil for a client that states no needs.
+    func mount(
+        _ request: CacheRequest, as mount: CacheMounts.Request, write: BlobDigest?, step: BlobDigest?
+    ) async throws -> Mounted {
+        let mounts = try copies.mounts()
+        while true {
+            let mounted = try copies.update(request.key, directory: request.directory) { record in
+                let mounted = try lease(request, as: mount, step: step, of: &record, in: mounts)
+                if let mounted {
+                    record.noteUse(
+                        of: mounted.place, need: request.need, write: write, step: step,
+                        now: NodeRunner.unixMilliseconds)
+                }
+                return mounted
+            }
+            if let mounted {
+                if mounted.isNew { copies.removeSurplus(of: request.key, in: mounts) }
+                return mounted
+            }
+            try await Task.sleep(for: Self.lockInterval)
+        }
+    }
+
+    private func lease(
+        _ request: CacheRequest, as mount: CacheMounts.Request, step: BlobDigest?, of record: inout CacheCopies,
+        in mounts: CacheMounts
+    ) throws -> Mounted? {
+        let (need, isExclusive) = (request.need, mount.sharing != .shared)
+        let found = record.candidates(for: need, in: request.directory, step: step)
+        let mayChoose = mount.sharing == .private && need.writes.isEmpty
+        for entry in found.prefix(mayChoose ? found.count : 1) where !copies.isGated(entry.place) {
+            guard let lease = try copies.lease(entry.place, exclusive: isExclusive, of: &record, in: mounts) else {
+                continue
+            }
+            return Mounted(lease: lease, place: entry.place, isNew: false, isComplete: entry.copy.isComplete)
+        }
+        guard found.isEmpty || mayChoose else { return nil }
+        guard need.mayStartEmpty else {
+            throw CacheUnavailable("its cache mount no longer has what earlier steps wrote")
+        }
+        let (place, lease) = try copies.create(in: request.directory, mount, exclusive: isExclusive, in: mounts)
+        record.addEmpty(for: need, at: place, head: CopyStore.randomID())
+        return Mounted(lease: lease, place: place, isNew: true, isComplete: need.writes.isEmpty)
+    }
+
+    /// A history that cannot be written costs a cold run at most, so it fails no step.
+    ///
+    /// - Parameter duration: nil for a command that failed.
+    func noteRun(of use: CacheUse, _ request: CacheRequest, on mounted: Mounted, duration: Duration?) {
+        // Later steps of the build may count on what this one left there.
+        copies.store.pins.noteUse([ItemName(.cache, CopyStore.name(mounted.place))])
+        let key = CacheKey(cache: use.cache, buildClass: request.buildClass).digest
+        var history = CacheHistory(directory: request.directory)
+        if !mounted.isNew || mounted.place.number > 0, let known = histories.read(key),
+            known.directory == request.directory
+        {
+            history = known
+        }
+        history.record(
+            use.step, at: NodeRunner.unixMilliseconds, duration: duration.map { Int64($0 / .milliseconds(1)) })
+        try? histories.write(key, history)
+    }
+
+    /// The longest time that moving one of the copies with the order's write would take; 0 where nothing moves.
+    func moveTime(after order: StageOrder, for buildClass: String) -> Int64 {
+        guard peers != nil, let write = order.cacheWrite else { return 0 }
+        let keys = order.cacheNeeds.map { CacheKey(cache: $0.cache, buildClass: buildClass) }
+        return keys.compactMap { try? moveTime(of: write, in: $0) }.max() ?? 0
+    }
+
+    private func moveTime(of write: BlobDigest, in key: CacheKey) throws -> Int64 {
+        let start = NodeRunner.unixMilliseconds
+        let written = try copies.update(key, directory: nil) { $0.entries.first { $0.copy.writes.contains(write) } }
+        guard let entry = written, entry.measureAt <= start else { return written?.copy.moveTime ?? 0 }
+        let usage = copies.store.cacheFolder.usage(of: CopyStore.name(entry.place))
+        let time = usage.bytes / Self.bytesPerMillisecond + usage.files / Self.filesPerMillisecond
+        try copies.update(key, directory: nil) { record in
+            record[entry.place]?.copy.moveTime = time
+            record[entry.place]?.measureAt = start + (NodeRunner.unixMilliseconds - start) * Self.pausesPerWalk
+        }
+        return time
+    }
+
+    // MARK: Handover
+
+    /// One request for each copy that is worth keeping, the most recently used first.
+    package var handovers: [CacheRequest] {
+        copies.records.flatMap { record in
+            record.copies.entries.filter { $0.usedAt > 0 && $0.copy.generation >= record.copies.generation }
+                .map { (key: record.key, entry: $0) }
+        }
+        .filter { copies.store.cacheFolder.contains(CopyStore.name($0.entry.place)) }
+        .sorted { $0.entry.usedAt > $1.entry.usedAt }
+        .map { key, entry in
+            var need = CacheNeed(
+                cache: key.cache, writes: [CacheWrite(id: entry.head)], generation: entry.copy.generation)
+            need.fallback = .standIn
+            return CacheRequest(buildClass: key.buildClass, directory: entry.place.directory, need: need)
+        }
+    }
+
+    /// Fetches the copy from a node that hands it over, and takes that node's times of steps: they draw steps here.
+    package func takeOver(_ request: CacheRequest, history: [UInt8], from node: String) async throws {
+        var need = request.need
+        (need.holders, need.fallback) = ([node], .standIn)
+        _ = try await obtain(CacheRequest(buildClass: request.buildClass, directory: request.directory, need: need))
+        guard var merged = CacheHistory(encoded: history), merged.directory == request.directory else { return }
+        if let own = histories.read(request.key.digest) { merged.merge(own) }
+        try histories.write(request.key.digest, merged)
+    }
+
+    package func history(of request: CacheRequest) -> [UInt8] { histories.read(request.key.digest)?.encoded ?? [] }
+}

@@ -1,0 +1,35 @@
+// Advertises what comes to a node's store and what leaves it.
+import BlobExchange
+import BlobStore
+import Gossip
+import Linux
+import Logging
+import NodeState
+
+extension NodeGossip {
+    /// Between two looks at what came to the store, or went; more where a look takes long, as when events were lost.
+    private static let storeInterval = Duration.milliseconds(200)
+    private static let storePausesPerLook = 10
+
+    /// Tells the mesh what the store holds, and keeps the list of peers current. Runs until it is cancelled.
+    func advertise(_ store: Store, to view: MeshView, on threads: BlockingThreads, _ logger: Logger) async {
+        do {
+            let watch = try StoreWatch(store)
+            var met: [Holdings.Peer] = []
+            while !Task.isCancelled {
+                let begun = ContinuousClock.now
+                let news = try await withTaskExecutorPreference(threads) { try watch.news() }
+                await availability.note(
+                    held: news.held.map { HeldName($0) }, dropped: news.dropped.map { HeldName($0) })
+                let peers = view.peers
+                if peers != met { await availability.meet(peers) }
+                met = peers
+                let took = begun.duration(to: .now)
+                try await Task.sleep(for: max(Self.storeInterval, took * Self.storePausesPerLook))
+            }
+        } catch is CancellationError {
+        } catch {
+            logger.error("this node stopped advertising its content", metadata: ["reason": "\(error)"])
+        }
+    }
+}

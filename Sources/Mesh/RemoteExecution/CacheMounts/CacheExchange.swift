@@ -1,0 +1,164 @@
+// A node's cache mounts for its peers: it sends copies, takes them over, and hands its own over when it drains.
+import BlobStore
+import Digests
+import Executor
+package import HTTPMessages
+import HTTPTypes
+import Linux
+import Logging
+import MeshProtocol
+import Mirroring
+package import NodeState
+package import PeerConnections
+import RPC
+import Stages
+import Synchronization
+import Tasks
+import Transport
+
+package final class CacheExchange: Sendable {
+    /// Between two looks at whether the node drains, and at what its last steps have written.
+    private static let drainInterval = Duration.seconds(1)
+    /// Before a drained node offers again what no peer took.
+    private static let retryInterval = Duration.seconds(60)
+
+    private let host: NodeHost
+    private let links: PeerLinks
+    private let nodes: @Sendable () -> [NodePlace]
+    /// Offers that a peer has taken during this drain. Each names its copy's last write, so a new write makes a new one.
+    private let handed = Mutex<Set<CacheRequest>>([])
+    private let rounds = KeyedFlights<Bool>()
+
+    /// - Parameter nodes: the peers that live, nearest first.
+    package init(_ host: NodeHost, links: PeerLinks, nodes: @escaping @Sendable () -> [NodePlace]) {
+        (self.host, self.links, self.nodes) = (host, links, nodes)
+    }
+
+    private var caches: HostCaches { host.runner.hostCaches }
+
+    // MARK: Requests of peers
+
+    @Sendable package func answer(_ served: ServedRequest, from node: String) async -> ServedResponse {
+        var incoming = FrameReader(served.body)
+        guard let transfer = try? CacheTransfer(encoded: await incoming.frame(atMost: CacheTransfer.bytesMax)) else {
+            return .text(.unprocessableContent, "the request names no cache mount")
+        }
+        return await withTaskExecutorPreference(host.threads) { [incoming] in
+            do {
+                guard served.path == PeerPath.cacheOffers else { return try await send(transfer.request, incoming) }
+                try await takeOver(transfer, from: node)
+                return .text(.ok, "taken")
+            } catch { return .text(.conflict, "\(error)") }
+        }
+    }
+
+    private func send(_ request: CacheRequest, _ incoming: FrameReader) async throws -> ServedResponse {
+        // The response outlives the transfer, and must not keep steps from the copy.
+        let held = Handoff(try await caches.sender.freeze(request))
+        return ServedResponse(
+            HTTPResponse(status: .ok),
+            body: .stream(length: nil) { [threads = host.threads] body in
+                try await withTaskExecutorPreference(threads) {
+                    try await Deadline.within(CacheFetcher.transferTimeMax, otherwise: CacheFetcher.timeout) {
+                        if let copy = held.take() { try await Self.send(copy, incoming, into: body) }
+                    }
+                }
+            })
+    }
+
+    private static func send(_ copy: FrozenCopy, _ incoming: FrameReader, into body: Body) async throws {
+        defer { withExtendedLifetime(copy) {} }
+        var incoming = incoming
+        try await body.write(frame: copy.header)
+        try await body.write(frame: copy.listing.encoded)
+        let contents = try copy.contents(try await incoming.frame(atMost: TreeListing.entriesMax * 4))
+        while let piece = try contents.next() { try await body.write(piece) }
+    }
+
+    private func takeOver(_ offer: CacheTransfer, from node: String) async throws {
+        let card = host.card()
+        guard !card.isDraining, !card.isFull, card.slots > 0, host.surroundings.policy(offer.buildClass) != nil else {
+            throw CacheUnavailable("it runs no steps of class `\(offer.buildClass)` now")
+        }
+        try await caches.takeOver(offer.request, history: offer.history, from: node)
+    }
+
+    // MARK: Handover
+
+    /// Hands the copies over while an administrator has the node drained. Runs until it is cancelled.
+    package func run() async {
+        var (running, retryAt) = (Int?.none, ContinuousClock.now)
+        while (try? await Task.sleep(for: Self.drainInterval)) != nil {
+            guard host.isDraining.withLock({ $0 }) else {
+                (running, retryAt) = (nil, .now)
+                handed.withLock { $0 = [] }
+                continue
+            }
+            guard !host.isEnding.withLock({ $0 }), host.card().running != running || retryAt <= .now else { continue }
+            running = host.card().running
+            await handOver(within: CacheFetcher.transferTimeMax)
+            retryAt = .now + Self.retryInterval
+        }
+    }
+
+    /// The most recently used copies go first. One that a step is using stays.
+    package func handOver(within time: Duration) async {
+        let timeout = CacheUnavailable("the time for it is over")
+        do {
+            try await Deadline.within(time, otherwise: timeout) { [self] in
+                try await rounds.run(true) {
+                    try await withTaskExecutorPreference(host.threads) { try await offerAll() }
+                }
+            }
+        } catch is CancellationError {
+        } catch { host.logger.warning("some cache mounts were not handed over", metadata: ["reason": "\(error)"]) }
+    }
+
+    private func offerAll() async throws {
+        var peers = nodes()
+        var counts: [String: Int] = [:]
+        for request in caches.handovers where !handed.withLock({ $0.contains(request) }) {
+            // All copies of one cache go to one peer, and the caches spread over the nearest ones.
+            let rank = { (peer: NodePlace) in
+                (peer.isFar ? 1 : 0, BlobDigest(of: request.need.cache.rawBytes + peer.name.utf8))
+            }
+            for peer in peers.sorted(by: { rank($0) < rank($1) }) {
+                do {
+                    guard try await offer(request, to: peer) else { continue }
+                    handed.withLock { _ = $0.insert(request) }
+                    counts[peer.name, default: 0] += 1
+                    break
+                } catch {
+                    try Task.checkCancellation()
+                    peers.removeAll { $0 == peer }
+                }
+            }
+        }
+        for (peer, count) in counts.sorted(by: { $0.key < $1.key }) {
+            host.logger.notice("cache mounts were handed over", metadata: ["peer": "\(peer)", "count": "\(count)"])
+        }
+    }
+
+    /// False when the peer declines. A node before protocol version 7 does not know the route.
+    private func offer(_ request: CacheRequest, to peer: NodePlace) async throws -> Bool {
+        let outgoing = Body()
+        try await outgoing.write(frame: CacheTransfer(request, history: caches.history(of: request)).encoded)
+        outgoing.finish()
+        let (head, body) = try await links.stream(to: peer.address).exchange(
+            .peer(.post, PeerPath.cacheOffers), body: outgoing)
+        let text = await PeerLinks.text(of: body, head)
+        if head.status != .ok {
+            host.logger.info("a cache mount was declined", metadata: ["peer": "\(peer.name)", "reason": "\(text)"])
+        }
+        return head.status == .ok
+    }
+}
+
+/// Gives its copy away once.
+private final class Handoff: Sendable {
+    private let copy: Mutex<FrozenCopy?>
+
+    init(_ copy: FrozenCopy) { self.copy = Mutex(copy) }
+
+    func take() -> FrozenCopy? { copy.withLock { $0.take() } }
+}

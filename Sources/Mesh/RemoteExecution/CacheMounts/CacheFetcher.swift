@@ -1,0 +1,77 @@
+// Fetches a copy of a cache mount from another node (MeshInternals.md#moving-cache-mounts).
+package import BlobStore
+package import Executor
+import HTTPMessages
+import HTTPTypes
+package import Logging
+import MeshProtocol
+import Mirroring
+package import NodeState
+package import PeerConnections
+import RPC
+import Stages
+import Tasks
+import Transport
+
+package struct CacheFetcher: CachePeers {
+    /// For one copy, on both sides. The sender may have to hash all of it before its first byte, so no pace applies.
+    static let transferTimeMax = Duration.seconds(30 * 60)
+    static let timeout = CacheUnavailable("the transfer took more than 30 minutes")
+    private static let headerBytesMax = 1 << 20
+
+    private let store: Store
+    private let links: PeerLinks
+    private let logger: Logger
+    private let nodes: @Sendable () -> [NodePlace]
+
+    package init(store: Store, links: PeerLinks, logger: Logger, nodes: @escaping @Sendable () -> [NodePlace]) {
+        (self.store, self.links, self.logger, self.nodes) = (store, links, logger, nodes)
+    }
+
+    package func fetch(_ request: CacheRequest, from node: String, into caches: HostCaches) async throws -> Int64 {
+        guard let place = nodes().first(where: { $0.name == node }) else {
+            throw CacheUnavailable("it has left the mesh")
+        }
+        let start = ContinuousClock.now
+        let bytes = try await Deadline.within(Self.transferTimeMax, otherwise: Self.timeout) {
+            try await transfer(request, from: place.address, into: caches)
+        }
+        logger.info(
+            "cache mount received",
+            metadata: ["peer": "\(node)", "bytes": "\(bytes)", "took": "\(start.duration(to: .now))"])
+        return bytes
+    }
+
+    private func transfer(_ request: CacheRequest, from address: PeerAddress, into caches: HostCaches) async throws
+        -> Int64
+    {
+        let outgoing = Body()
+        defer { outgoing.finish() }
+        try await outgoing.write(frame: CacheTransfer(request).encoded)
+        let (head, body) = try await links.stream(to: address).exchange(.peer(.post, PeerPath.caches), body: outgoing)
+        defer { body.abandon() }
+        guard head.status == .ok else { throw CacheUnavailable(await PeerLinks.text(of: body, head)) }
+        var incoming = FrameReader(body)
+        let header = try await incoming.frame(atMost: Self.headerBytesMax)
+        let listing = try await incoming.frame(atMost: TreeListing.bytesMax)
+        let receiver = try CacheReceiver(request, header: header, listing: listing, into: caches)
+        let bytes = receiver.wantedBytes
+        await store.evictor?.makeSpace(for: bytes)
+        guard bytes < store.freeBytes - (store.evictor?.reserve ?? 0) else {
+            throw CacheUnavailable("this node has no room for its \(bytes) bytes")
+        }
+        try await outgoing.write(frame: receiver.request)
+        outgoing.finish()
+        while let piece = try await incoming.piece() { try receiver.take(piece) }
+        try receiver.commit()
+        return bytes
+    }
+}
+
+extension CacheTransfer {
+    init(_ request: CacheRequest, history: [UInt8] = []) {
+        self.init(buildClass: request.buildClass, directory: request.directory, need: request.need, history: history)
+    }
+
+    var request: CacheRequest { CacheRequest(buildClass: buildClass, directory: directory, need: need) }
+}

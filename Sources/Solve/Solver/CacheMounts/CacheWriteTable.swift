@@ -1,0 +1,90 @@
+// The write that stands for each writer of a cache mount: that of its run in this build, of its cache hit, or of its tag.
+import Digests
+import Reports
+import Scheduling
+import Stages
+
+struct CacheWriteTable: Sendable {
+    /// Milliseconds from the end of a step to the publication of its stage.
+    private static let publishTimeMax: Int64 = 3_600_000
+
+    /// Unix milliseconds.
+    private let beganAt: Int64
+    /// What nodes have cached of the writing steps.
+    private var hits: [StageDigest: [(node: Scheduler.NodeID, step: RememberedStep)]] = [:]
+    private var warmth: [CacheUse: [Scheduler.NodeID: CacheWarmth]] = [:]
+
+    init(beganAt: Int64) { self.beganAt = beganAt }
+
+    mutating func note(_ memories: [NodeMemory], of image: ImageState) {
+        for number in image.cacheGraph.caches.indices where !image.cacheGraph.caches[number].isEmpty {
+            guard let digest = image.states[number].digest else { continue }
+            hits[digest] = memories.compactMap { memory in memory.steps[digest].map { (memory.node, $0) } }
+        }
+    }
+
+    mutating func note(_ reports: [Scheduler.NodeID: CacheReport]) {
+        for (node, report) in reports {
+            for (use, found) in report.warmth { warmth[use, default: [:]][node] = found }
+        }
+    }
+
+    /// Stands for a run that recorded no write, and for a step of which nothing is known.
+    static func placeholder(_ digest: StageDigest) -> BlobDigest {
+        BlobDigest(of: Array("write of \(digest.hex)".utf8))
+    }
+
+    /// All that `write` may give for the writer, before it is known which of its cache hits counts.
+    func candidates(_ index: StageIndex, _ writers: CacheWriters) -> [BlobDigest] {
+        let state = writers[index].state
+        if case .reused = state.fate { return [state.published?.facts.imageID].compactMap(\.self) }
+        guard let digest = state.digest else { return [] }
+        let result = writers.maker(of: index).flatMap { writers[$0].state.result }
+        return [Self.placeholder(digest)] + [result?.cacheWrite].compactMap(\.self)
+            + (hits[digest] ?? []).compactMap(\.step.cacheWrite)
+    }
+
+    /// Nil while the writer has yet to run or to be looked up.
+    ///
+    /// - Parameter isFound: whether a node has that write. Of several runs of one step it is preferred.
+    func write(
+        of index: StageIndex, in cache: BlobDigest, _ writers: CacheWriters, isFound: (BlobDigest) -> Bool
+    ) -> NeededWrite? {
+        let (stage, state) = writers[index]
+        let use = writers.caches(of: index).first { $0.id == cache }?.use
+        guard let digest = state.digest, let use else { return nil }
+        if let maker = writers.maker(of: index) {
+            guard let result = writers[maker].state.result else { return nil }
+            if let id = result.cacheWrite { return NeededWrite(id: id) }
+            return untracked(Self.placeholder(digest), use, at: 0, writers) { _, _ in result.isCached }
+        }
+        guard stage.publicity == .step else {
+            guard let published = state.published else { return nil }
+            let time = published.id.timestamp
+            return untracked(published.facts.imageID, use, at: time, writers) { _, idle in
+                idle.map { $0 <= beganAt - time + Self.publishTimeMax } ?? false
+            }
+        }
+        var found = hits[digest] ?? []
+        if case .remembered(let layer) = state.fate { found.removeAll { $0.step.layer != layer } }
+        let newest = found.map(\.step.refreshedAt).max()
+        let ids = found.filter { $0.step.refreshedAt == newest }.compactMap(\.step.cacheWrite)
+        if let id = ids.first(where: isFound) ?? ids.first { return NeededWrite(id: id) }
+        return untracked(Self.placeholder(digest), use, at: 0, writers) { node, idle in
+            idle != nil && found.contains { $0.node == node }
+        }
+    }
+
+    /// Of the nodes that may have run the writer, the one where a step of its name used the cache last.
+    private func untracked(
+        _ id: BlobDigest, _ use: CacheUse, at time: Int64, _ writers: CacheWriters,
+        mayHaveRun: (Scheduler.NodeID, _ idle: Int64?) -> Bool
+    ) -> NeededWrite {
+        if writers.nodes.count == 1, let node = writers.nodes.keys.first {
+            return NeededWrite(id: id, untracked: (node, time))
+        }
+        let last = (warmth[use] ?? [:]).filter { $0.value.idle != nil && mayHaveRun($0.key, $0.value.idle) }
+            .min { ($0.value.idle ?? 0, $0.key.raw) < ($1.value.idle ?? 0, $1.key.raw) }
+        return NeededWrite(id: id, untracked: last.map { ($0.key, time) })
+    }
+}

@@ -1,0 +1,114 @@
+// Finds the steps whose writes a stage needs in a cache mount, in its image and in those that it is built on.
+import Digests
+import Images
+import Reports
+import Scheduling
+import Stages
+
+/// A view of the build's images at one moment.
+struct CacheWriters {
+    let images: [ImageState]
+    let makers: [StageKey: StageIndex]
+    let nodes: [Scheduler.NodeID: NodeArrival]
+
+    /// The writers of one cache below one stage.
+    struct Lineage {
+        /// Those that no other depends on.
+        var latest: [StageIndex] = []
+        var all: [StageIndex] = []
+        /// Without any, the image ID of a base whose steps are not known. It counts if a copy has it.
+        var base: BlobDigest?
+    }
+
+    subscript(index: StageIndex) -> (stage: Stage, state: StageState) {
+        (images[index.image].stages[index.number], images[index.image].states[index.number])
+    }
+
+    func caches(of index: StageIndex) -> [MountedCache] { images[index.image].cacheGraph.caches(of: index.number) }
+
+    /// - Parameter others: further writers of the stage's image that count as below it.
+    func lineage(below index: StageIndex, _ cache: BlobDigest, with others: [Int] = []) -> Lineage {
+        let graph = images[index.image].cacheGraph
+        let writers = graph.writers(below: index.number, cache).union(others)
+        guard writers.isEmpty else {
+            func indexes(_ numbers: [Int]) -> [StageIndex] {
+                numbers.map { StageIndex(image: index.image, number: $0) }
+            }
+            return Lineage(latest: indexes(graph.latest(of: writers, cache)), all: indexes(writers.sorted()))
+        }
+        guard let id = baseID(of: index) else { return Lineage() }
+        for need in images[index.image].target.needs where images[need].published?.facts.imageID == id {
+            // An unstaged image that was a cache hit has no steps.
+            guard let last = images[need].last, !(self[last].stage.isDeferred && self[last].stage.parent == nil) else {
+                break
+            }
+            return lineage(upTo: last, cache)
+        }
+        return Lineage(base: id)
+    }
+
+    /// The stage itself included.
+    func lineage(upTo index: StageIndex, _ cache: BlobDigest) -> Lineage {
+        lineage(
+            below: index, cache,
+            with: images[index.image].cacheGraph.writes(index.number, to: cache) ? [index.number] : [])
+    }
+
+    private func baseID(of index: StageIndex) -> BlobDigest? {
+        var root = index
+        while let parent = images[root.image].stages[root.number].parent { root = parent }
+        guard case .base(let base) = self[root].stage.work else { return self[root].stage.deferredBase }
+        return base.manifest.config.digest
+    }
+
+    /// The stage whose run stands for this one in the build; nil for a cache hit, and for one that is not planned.
+    func maker(of index: StageIndex) -> StageIndex? {
+        switch self[index].state.fate {
+        case .made: index
+        case .follows(let maker): maker
+        case .remembered: images[index.image].key(of: index.number).flatMap { makers[$0] }
+        case .unknown, .reused, .given: nil
+        }
+    }
+
+    /// The vertices of the stage's partners: on a mesh it waits for them, so that it can continue their copy.
+    func partnerRuns(of index: StageIndex) -> [Scheduler.StageIndex] {
+        let partners = caches(of: index).flatMap { images[index.image].cacheGraph.partners(of: index.number, $0.id) }
+        let runs = partners.compactMap { number -> Scheduler.StageIndex? in
+            guard let maker = maker(of: StageIndex(image: index.image, number: number)),
+                case .made(let run, _) = self[maker].state.fate
+            else { return nil }
+            return run
+        }
+        return Set(runs).sorted()
+    }
+
+    /// Whether one of `steps` mounts a cache that an image below `image` writes to. They can't start early then: the
+    /// writes below them are found by their base's image ID.
+    func areNeeded(by steps: [Stage], of image: Int) -> Bool {
+        steps.contains { !$0.caches.isEmpty } && hasWriters(below: image)
+    }
+
+    private func hasWriters(below image: Int) -> Bool {
+        var (open, seen) = (images[image].target.needs, Set<Int>())
+        while let need = open.popLast() {
+            guard images[need].cacheGraph.isEmpty else { return true }
+            open += images[need].target.needs.filter { seen.insert($0).inserted }
+        }
+        return false
+    }
+
+    // MARK: Nodes
+
+    /// Nodes before protocol version 7 record no writes, and give each step their only copy.
+    func tracksWrites(_ node: Scheduler.NodeID) -> Bool {
+        node == BuildMachine.ownNode || nodes[node]?.capacity.versions.upperBound ?? 0 >= ProtocolVersion.cacheCopies
+    }
+
+    /// The client neither sends nor fetches copies.
+    func movesCopies(_ node: Scheduler.NodeID) -> Bool { node != BuildMachine.ownNode && tracksWrites(node) }
+
+    func hasSlots(_ node: Scheduler.NodeID) -> Bool { nodes[node]?.capacity.run ?? 0 > 0 }
+
+    var workers: Set<Scheduler.NodeID> { Set(nodes.keys.filter(hasSlots)) }
+}

@@ -1,0 +1,95 @@
+// What a copy of a cache mount contains, and what a step needs it to contain (CacheMounts.md#writes-and-copies).
+package import Digests
+
+/// What one step left in a cache mount.
+package struct CacheWrite: Hashable, Sendable {
+    /// Random for each run of a step; for a published stage, its image ID.
+    package let id: BlobDigest
+    /// Unix milliseconds. Set when the writer may have run under a release that recorded no writes.
+    package var untrackedAt: Int64?
+
+    package init(id: BlobDigest, untrackedAt: Int64? = nil) { (self.id, self.untrackedAt) = (id, untrackedAt) }
+}
+
+/// One directory of a cache on one host. A copy's files are never mixed with those of another.
+package struct CacheCopy: Hashable, Sendable {
+    /// The least recently needed first.
+    package private(set) var writes: [BlobDigest] = []
+    /// The writes that were lost when this copy was started empty in their place.
+    package private(set) var missing: [BlobDigest] = []
+    /// `--no-cache` in a Docker build begins the next one. Negative for a copy that was damaged.
+    package var generation: Int64
+    /// Unix milliseconds until which steps wrote to it without a record.
+    package var untrackedUntil: Int64?
+    /// Milliseconds that sending it to another node is expected to take.
+    package var moveTime: Int64 = 0
+
+    package static let writesMax = 4_096
+
+    package init(writes: [BlobDigest] = [], missing: [BlobDigest] = [], generation: Int64 = 0) {
+        (self.writes, self.missing, self.generation) = (writes, missing, generation)
+    }
+
+    package var isComplete: Bool { missing.isEmpty }
+
+    package func contains(_ write: CacheWrite) -> Bool {
+        if let time = write.untrackedAt, let until = untrackedUntil, time <= until { return true }
+        return writes.contains(write.id)
+    }
+
+    /// Whether it has each of the writes or stands in for it.
+    package func covers(_ needed: [CacheWrite]) -> Bool {
+        needed.allSatisfy { contains($0) || missing.contains($0.id) }
+    }
+
+    /// Writes that it has already become the most recent ones.
+    package mutating func add(_ ids: [BlobDigest]) {
+        var added: Set<BlobDigest> = []
+        let new = ids.filter { !missing.contains($0) && added.insert($0).inserted }
+        writes = (writes.filter { !added.contains($0) } + new).suffix(Self.writesMax)
+    }
+
+    package mutating func keepWrites(where isKept: (BlobDigest) -> Bool) { writes.removeAll { !isKept($0) } }
+}
+
+/// What a step's request says about one of its cache mounts.
+package struct CacheNeed: Hashable, Sendable {
+    /// What the step may get when no copy has all that it needs.
+    package enum Fallback: UInt8, Sendable {
+        case none
+        /// A copy that was started empty in place of lost writes.
+        case standIn
+        /// The same, or a new one.
+        case empty
+    }
+
+    /// `MountedCache.id`.
+    package let cache: BlobDigest
+    package var writes: [CacheWrite]
+    /// Copies of earlier generations are not used.
+    package var generation: Int64
+    package var fallback = Fallback.none
+    /// Names of the nodes to fetch a copy from.
+    package var holders: [String] = []
+    /// Milliseconds that a holder waits for its steps to release the copy, and holds back new ones.
+    package var patience: Int64 = 0
+    /// Other nodes will fetch the copy while this step uses it, so the node first makes one for them.
+    package var keepsSpare = false
+
+    /// Caches of a step, and writes of a need.
+    package static let countMax = 1_024
+    package static let holdersMax = 4
+
+    package init(cache: BlobDigest, writes: [CacheWrite] = [], generation: Int64 = 0) {
+        (self.cache, self.writes, self.generation) = (cache, writes, generation)
+    }
+
+    package var mayStartEmpty: Bool { writes.isEmpty || fallback == .empty }
+}
+
+/// A step did not run because its node has no copy with what it needs, and could fetch none.
+package struct CacheUnavailable: Error, CustomStringConvertible {
+    package let description: String
+
+    package init(_ description: String) { self.description = description }
+}

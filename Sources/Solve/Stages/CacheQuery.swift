@@ -1,0 +1,45 @@
+// What a build asks hosts about cache mounts, and what each answers.
+package import Digests
+
+package struct CacheQuery: Hashable, Sendable {
+    package struct Item: Hashable, Sendable {
+        /// `MountedCache.id`.
+        package let cache: BlobDigest
+        /// The IDs to look for.
+        package var writes: [BlobDigest]
+        /// The newest that the build knows. The host gives copies of earlier ones to no step from now on.
+        package var generation: Int64
+        /// Becomes one more write of each copy that has all of `writes`.
+        package var alias: BlobDigest?
+
+        package init(cache: BlobDigest, writes: [BlobDigest], generation: Int64 = 0, alias: BlobDigest? = nil) {
+            (self.cache, self.writes, self.generation, self.alias) = (cache, writes, generation, alias)
+        }
+    }
+
+    package var uses: [CacheUse]
+    package var items: [Item]
+
+    package init(uses: [CacheUse] = [], items: [Item] = []) { (self.uses, self.items) = (uses, items) }
+}
+
+package struct CacheReport: Hashable, Sendable {
+    package struct Item: Hashable, Sendable {
+        package let cache: BlobDigest
+        package let generation: Int64
+        /// With only the writes that were asked for.
+        package let copies: [CacheCopy]
+
+        package init(cache: BlobDigest, generation: Int64, copies: [CacheCopy]) {
+            (self.cache, self.generation, self.copies) = (cache, generation, copies)
+        }
+    }
+
+    package var warmth: [CacheUse: CacheWarmth]
+    /// None from a node before protocol version 7.
+    package var items: [Item]
+
+    package init(warmth: [CacheUse: CacheWarmth] = [:], items: [Item] = []) {
+        (self.warmth, self.items) = (warmth, items)
+    }
+}
