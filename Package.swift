@@ -357,6 +357,7 @@ let modules: [Target] = [
             "StapelStages", .system,
         ]),
     tests(of: "Layers", with: ["CISAL", "CLinux", "Digests", "Linux", .system], inputs: true),
+    tests(of: "Mirroring", with: ["Digests", "Layers", "Linux", .system]),
     tests(of: "BlobStore", with: ["CLinux", "Digests", "Layers", "Linux", .system]),
     tests(of: "Sandbox", with: ["CLinux", "Digests", "GoCompat", "Images", "Layers", "Linux", "Stages", .system]),
     tests(of: "HTTPClient", with: ["LinkTesting", "TLS", .httpTypes], inputs: true),
@@ -386,7 +387,9 @@ let modules: [Target] = [
             "BuildInputs", "Digests", "FileTrees", "Git", "GoCompat", "Linux", "Projects", "Sandbox", "Stages", .system,
         ]),
     tests(of: "SSH", with: ["Linux", .system]),
-    tests(of: "Executor", with: ["BlobStore", "Fetching", "Linux", "Reports", "Sandbox", "Stages", .system]),
+    tests(
+        of: "Executor",
+        with: ["BlobStore", "Digests", "Fetching", "Linux", "Mirroring", "Reports", "Sandbox", "Stages", .system]),
     tests(
         of: "Locks",
         with: ["Digests", "HTTPMessages", "Kubernetes", "LinkTesting", "TLS", "Transport", .httpTypes, .logging]),

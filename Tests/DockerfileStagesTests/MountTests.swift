@@ -14,6 +14,15 @@ import Testing
         return (id, target)
     }
 
+    @Test func `each namespace has caches of its own`() throws {
+        let cases = [("", "a/b"), ("a", "b"), ("a", "a/b"), ("b", "a/b")]
+        let ids = try cases.map { namespace, id in
+            try run("RUN --mount=type=cache,id=\(id),target=/c x", args: ["BUILDKIT_CACHE_MOUNT_NS": namespace])?
+                .mounts.first?.cacheID
+        }
+        #expect(ids[0] == "a/b" && Set(ids).count == cases.count)
+    }
+
     @Test func `a bind mount shows the context, read-only`() throws {
         guard case .bind(let from, let source, let target, let writable) = try mount("source=a/../b/,target=t") else {
             Issue.record("no bind mount")

@@ -1,9 +1,9 @@
-"""Steps with cache mounts go to the node where their cache is warm, whichever client warmed it."""
+"""Steps with cache mounts go to the node where their cache is warm, whichever client warmed it, and caches outlive their nodes."""
 import glob
 import os
-import shutil
 
 from mesh_world import CLIENT, Mesh
+from services import wait_until
 from stapel_images import stapel
 from stapel_mesh import ALLOWED, served
 from stapel_mounts import KEPT
@@ -50,8 +50,8 @@ def test_ten_commits_run_cold_only_once(world):
 
 
 @long
-def test_the_next_node_takes_over_a_cache(world):
-    """A node that drains is not waited for, and a node whose cache was removed no longer counts as warm."""
+def test_a_node_that_drains_or_stops_hands_its_caches_over(world):
+    """No step depends on another, so only the handover can keep them warm. Each node gets the cache in turn."""
     mesh = Mesh(world)
     _, base, repo = served(mesh)
     ours = world.project({
@@ -61,15 +61,19 @@ def test_the_next_node_takes_over_a_cache(world):
     def build(number):
         ours.write({'src/commit': f'{number}\n'})
         ours.commit()
-        mesh.build(ours, *repo, mesh=mesh.flags(work={'here': 'never'}))
-        return next(node for node, commits in builds(world, 'app').items() if number in commits)
+        run = mesh.build(ours, *repo, mesh=mesh.flags(work={'here': 'never'}), store=world.path(f'store-{number}'))
+        node, = (node for node, commits in builds(world, 'app').items() if number in commits)
+        assert builds(world, 'app')[node] == list(range(number + 1)), builds(world, 'app')
+        assert f'cache mount /kept: {"warm" if number else "empty"}' in run.all, run
+        return mesh[node]
 
     first = build(0)
-    assert mesh.weft('mesh', 'drain', first).code == 0
+    assert mesh.weft('mesh', 'drain', first.name).code == 0
+    wait_until(lambda: 'cache mounts were handed over' in first.log, 'the handover of a drained node')
     second = build(1)
-    assert second != first
-    assert mesh.weft('mesh', 'drain', first, '--undo').code == 0
-    assert build(2) == second
-    cache, = glob.glob(world.path(f'nodes/{second}/caches/*/app'))
-    shutil.rmtree(os.path.dirname(cache))
-    assert build(3) == first
+    assert second.stop() == 0
+    third = build(2)
+    # The first node's copy is an ancestor of the third's, so it is updated in place.
+    assert mesh.weft('mesh', 'drain', first.name, '--undo').code == 0
+    assert third.stop() == 0
+    assert build(3) is first and len(glob.glob(f'{first.store}/caches/*/app')) == 1

@@ -1,4 +1,5 @@
 // Entries of the step cache as the store has them.
+import Digests
 import Stages
 import Testing
 
@@ -11,6 +12,12 @@ import Testing
         #expect(step?.refreshedAt == time && step?.record == Array(text.utf8))
     }
 
-    @Test(arguments: ["refreshed", "refreshed soon empty any", "refreshed 5"])
+    @Test func `keeps the ID of its writes to cache mounts`() {
+        let text = "refreshed 5 wrote \(BlobDigest(of: [1])) empty any"
+        let step = RememberedStep(record: Array(text.utf8))
+        #expect(step?.cacheWrite == BlobDigest(of: [1]) && step?.record == Array(text.utf8))
+    }
+
+    @Test(arguments: ["wrote x empty any", "refreshed", "refreshed soon empty any", "refreshed 5"])
     func `of another form is a cache miss`(text: String) { #expect(RememberedStep(record: Array(text.utf8)) == nil) }
 }

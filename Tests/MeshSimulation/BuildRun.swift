@@ -21,7 +21,7 @@ package struct BuildRun: Sendable {
         tasksLimit: Int? = nil, keepsGoing: Bool = false,
         capacity: Scheduler.NodeCapacity = Scheduler.NodeCapacity(run: 3, transfer: 2), mesh: SimulatedMesh? = nil,
         others count: Int = 0, durations: [UInt8] = [], publisher: (any Publisher)? = nil, retries: Int = 0,
-        arriving: (NodeArrival) -> NodeArrival = { $0 }
+        stealing: WorkStealing? = nil, arriving: (NodeArrival) -> NodeArrival = { $0 }
     ) {
         let project = SimulatedProject(drawn, world, builder: builder)
         self.project = project
@@ -34,13 +34,15 @@ package struct BuildRun: Sendable {
         repo = SimulatedRepo(world, project, limit: capacity.transfer, publisher: publisher) { content, holders in
             try await mesh?.fetch([content], holders: holders, to: BuildMachine.ownNode, "a publication")
         }
-        let nodes = ([node] + others).map { arriving(Self.arrival($0, capacity)) }
+        let arrivals = ([node] + others).map { arriving(Self.arrival($0, capacity)) }
+        var nodes = Coordinator.Nodes(arrivals, changes: mesh?.changes) { try await world.clock.sleep(for: $0) }
+        nodes.stealing = stealing
         let earlier = world.faultMessages.count
         coordinator = Coordinator(
             drawn.request(mode, tasksLimit: tasksLimit, keepsGoing: keepsGoing, durations: durations, retries: retries),
             world: Coordinator.World(
                 frontend: project, repo: repo,
-                nodes: Coordinator.Nodes(nodes, changes: mesh?.changes) { try await world.clock.sleep(for: $0) },
+                nodes: nodes,
                 report: { [tries] event in
                     tries.note(event)
                     world.say("\(builder): \(Self.line(event))")
@@ -58,7 +60,7 @@ package struct BuildRun: Sendable {
 
     package static func arrival(_ node: SimulatedNode, _ capacity: Scheduler.NodeCapacity) -> NodeArrival {
         NodeArrival(
-            id: node.id, name: node.id == BuildMachine.ownNode ? "" : "n\(node.id.raw)", capacity: capacity,
+            id: node.id, name: node.meshName, capacity: capacity,
             worker: Worker(runner: node))
     }
 

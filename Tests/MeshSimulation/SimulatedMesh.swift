@@ -35,10 +35,12 @@ package final class SimulatedMesh: Sendable {
     private let sender: AsyncStream<NodeChange>.Continuation
     private let state = Mutex(State())
     private let copiesMax: Int
+    /// Nil where cache mounts have no files, and are only warm or cold.
+    let caches: SimulatedCaches?
 
     /// - Parameter copiesMax: other nodes that may make what one makes: where stages are known to take too long.
-    package init(_ world: SimulatedWorld, copiesMax: Int = 0) {
-        (self.world, self.copiesMax) = (world, copiesMax)
+    package init(_ world: SimulatedWorld, copiesMax: Int = 0, caches: SimulatedCaches? = nil) {
+        (self.world, self.copiesMax, self.caches) = (world, copiesMax, caches)
         // A story makes some dozens of changes.
         (changes, sender) = AsyncStream.makeStream(bufferingPolicy: .unbounded)
     }

@@ -25,6 +25,7 @@ package final class SimulatedNode: StageRunner {
     private let limit: Int
     package let id: Scheduler.NodeID
     private let mesh: SimulatedMesh?
+    private let mounts: SimulatedCaches?
     private let state = Mutex(State())
 
     /// - Parameters:
@@ -34,6 +35,7 @@ package final class SimulatedNode: StageRunner {
         _ world: SimulatedWorld, _ project: SimulatedProject, limit: Int, id: Scheduler.NodeID = BuildMachine.ownNode,
         mesh: SimulatedMesh? = nil
     ) {
+        mounts = mesh?.caches
         (self.world, self.project, self.limit, self.id, self.mesh) = (world, project, limit, id, mesh)
     }
 
@@ -77,12 +79,14 @@ package final class SimulatedNode: StageRunner {
         return state.withLock { state in state.steps.filter { steps.contains($0.key) } }
     }
 
-    package func warmCaches(_ uses: [CacheUse]) async -> [CacheUse: CacheWarmth] {
+    package func caches(_ query: CacheQuery) async -> CacheReport {
         try? await project.ask("warm caches", failing: 0) { try await world.pass(longest: 20) }
-        guard mesh?.isDead(id) != true else { return [:] }
-        return state.withLock { $0.caches }.filter { uses.contains($0.key) }.mapValues {
+        guard mesh?.isDead(id) != true else { return CacheReport() }
+        if let mounts { return mounts.answer(query, at: meshName) }
+        let warmth = state.withLock { $0.caches }.filter { query.uses.contains($0.key) }.mapValues {
             CacheWarmth(idle: world.milliseconds - $0, coldRun: Self.coldCacheTime + 500, warmRun: 500)
         }
+        return CacheReport(warmth: warmth)
     }
 
     private func useCaches(_ order: StageOrder) async throws {
@@ -100,9 +104,11 @@ package final class SimulatedNode: StageRunner {
     @concurrent package func run(
         _ order: StageOrder, report: @escaping @Sendable (BuildEvent) -> Void, began: @Sendable () -> Void
     ) async throws -> StageResult {
-        began()
         state.withLock { $0.running += 1 }
         defer { state.withLock { $0.running -= 1 } }
+        // Behind the work of other clients, where it can be recalled or stolen.
+        if mounts != nil, world.chance(25) { try await world.clock.sleep(for: .milliseconds(world.below(3_000))) }
+        began()
         let number = begin(order)
         do {
             return try await make(order)
@@ -115,20 +121,31 @@ package final class SimulatedNode: StageRunner {
     private func make(_ order: StageOrder) async throws -> StageResult {
         let start = world.clock.now
         try await fetch(order)
-        try await useCaches(order)
-        try await world.pass(longest: 1_000)
-        try await answerUnlessDead()
+        if mounts == nil { try await useCaches(order) }
+        func work() async throws {
+            try await world.pass(longest: 1_000)
+            try await answerUnlessDead()
+        }
+        var write: BlobDigest?
+        if let mounts { write = try await mounts.run(order, at: meshName, work) } else { try await work() }
         try world.mayFail(world.faults.failingRuns, "run of \(order.title)")
         let layer = world.chance(15) ? nil : world.makeLayer(order)
         if order.isRemembered, let digest = order.digest {
-            state.withLock {
-                $0.steps[digest] = RememberedStep(layer: layer, on: order.base, reading: order.sourceChains ?? [])
-            }
+            let refreshedAt = order.ignoresCache && mounts != nil ? world.milliseconds : 0
+            var step = RememberedStep(
+                layer: layer, on: order.base, reading: order.sourceChains ?? [], refreshedAt: refreshedAt)
+            step.cacheWrite = write
+            state.withLock { $0.steps[digest] = step }
         }
         if let layer { mesh?.add(layer.diffID, at: id) }
         world.say("\(name) ran \(order.title)")
-        return StageResult(layer: layer, pulledFrom: nil, duration: start.duration(to: world.clock.now))
+        var result = StageResult(layer: layer, pulledFrom: nil, duration: start.duration(to: world.clock.now))
+        result.cacheWrite = write
+        return result
     }
+
+    /// As the coordinator knows it.
+    var meshName: String { id == BuildMachine.ownNode ? "" : "n\(id.raw)" }
 
     private var name: String { mesh == nil ? project.builder : "\(project.builder) on \(id.raw)" }
 

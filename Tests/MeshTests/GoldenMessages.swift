@@ -264,10 +264,11 @@ enum GoldenMessages {
             ("certificate.keyless", CertificateAnswer.keyless),
             ("gossip", GossipPacket(bytes: [1, 2, 3])), ("steps", StepQuery(steps: [digest], buildClass: "ci")),
             ("remembered", remembered), ("remembered.stated", stated),
-            ("steps.caches", StepQuery(steps: [], buildClass: "ci", caches: [cacheUse])),
+            ("steps.caches", StepQuery(steps: [], buildClass: "ci", caches: CacheQuery(uses: [cacheUse]))),
             (
                 "remembered.caches",
-                RememberedSteps(steps: [:], caches: [cacheUse: CacheWarmth(idle: 0, coldRun: 9, warmRun: 3)])
+                RememberedSteps(
+                    steps: [:], caches: CacheReport(warmth: [cacheUse: CacheWarmth(idle: 0, coldRun: 9, warmRun: 3)]))
             ),
             ("needs", NeedsQuery(objects: [blob], layers: [shipped])),
             ("needs.takers", NeedsQuery(objects: [blob], layers: [shipped], takers: ["n1"])),

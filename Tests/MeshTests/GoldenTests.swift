@@ -9,7 +9,8 @@ import Testing
     private static let file = URL(filePath: #filePath).deletingLastPathComponent()
         .appending(path: "Inputs/messages-1.txt")
 
-    private static let messages = GoldenMessages.all + GoldenMessages.records + GoldenMessages.frames
+    private static let messages =
+        GoldenMessages.all + GoldenMessages.records + GoldenMessages.caches + GoldenMessages.frames
 
     /// Name and bytes of each line.
     private static func lines() throws -> [(name: String, bytes: [UInt8])] {
@@ -53,7 +54,7 @@ import Testing
 
     @Test func `are read by the fuzzer, too`() {
         let fuzzed = Set(MessageReaders.all.map { ObjectIdentifier($0) })
-        for (name, message) in GoldenMessages.all + GoldenMessages.records {
+        for (name, message) in GoldenMessages.all + GoldenMessages.records + GoldenMessages.caches {
             #expect(fuzzed.contains(ObjectIdentifier(type(of: message))), "\(name) is not in MessageReaders")
         }
     }

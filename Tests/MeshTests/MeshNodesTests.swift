@@ -62,8 +62,9 @@ import Testing
     }
 
     @Test(arguments: [
-        (1, "node 1...1, own 2...6"), (2, "node 1...2, own 3...6"), (3, "node 1...3, own 4...6"),
-        (4, "node 1...4, own 5...6"), (5, "node 1...5, own 6...6"), (6, "node 1...6, own none"),
+        (1, "node 1...1, own 2...7"), (2, "node 1...2, own 3...7"), (3, "node 1...3, own 4...7"),
+        (4, "node 1...4, own 5...7"), (5, "node 1...5, own 6...7"), (6, "node 1...6, own 7...7"),
+        (7, "node 1...7, own none"),
     ])
     func `leave to the client only the work that is too new for them`(version: UInt32, expected: String) throws {
         let card = NodeCard(

@@ -17,57 +17,56 @@ import Testing
         try Kernel.writeFile(name, at: lease.directory, [], mode: 0o644)
     }
 
-    @Test func `persists under its id`() async throws {
+    @Test func `persists under its id`() throws {
         let world = try World()
         let caches = try CacheMounts(path: world.folder("caches"))
-        try write("kept", in: await caches.take(CacheMounts.Request(id: "go")))
-        #expect(try await names(caches.take(CacheMounts.Request(id: "go"))) == ["kept"])
-        #expect(try await names(caches.take(CacheMounts.Request(id: "npm"))) == [])
+        try write("kept", in: try caches.take(CacheMounts.Request(id: "go")))
+        #expect(try names(caches.take(CacheMounts.Request(id: "go"))) == ["kept"])
+        #expect(try names(caches.take(CacheMounts.Request(id: "npm"))) == [])
     }
 
     @Test(arguments: ["../../etc", "/etc", "..", "", "a/b", "\u{0}x", String(repeating: "x", count: 100_000)])
-    func `never leaves its folder by its id`(_ id: String) async throws {
+    func `never leaves its folder by its id`(_ id: String) throws {
         let world = try World()
         let caches = try CacheMounts(path: world.folder("caches"))
-        try write("kept", in: await caches.take(CacheMounts.Request(id: id)))
+        try write("kept", in: try caches.take(CacheMounts.Request(id: id)))
         let tree = try world.tree("caches")
         #expect(tree.count == 3)
         #expect(tree.allSatisfy { $0.prefix(64).allSatisfy(\.isHexDigit) })
     }
 
-    @Test func `belongs to whom its first user said`() async throws {
+    @Test func `belongs to whom its first user said`() throws {
         let world = try World()
         let caches = try CacheMounts(path: world.folder("caches"))
         let owner = FileOwner(uid: 7, gid: 8)
-        _ = try await caches.take(CacheMounts.Request(id: "x", owner: owner, mode: 0o1770))
-        let again = try await caches.take(CacheMounts.Request(id: "x", owner: .root, mode: 0o755))
+        _ = try caches.take(CacheMounts.Request(id: "x", owner: owner, mode: 0o1770))
+        let again = try caches.take(CacheMounts.Request(id: "x", owner: .root, mode: 0o755))
         let status = try Kernel.status(of: again.directory)
         #expect((status.owner, status.group, status.permissions) == (7, 8, 0o1770))
     }
 
-    @Test func `that is shared has many users, one that is private gives each its own`() async throws {
+    @Test func `that is shared has many users, and one that is held exclusively has no other`() throws {
         let world = try World()
         let caches = try CacheMounts(path: world.folder("caches"))
         let shared = CacheMounts.Request(id: "x")
-        let (first, second) = (try await caches.take(shared), try await caches.take(shared))
+        let (first, second) = (try caches.take(shared), try caches.take(shared))
         try write("seen", in: first)
         #expect(try names(second) == ["seen"])
-        let own = CacheMounts.Request(id: "y", sharing: .private)
-        var one: CacheMounts.Lease? = try await caches.take(own)
-        try write("seen", in: try #require(one))
-        let other = try await caches.take(own)
-        #expect(try names(other) == [])
-        one = nil
-        #expect(try await names(caches.take(own)) == ["seen"])
+        #expect(try caches.lease(shared.directory.hex, exclusive: true) == nil)
+        first.end()
+        second.end()
+        let own = try #require(try caches.lease(shared.directory.hex, exclusive: true))
+        #expect(try caches.lease(shared.directory.hex, exclusive: false) == nil)
+        #expect(try names(own) == ["seen"])
+        #expect(try caches.lease("absent", exclusive: false) == nil)
     }
 
-    @Test func `is free when its user goes, though a child that is just being started has its lock open`() async throws
-    {
+    @Test func `is free when its user goes, though a child that is just being started has its lock open`() throws {
         let world = try World()
         let folder = try world.folder("caches")
         let caches = try CacheMounts(path: folder)
         let own = CacheMounts.Request(id: "y", sharing: .private)
-        var one: CacheMounts.Lease? = try await caches.take(own)
+        var one: CacheMounts.Lease? = try caches.take(own)
         try write("seen", in: try #require(one))
         let lock = "\(folder)/\(BlobDigest(of: Array(own.id.utf8)).hex).lock"
         let number = try FileManager.default.contentsOfDirectory(atPath: "/proc/self/fd").first { number in
@@ -76,36 +75,18 @@ import Testing
         let inherited = dup(try #require(number.flatMap { CInt($0) }))
         defer { close(inherited) }
         one = nil
-        #expect(try await names(caches.take(own)) == ["seen"])
-    }
-
-    @Test(.timeLimit(.minutes(5))) func `that is locked is awaited`() async throws {
-        let world = try World()
-        let caches = try CacheMounts(path: world.folder("caches"))
-        let request = CacheMounts.Request(id: "x", sharing: .locked)
-        let first = try await caches.take(request)
-        try await withThrowingTaskGroup(of: [String].self) { group in
-            // It runs up to its first suspension, so it has found the cache locked before the test goes on.
-            group.addImmediateTask {
-                let lease = try await caches.take(request)
-                return try Kernel.names(in: lease.directory).map(\.text)
-            }
-            try write("last", in: first)
-            first.end()
-            #expect(try await group.next() == ["last"])
-        }
+        #expect(try names(caches.take(own)) == ["seen"])
     }
 
     @Test(
-        .timeLimit(.minutes(5)),
         arguments: [
             CacheMounts.Sharing.locked, .shared, .private,
-        ]) func `that its user has already is not awaited`(_ sharing: CacheMounts.Sharing) async throws
+        ]) func `that its user has already is not awaited`(_ sharing: CacheMounts.Sharing) throws
     {
         let world = try World()
         let caches = try CacheMounts(path: world.folder("caches"))
         var request = CacheMounts.Request(id: "x", sharing: .locked)
-        let first = try await caches.take(request)
+        let first = try caches.take(request)
         try Kernel.makeDirectory("sub", at: first.directory, mode: 0o755)
         (request.sharing, request.source) = (sharing, "sub")
         let second = try caches.take(request, from: first)
@@ -113,20 +94,7 @@ import Testing
         #expect(try world.tree("caches").count { $0.hasSuffix("sub/inner") } == 1)
     }
 
-    @Test(.timeLimit(.minutes(5))) func `that is locked is not awaited after cancellation`() async throws {
-        let world = try World()
-        let caches = try CacheMounts(path: world.folder("caches"))
-        let request = CacheMounts.Request(id: "x", sharing: .locked)
-        let first = try await caches.take(request)
-        await withThrowingTaskGroup(of: Void.self) { group in
-            group.addImmediateTask { _ = try await caches.take(request) }
-            group.cancelAll()
-            await #expect(throws: CancellationError.self) { try await group.next() }
-        }
-        withExtendedLifetime(first) {}
-    }
-
-    @Test func `begins with its seed, whose later changes it does not see`() async throws {
+    @Test func `begins with its seed, whose later changes it does not see`() throws {
         let world = try World()
         try world.write("seed/file", "first")
         #expect(unsafe chown(world.path + "/seed", 7, 8) == 0)
@@ -134,17 +102,17 @@ import Testing
         let caches = try CacheMounts(path: world.folder("caches"))
         var request = CacheMounts.Request(id: "x")
         request.seed = try world.root("seed")
-        let lease = try await caches.take(request)
+        let lease = try caches.take(request)
         let status = try Kernel.status(of: lease.directory)
         #expect((status.owner, status.group, status.permissions) == (7, 8, 0o750))
         try world.write("seed/later")
-        #expect(try await names(caches.take(request)) == ["file"])
+        #expect(try names(caches.take(request)) == ["file"])
     }
 
-    @Test func `that a killed process began is removed, unless somebody may be making it`() async throws {
+    @Test func `that a killed process began is removed, unless somebody may be making it`() throws {
         let world = try World()
         let path = try world.folder("caches")
-        let held = try await CacheMounts(path: path).take(CacheMounts.Request(id: "held"))
+        let held = try CacheMounts(path: path).take(CacheMounts.Request(id: "held"))
         let drafts = ["held", "free"].map { "draft-1-2-\(BlobDigest(of: Array($0.utf8)).hex)" }
         for draft in drafts + [drafts[1] + "-3"] { try world.write("caches/\(draft)/file") }
         try CacheMounts.removeDrafts(in: path)
@@ -153,21 +121,29 @@ import Testing
         try CacheMounts.removeDrafts(in: path + "/none")
     }
 
-    @Test func `resolves its source inside itself, at each use`() async throws {
+    @Test func `resolves its source inside itself, at each use`() throws {
         let world = try World()
         try world.write("outside/sub/canary")
         let caches = try CacheMounts(path: world.folder("caches"))
-        let lease = try await caches.take(CacheMounts.Request(id: "x"))
+        let lease = try caches.take(CacheMounts.Request(id: "x"))
         let folder = try #require(try world.tree("caches").first { $0.hasSuffix("/") })
         try world.write("caches/\(folder)sub/inner")
         withExtendedLifetime(lease) {}
         let request = CacheMounts.Request(id: "x", source: "sub")
-        #expect(try await names(caches.take(request)) == ["inner"])
+        #expect(try names(caches.take(request)) == ["inner"])
         try Kernel.removeTree(try FileName(world.path + "/caches/\(folder)sub"))
         for target in ["../../outside/sub", world.path + "/outside/sub", "/proc/self/root/etc"] {
             try world.link("caches/\(folder)sub", to: target)
-            await #expect(throws: SandboxError.self) { try await caches.take(request) }
+            #expect(throws: SandboxError.self) { try caches.take(request) }
             try Kernel.removeTree(try FileName(world.path + "/caches/\(folder)sub"))
         }
+    }
+}
+
+extension CacheMounts {
+    /// The first copy, as a step mounts it.
+    fileprivate func take(_ request: Request) throws -> Lease {
+        let whole = try lease(request.directory.hex, exclusive: request.sharing != .shared, creating: request)
+        return try take(request, from: try #require(whole))
     }
 }

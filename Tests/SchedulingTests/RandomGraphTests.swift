@@ -14,6 +14,12 @@ import Testing
         }
     }
 
+    @Test func `a node that was reserved for a stage does not get the chain that is pinned to another`() {
+        var story = Story(seed: 440_589, faults: .none)
+        story.run()
+        #expect(story.world.violation ?? story.verdict() == nil)
+    }
+
     @Test(.tags(.slow)) func `with keepGoing only what depends on a failed stage is skipped`() {
         Seeds.check { seed in
             var story = Story(seed: seed &+ 10_000_000, faults: .stages(keepGoing: true))

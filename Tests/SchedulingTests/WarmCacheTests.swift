@@ -32,6 +32,52 @@ import Testing
         #expect(story.nodes == [node])
     }
 
+    /// Two nodes of one slot. Node 1 is busy and has the data of the next stage, whose move takes 2 s.
+    private static func awayFromData(allowed: Set<NodeID>? = nil, others: Int = 0) -> SteppedBuild {
+        var story = SteppedBuild(nodes: 2, slots: 1)
+        story.add(StageWork(expected: 100 * second, place: .node(NodeID(1))))
+        story.tell()
+        story.start()
+        var benefit = benefit([1: 2])
+        (benefit.needsData, benefit.allowed) = (true, allowed)
+        story.add(StageWork(expected: 50 * second), benefit: benefit)
+        for _ in 0..<others { story.add(StageWork()) }
+        story.tell()
+        return story
+    }
+
+    private static func tick(_ story: inout SteppedBuild, through seconds: ClosedRange<Int64>) {
+        for now in seconds {
+            story.now = now * second
+            story.send(.tick)
+        }
+    }
+
+    @Test func `data moves once a node has been idle for as long as the move takes`() {
+        var story = Self.awayFromData()
+        Self.tick(&story, through: 0...1)
+        #expect(story.nodes == [1])
+        Self.tick(&story, through: 2...2)
+        #expect(story.nodes == [1, 0])
+    }
+
+    @Test func `time in which the other node works does not count towards a move`() {
+        var story = Self.awayFromData(others: 1)
+        Self.tick(&story, through: 0...10)
+        story.report(1)
+        #expect(story.nodes == [1])
+        story.report(0)
+        #expect(story.nodes == [1] && story.assigned == [StageIndex(1)])
+    }
+
+    @Test func `a stage waits for an allowed node for as long as one is there`() {
+        var story = Self.awayFromData(allowed: [NodeID(1)])
+        Self.tick(&story, through: 0...60)
+        #expect(story.nodes == [1])
+        story.send(.nodeLeft(NodeID(1), .draining))
+        #expect(story.nodes == [1, 0])
+    }
+
     @Test func `a chain goes where a later step of it is warm`() {
         var story = SteppedBuild(nodes: 3, slots: 1)
         let copy = story.add(StageWork(chainable: true))

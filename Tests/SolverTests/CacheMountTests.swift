@@ -49,6 +49,25 @@ import Testing
         #expect(!isAsked && story.shards.count == 1)
     }
 
+    /// Each stage is a RUN with the one cache, on the stage with the given number; the second number is a COPY's source.
+    private static func graph(_ shape: [(on: Int, from: Int?)]) -> CacheGraph {
+        var image = DrawnImage.unstaged("app", .base("alpine"))
+        for (on, from) in shape {
+            var stage = from == nil ? DrawnStage.run("make", on: on) : .copy("files", on: on, from: from)
+            stage.cache = "objects"
+            image.stages.append(stage)
+        }
+        return CacheGraph(image.lowered(image: 0, arguments: [:]).stages)
+    }
+
+    @Test func `writers are partners only if a later step needs them both`() {
+        let fanOut = Self.graph([(0, nil), (1, nil), (1, nil), (2, nil), (3, nil)])
+        #expect((1...5).allSatisfy { fanOut.partners(of: $0, Self.use.cache).isEmpty })
+        let diamond = Self.graph([(0, nil), (1, nil), (1, nil), (2, 3), (4, nil), (1, nil)])
+        #expect((1...6).map { diamond.partners(of: $0, Self.use.cache) } == [[], [3], [2], [], [], []])
+        #expect(diamond.latest(of: diamond.writers(below: 5, Self.use.cache), Self.use.cache) == [2, 3])
+    }
+
     @Test func `the node of the latest run saves most, and one that only other steps warmed least`() {
         var caches = WarmCaches()
         caches.note([

@@ -189,7 +189,8 @@ struct Teller {
         case .remember(let image, let digests):
             let known = steps.filter { digests.contains($0.key) }
             return .remembered(image: image, [NodeMemory(node: BuildMachine.ownNode, steps: known)])
-        case .findCaches(let image, _): return .cachesFound(image: image, [:])
+        case .findCaches(let image, let query): return .cachesFound(image: image, query, [:])
+        case .relocate(let job, _): return .jobFailed(job, message: "misplaced", .lacksCache([:]))
         case .describe(let id): return .described(id, registry.described(id))
         case .inspect(let id, let repo): return .described(id, ([registry] + secondaries)[repo].described(id))
         case .adopt(let id, let repo, _):
@@ -258,7 +259,8 @@ struct Teller {
         case .expand(let request):
             (project.images[request.image].defers(request) ? "name " : "lower ") + project.images[request.image].name
         case .remember(let image, _): "remember \(project.images[image].name)"
-        case .findCaches(let image, _): "find caches of \(project.images[image].name)"
+        case .findCaches(let image, _): image.map { "find caches of \(project.images[$0].name)" }
+        case .relocate(_, let order): "relocate \(order.title)"
         case .describe(let id): "describe @\(id.timestamp)"
         case .inspect(let id, let repo): "inspect @\(id.timestamp) in \(repo)"
         case .adopt(let id, let repo, _): "adopt @\(id.timestamp) from \(repo)"

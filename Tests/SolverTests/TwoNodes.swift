@@ -87,7 +87,10 @@ struct TwoNodes {
                 send(.expanded(image: request.image, project.images[request.image].expansion(request)), at: seconds)
             case .expandEarly(let request): send(.expandedEarly(image: request.image, nil), at: seconds)
             case .remember(let image, let steps): send(.remembered(image: image, memories(steps)), at: seconds)
-            case .findCaches(let image, let uses): send(.cachesFound(image: image, caches(uses)), at: seconds)
+            case .findCaches(let image, let query):
+                let found = query.uses.isEmpty ? [:] : caches(query.uses)
+                send(.cachesFound(image: image, query, found.mapValues { CacheReport(warmth: $0) }), at: seconds)
+            case .relocate(let job, _): send(.jobFailed(job, message: "misplaced", .lacksCache([:])), at: seconds)
             case .run(let jobs, _): shards.append(jobs)
             case .publish(let job, let order):
                 if publishesLate { publishing.append((job, order)) } else { publish(job, order, at: seconds) }

@@ -174,11 +174,10 @@ package struct BuildSession {
             retries: mode.isPlan ? 0 : BuildRequest.retriesMax, repo: parts.repoName(opened.project),
             beganAt: Clock.milliseconds())
         (request.workerWait, request.chainsSteps) = (backend.nodes.workerWait, backend.nodes.stealing == nil)
-        let clock = ContinuousClock()
-        let start = clock.now
+        let start = ContinuousClock.now
         var world = Coordinator.World(
             frontend: try frontend(reading, mode, on: backend), repo: backend.repo, nodes: backend.nodes,
-            report: report, now: { Scheduler.Moment(nanoseconds: start.duration(to: clock.now).nanoseconds) },
+            report: report, now: { Scheduler.Moment(nanoseconds: start.duration(to: .now).nanoseconds) },
             deliver: { [supply = backend.supply, repo = backend.repo] in try await deliver($0, supply, repo) })
         (request.introspection, request.emptiesCacheMounts) = (flags.introspection.onError, flags.emptiesCacheMounts)
         world.terminal = terminal

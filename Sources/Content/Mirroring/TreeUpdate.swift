@@ -33,17 +33,38 @@ package final class TreeUpdate {
         wanted = listing.entries.indices.filter { !difference.isKept($0) && listing.size(of: $0) > 0 }[...]
     }
 
+    /// Stages the wanted files whose content the target has under any name.
+    package func reuseFiles(ofTarget root: Directory) throws {
+        var places: [BlobDigest: Int] = [:]
+        for (index, entry) in difference.old.entries.enumerated() {
+            if case .regular(_, let content) = entry.kind { places[content] = index }
+        }
+        let tree = TreeHandles(difference.old, at: root)
+        try stage { index in
+            guard case .regular(_, let content) = listing.entries[index].kind else { return nil }
+            return try places[content].flatMap(tree.file)
+        }
+    }
+
     /// Stages the wanted files that `root` has at the same path with the same content. Others may write to it meanwhile.
     package func reuseFiles(of root: Directory) throws {
-        let (tree, buffer) = (TreeHandles(listing, at: root), FileBuffer())
+        let tree = TreeHandles(listing, at: root)
         var absentParent: Int?
-        wanted = try wanted.filter { index in
+        try stage { index in
             let parent = listing.entries[index].parent
             guard parent != absentParent, (try? tree.directory(parent)) != nil else {
                 absentParent = parent
-                return true
+                return nil
             }
-            guard let file = try? tree.file(index) else { return true }
+            return try? tree.file(index)
+        }
+    }
+
+    /// - Parameter find: gives a file that may have the entry's content.
+    private func stage(_ find: (Int) throws -> OpenFile?) throws {
+        let buffer = FileBuffer()
+        wanted = try wanted.filter { index in
+            guard let file = try find(index) else { return true }
             let (size, content) = try buffer.hash(file, copyingTo: try staging.makeFile(Self.stagedName(index)))
             if listing.entries[index].kind == .regular(size: size, content: content) { return false }
             try staging.remove(Self.stagedName(index))

@@ -105,7 +105,9 @@ extension ImageExpansion {
         // werf leaves it in the images that it builds.
         if environment["SSH_AUTH_SOCK"] == Self.agentSocket { environment["SSH_AUTH_SOCK"] = nil }
         // A mount point inside another one is mounted after it.
-        var all = mounts.sorted { $0.to.utf8.lexicographicallyPrecedes($1.to.utf8) }.map(runMount)
+        var all = mounts.sorted { $0.to.utf8.lexicographicallyPrecedes($1.to.utf8) }.map {
+            settings.mount($0, of: image, for: platform)
+        }
         all += image.secrets.map {
             .secret(
                 id: $0.id, target: "/run/secrets/" + $0.id, environment: nil, required: true, mode: 0o400, uid: 0,
@@ -120,21 +122,6 @@ extension ImageExpansion {
             mounts: all, network: image.network == "none" ? .none : .host, wantsHostNetwork: image.network == "host")
         commands.keptMountPoints = mounts.map(\.to)
         return commands
-    }
-
-    func runMount(_ mount: StapelMount) -> RunMount {
-        switch mount.source {
-        case .temporaryDirectory:
-            let id = JoinedHash.sha256([settings.buildID, image.name, platform.description, mount.to])
-            return .temporary(id: id, target: mount.to)
-        case .buildDirectory:
-            // Platforms are built at the same time, and a werf.yaml has no way to keep their files apart.
-            let suffix = platform.nameInDigests.map { "\n" + $0 } ?? ""
-            return .cache(
-                id: "build_dir \(settings.project) \(mount.to)" + suffix, from: nil, source: "/", target: mount.to,
-                sharing: .shared, readOnly: false, mode: nil, uid: nil, gid: nil)
-        case .path(let written): return settings.mount(ofPath: written, at: mount.to)
-        }
     }
 
     /// The place of the answer's stage with this number.

@@ -66,7 +66,7 @@ struct ImageExpansion: Sendable {
         stage.labels["werf.io/base-image-id"] = below.map { .text($0.facts.imageID.description) }
         stage.ignoresCache = settings.noCache.covers(name: draft.kind.rawValue.lowercased())
         if let user = draft.kind.userStage, !image.commands(of: user).isEmpty {
-            stage.deferredMounts = mounts.map(runMount)
+            stage.deferredMounts = mounts.map { settings.mount($0, of: image, for: platform) }
         }
         if draft.kind == .from, case .image(let name) = image.base {
             stage.deferredBase = published(name, neededImages).facts.imageID

@@ -57,6 +57,21 @@ package protocol StapelWorld: Sendable {
 }
 
 extension StapelSettings {
+    func mount(_ mount: StapelMount, of image: StapelImage, for platform: Platform) -> RunMount {
+        switch mount.source {
+        case .temporaryDirectory:
+            let id = JoinedHash.sha256([buildID, image.name, platform.description, mount.to])
+            return .temporary(id: id, target: mount.to)
+        case .buildDirectory:
+            // Platforms are built at the same time, and a werf.yaml has no way to keep their files apart.
+            let suffix = platform.nameInDigests.map { "\n" + $0 } ?? ""
+            return .cache(
+                id: "build_dir \(project) \(mount.to)" + suffix, from: nil, source: "/", target: mount.to,
+                sharing: .shared, readOnly: false, mode: nil, uid: nil, gid: nil)
+        case .path(let written): return self.mount(ofPath: written, at: mount.to)
+        }
+    }
+
     /// What a `fromPath` stands for: a path of this host, or a cache.
     package func mount(ofPath written: String, at target: String) -> RunMount {
         let isInHome = written == "~" || written.hasPrefix("~/")

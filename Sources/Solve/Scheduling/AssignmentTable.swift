@@ -82,3 +82,24 @@ struct AssignmentTable: Sendable {
         freeRows.append(row)
     }
 }
+
+extension AssignmentTable {
+    /// The shard and its copy no longer stand for each other.
+    mutating func separate(_ row: Int) {
+        let twin = rows[row].twin
+        guard twin >= 0 else { return }
+        rows[row].twin = -1
+        rows[twin].twin = -1
+    }
+
+    /// Shards that the node counts, too: not those whose inputs are on their way.
+    func runs(at node: Int) -> Int {
+        rows.count { $0.isHeld && $0.node == node && $0.slot == .run && !$0.awaitsSupply }
+    }
+
+    /// Nanoseconds until the first shard on these nodes should end; 0 when one is overdue, waits or has no learned duration.
+    func timeUntilFreeSlot(among nodes: NodeBits, at now: Scheduler.Moment) -> Int64 {
+        rows.lazy.filter { $0.isHeld && $0.slot == .run && nodes.contains($0.node) }
+            .map { $0.started ? max($0.expected - now.nanoseconds(since: $0.since), 0) : 0 }.min() ?? 0
+    }
+}

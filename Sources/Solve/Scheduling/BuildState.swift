@@ -150,6 +150,19 @@ struct BuildState: Sendable {
         }
     }
 
+    mutating func fail(_ stage: Int) {
+        graph.setPhase(stage, .failed)
+        graph.setOwner(stage, Int32(stage))
+        if firstFailure == nil { firstFailure = Scheduler.StageIndex(Int32(stage)) }
+    }
+
+    /// Nothing is queued any more.
+    mutating func stop(_ reason: Scheduler.StopReason) {
+        (stopping, parked, boundQueues) = (reason, [], [])
+        queues = [ReadyHeap(), ReadyHeap()]
+        boundNodes = [NodeBits(), NodeBits()]
+    }
+
     /// Back from a node that did not run it to the end.
     mutating func requeue(_ stage: Int, nodes: NodeBits) {
         graph.setOwner(stage, -1)

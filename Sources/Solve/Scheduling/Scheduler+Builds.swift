@@ -62,10 +62,8 @@ extension Scheduler {
     /// The stage failed for the last time.
     mutating func fail(_ stage: Int, of build: Int, _ effects: inout [Effect]) {
         let index = StageIndex(Int32(stage))
-        builds[build].graph.setPhase(stage, .failed)
-        builds[build].graph.setOwner(stage, Int32(stage))
+        builds[build].fail(stage)
         effects.append(.failed(builds[build].id, index))
-        if builds[build].firstFailure == nil { builds[build].firstFailure = index }
         guard builds[build].mayBeStopped else { return }
         let skipped = builds[build].graph.skipDescendants(of: stage)
         for other in skipped { effects.append(.skipped(builds[build].id, StageIndex(other), because: index)) }
@@ -78,11 +76,7 @@ extension Scheduler {
 
     // Asks all its shards to stop, and starts nothing more.
     private mutating func stop(_ build: Int, _ reason: StopReason, _ effects: inout [Effect]) {
-        builds[build].stopping = reason
-        builds[build].queues = [ReadyHeap(), ReadyHeap()]
-        builds[build].parked = []
-        builds[build].boundQueues = []
-        builds[build].boundNodes = [NodeBits(), NodeBits()]
+        builds[build].stop(reason)
         for node in nodes.indices where nodes[node].reserved?.build == build { releaseReservation(node) }
         for row in shards.rows.indices where self.build(of: row) == build {
             if reason == .replanned, shards.rows[row].started { continue }

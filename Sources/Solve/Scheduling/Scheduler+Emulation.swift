@@ -16,10 +16,10 @@ extension Scheduler {
         let hosts = hosts(for: parked.needs)
         guard hosts.hasChoice, hasIdleNode(among: hosts.emulating, for: build) else { return }
         let slots = Int64(hosts.native.members.reduce(0) { $0 + nodes[$1].slots(.run) })
-        let untilFree = timeUntilFreeSlot(among: hosts.native)
+        let untilFree = shards.timeUntilFreeSlot(among: hosts.native, at: now)
         var ahead: Int64 = 0
         var seen: Set<Int> = []
-        for stage in parked.stages.sorted where isQueued(stage, of: build) && seen.insert(stage).inserted {
+        for stage in parked.stages.sorted where builds[build].graph.isQueued(stage) && seen.insert(stage).inserted {
             let work = builds[build].graph.works[stage]
             if let cost = work.emulationCost {
                 let since = builds[build].nativeWaits[stage] ?? now
@@ -45,7 +45,7 @@ extension Scheduler {
     /// the stages after it were not compared.
     @discardableResult
     mutating func emulate(_ stage: Int, of build: Int, _ effects: inout [Effect]) -> Bool {
-        guard builds[build].stopping == nil, isQueued(stage, of: build) else { return false }
+        guard builds[build].stopping == nil, builds[build].graph.isQueued(stage) else { return false }
         let hosts = hosts(for: builds[build].graph.works[stage].requirements)
         guard hasIdleNode(among: hosts.emulating, for: build), !hasIdleNode(among: hosts.native, for: build) else {
             return false
@@ -60,22 +60,14 @@ extension Scheduler {
         return true
     }
 
-    private func isQueued(_ stage: Int, of build: Int) -> Bool {
-        builds[build].graph.stages[stage].phase == .ready && builds[build].graph.stages[stage].bound < 0
-    }
-
     private func hasIdleNode(among candidates: NodeBits, for build: Int) -> Bool {
         candidates.members.contains { nodes[$0].idleSlots(.run) > 0 && !builds[build].fullNodes.contains($0) }
-    }
-
-    /// Nanoseconds until the first shard on these nodes should end; 0 when one is overdue, waits or has no learned duration.
-    private func timeUntilFreeSlot(among candidates: NodeBits) -> Int64 {
-        shards.rows.lazy.filter { $0.isHeld && $0.slot == .run && candidates.contains($0.node) }
-            .map { $0.started ? max($0.expected - now.nanoseconds(since: $0.since), 0) : 0 }.min() ?? 0
     }
 }
 
 extension BuildGraph {
+    fileprivate func isQueued(_ stage: Int) -> Bool { stages[stage].phase == .ready && stages[stage].bound < 0 }
+
     /// Nanoseconds; 0: unknown.
     func expectedEmulated(_ shard: Scheduler.Shard) -> Int64 {
         guard works[Int(shard[0].raw)].expectedEmulated > 0 else { return 0 }

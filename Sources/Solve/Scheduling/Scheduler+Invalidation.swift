@@ -41,7 +41,7 @@ extension Scheduler {
         guard let assignment = shards.held(row) else { return [] }
         stopShard(row, reason, &effects)
         if assignment.twin >= 0 { stopShard(assignment.twin, reason, &effects) }
-        separate(row)
+        shards.separate(row)
         var stopped: [Int] = []
         for position in assignment.shard.indices where !assignment.isReported(position) {
             let stage = Int(assignment.shard[position].raw)

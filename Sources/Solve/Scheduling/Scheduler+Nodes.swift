@@ -15,16 +15,11 @@ extension Scheduler {
         nodes[node].capacity = capacity
         if hasOtherVersions { countVersions() }
         countPlatforms()
-        nodes[node].runByOthers = capacity.busy > 0 ? max(capacity.busy - ownRuns(at: node), 0) : 0
+        nodes[node].runByOthers = capacity.busy > 0 ? max(capacity.busy - shards.runs(at: node), 0) : 0
         if nodes[node].runByOthers > 0 { sharesNodes = true }
         nodes[node].presence = .present
         presentNodes.set(node, to: true)
         refresh(node)
-    }
-
-    /// Shards that the node counts, too: not those whose inputs are on their way.
-    private func ownRuns(at node: Int) -> Int {
-        shards.rows.count { $0.isHeld && $0.node == node && $0.slot == .run && !$0.awaitsSupply }
     }
 
     mutating func drain(_ id: NodeID, _ effects: inout [Effect]) {

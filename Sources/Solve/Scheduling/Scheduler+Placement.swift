@@ -89,7 +89,9 @@ extension Scheduler {
         while let node = next {
             next = reservedNodes.first(from: node + 1, notIn: NodeBits())
             guard let reserved = nodes[node].reserved else { continue }
-            guard builds[reserved.build].graph.stages[reserved.stage].phase == .ready,
+            // A stage that was queued twice may be bound to a larger node by now, with a chain that is pinned there.
+            let stage = builds[reserved.build].graph.stages[reserved.stage]
+            guard stage.phase == .ready, stage.bound < 0 || stage.bound == node,
                 mayRun(reserved.stage, of: reserved.build, on: node)
             else {
                 releaseReservation(node)

@@ -26,7 +26,7 @@ extension Scheduler {
             idle[index] -= 1
             recall(row, &effects)
         }
-        for row in rowsByUrgency(where: { isOverdue($0) }) {
+        for row in rowsByUrgency(where: { $0.isOverdue(at: now) }) {
             guard let assignment = shards.held(row), idle[assignment.slot.index] > 0 else { continue }
             idle[assignment.slot.index] -= 1
             copy(row, &effects)
@@ -106,15 +106,6 @@ extension Scheduler {
         return max(Scheduler.waitMax << Int64(min(recalls, Scheduler.waitDoublingsMax)), cacheAdvantage(of: assignment))
     }
 
-    private func isOverdue(_ assignment: Assignment) -> Bool {
-        guard assignment.movable, assignment.started, !assignment.stopping, assignment.twin < 0,
-            !assignment.copyFailed, assignment.expected > 0
-        else { return false }
-        let elapsed = now.nanoseconds(since: assignment.since)
-        return elapsed >= assignment.expected.clampedProduct(Scheduler.overdueFactor)
-            && elapsed >= assignment.expected.clampedSum(Scheduler.overdueMin)
-    }
-
     // Critical path first.
     private func rowsByUrgency(where condition: (Assignment) -> Bool) -> [Int] {
         var found: [(rank: Int64, row: Int)] = []
@@ -136,6 +127,15 @@ extension Scheduler {
         }
         // The idle slots that the caller counted may all be on nodes that do not take it.
         return others.members.contains { !closed.contains($0) && nodes[$0].idleSlots(assignment.slot) > 0 }
+    }
+}
+
+extension Assignment {
+    fileprivate func isOverdue(at now: Scheduler.Moment) -> Bool {
+        guard movable, started, !stopping, twin < 0, !copyFailed, expected > 0 else { return false }
+        let elapsed = now.nanoseconds(since: since)
+        return elapsed >= expected.clampedProduct(Scheduler.overdueFactor)
+            && elapsed >= expected.clampedSum(Scheduler.overdueMin)
     }
 }
 

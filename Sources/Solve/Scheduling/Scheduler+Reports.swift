@@ -81,7 +81,7 @@ extension Scheduler {
         stopShard(twin, .overtaken, &effects)
         if shards.rows[twin].awaited { builds[build].awaited -= 1 }
         shards.rows[twin].awaited = false
-        separate(row)
+        shards.separate(row)
     }
 
     private mutating func handOver(_ row: Int, to other: Int, of build: Int) {
@@ -89,13 +89,6 @@ extension Scheduler {
         for stage in assignment.shard where owns(row, Int(stage.raw), of: build) {
             builds[build].graph.setOwner(Int(stage.raw), Int32(other))
         }
-    }
-
-    mutating func separate(_ row: Int) {
-        let twin = shards.rows[row].twin
-        guard twin >= 0 else { return }
-        shards.rows[row].twin = -1
-        shards.rows[twin].twin = -1
     }
 
     /// The node won't run the shard's stages from `position` on: they fail, go to the copy, or become ready again.
@@ -110,7 +103,7 @@ extension Scheduler {
         if let build = build(of: row) {
             if assignment.twin >= 0 {
                 handOver(row, to: assignment.twin, of: build)
-                separate(row)
+                shards.separate(row)
             } else {
                 giveBack(
                     rest.filter { owns(row, $0, of: build) }, of: build, node: assignment.node,
@@ -119,7 +112,7 @@ extension Scheduler {
             }
         }
         guard shards.rows[row].isOver else { return }
-        separate(row)
+        shards.separate(row)
         close(row)
     }
 

@@ -5,7 +5,10 @@ import Scheduling
 import Stages
 
 extension BuildMachine {
-    var cacheWriters: CacheWriters { CacheWriters(images: images, makers: makers, nodes: carryover.arrivals) }
+    var cacheWriters: CacheWriters {
+        CacheWriters(
+            images: images, makers: makers, nodes: carryover.arrivals, now: carryover.unixMilliseconds(at: now))
+    }
 
     /// Called before a stage of the image is built. The step caches come first: they name the writes to ask for.
     mutating func askCaches(_ image: Int, withSteps: Bool) -> [Effect] {
@@ -57,15 +60,15 @@ extension BuildMachine {
         return effects + finished(job, .stopped)
     }
 
-    /// Nil unless the job lacked what earlier steps wrote, for the first time.
+    /// Nil unless the job lacked what earlier steps wrote, for the first time. Steps that fail while the build waits to be
+    /// planned again share that round.
     mutating func runWritersAgain(after job: Job, _ outcome: String) -> [Effect]? {
-        guard phase == .building, request.retries > 0, case .run(let index) = vertices[job.vertex] else { return nil }
-        let lost = carryover.caches.lostWriters(of: job, index, cacheWriters)
-        guard carryover.caches.renewals.runAgain(lost, for: index, cacheWriters) else { return nil }
+        guard phase == .building || !lostForGood.isEmpty, request.retries > 0,
+            case .run(let index) = vertices[job.vertex],
+            let reason = carryover.caches.runWritersAgain(for: job, index, which: outcome, cacheWriters)
+        else { return nil }
+        guard phase == .building else { return [.report(.warning(reason))] }
         carryover.addSpareRound()
-        let names = lost.map { title(of: $0).description }.joined(separator: ", ")
-        return planAgain(
-            "\(title(of: index)) \(outcome) without the lost files of its cache mount, so \(names) will run again before one retry"
-        )
+        return planAgain(reason)
     }
 }

@@ -67,7 +67,7 @@ extension BuildMachine {
         if let restart = restartImage(after: job, message, end) {
             return [.report(.stageStopped(title))] + restart + finished(job, .stopped)
         }
-        if end == .failed, let again = runWritersAgain(after: job, "failed (\(message))") {
+        if end == .failed, let again = runWritersAgain(after: job, "failed") {
             return [.report(.stageStopped(title))] + again + finished(job, .stopped)
         }
         switch end {

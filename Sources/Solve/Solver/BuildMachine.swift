@@ -163,7 +163,7 @@ package struct BuildMachine: Sendable {
     private mutating func answered(_ event: Event) -> [Effect] {
         switch event {
         case .listed(let tags, let secondary):
-            let clock = request.beganAt + (now.nanoseconds - carryover.startedAt.nanoseconds) / 1_000_000
+            let clock = carryover.unixMilliseconds(at: now)
             repos.listings = ([tags] + secondary).map { TagListing($0, now: clock) }
             return warnings() + openFirst()
         case .expanded(let image, let expansion): return expanded(image, expansion)

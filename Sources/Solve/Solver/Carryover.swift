@@ -23,14 +23,17 @@ struct Carryover: Sendable {
     var measured: [String: Int64] = [:]
     var temporaries = TemporaryHosts()
     /// A new round keeps only its `renewals`.
-    var caches: CacheMountPlan
+    var caches = CacheMountPlan()
 
     init(_ request: BuildRequest, nodes: [NodeArrival], hasFixedNodes: Bool, startedAt: Scheduler.Moment) {
         self.request = request
         self.hasFixedNodes = hasFixedNodes
         self.startedAt = startedAt
-        caches = CacheMountPlan(beganAt: request.beganAt)
         for node in nodes { arrivals[node.id] = node }
+    }
+
+    func unixMilliseconds(at now: Scheduler.Moment) -> Int64 {
+        request.beganAt + (now.nanoseconds - startedAt.nanoseconds) / 1_000_000
     }
 
     var hasRoundsLeft: Bool { round < request.retries + spareRounds }
@@ -38,7 +41,7 @@ struct Carryover: Sendable {
     /// - Returns: the nodes that the round begins with, in the order in which they join.
     mutating func beginNextRound() -> [NodeArrival] {
         round += 1
-        caches = CacheMountPlan(beganAt: request.beganAt, renewals: caches.renewals)
+        caches = CacheMountPlan(renewals: caches.renewals)
         return arrivals.values.sorted { $0.id.raw < $1.id.raw }
     }
 

@@ -11,6 +11,8 @@ extension SeededStory {
     package static let dyingNodes = told { await MeshStories.told($0, $1) }
     package static let mixedPlatforms = told { await MeshStories.told($0, $1, mixesPlatforms: true) }
     package static let warmCaches = told(CacheScenarios.commits)
+    package static let cacheRule = told { await CacheRuleStory.told($0, $1) }
+    package static let cacheRuleIgnored = told { await CacheRuleStory.told($0, $1, ignoresNeeds: true) }
     package static let dyingWarmNodes = told {
         await MeshStories.told($0, $1, mixesPlatforms: $0.isMultiple(of: 3), hasCaches: true)
     }

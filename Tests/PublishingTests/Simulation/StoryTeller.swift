@@ -9,7 +9,7 @@ enum StoryTeller {
         "Builds": [
             .builtTwice, .harmlessHistory, .wildHistory, .keptGoing, .sharedFailures, .stoppedBuild, .twoBuilders,
             .dyingNodes, .checks, .calmRecords, .harmlessRecords, .wildRecords, .calmBranches, .harmlessBranches,
-            .wildBranches, .mixedPlatforms, .indexes, .warmCaches, .dyingWarmNodes,
+            .wildBranches, .mixedPlatforms, .indexes, .warmCaches, .dyingWarmNodes, .cacheRule,
             inTurn(.chains, .chainsOfTwoBuilders, .chainsOnDyingNodes),
         ],
         "Mesh": [

@@ -53,7 +53,9 @@ package final class CacheReceiver {
         let staging = try Staging(in: copies.store)
         let update = TreeUpdate(to: listing, from: target?.listing, staging: try Directory(staging.path))
         let sources = isSpare ? [entry] : own.sorted { $0.sharesHistory(with: entry) && !$1.sharesHistory(with: entry) }
-        for other in sources.prefix(Self.sourcesMax) where update.wantedBytes > 0 {
+        if let target { try update.reuseFiles(ofTarget: Directory(duplicating: target.lease.descriptor)) }
+        for other in sources.prefix(Self.sourcesMax) where other.place != target?.entry.place && update.wantedBytes > 0
+        {
             if let root = try? Directory(copies.path(other.place)) { try update.reuseFiles(of: root) }
         }
         (wanted, source, files, self.isSpare) = (request, entry, listing.digest, isSpare)

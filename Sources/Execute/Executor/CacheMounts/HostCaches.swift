@@ -94,8 +94,10 @@ package final class HostCaches: Sendable {
     /// - Returns: from where and how many bytes, if it did.
     func obtain(_ request: CacheRequest) async throws -> (node: String, bytes: Int64)? {
         guard let peers, !request.need.writes.isEmpty else { return nil }
+        _ = try copies.mounts()
+        // A step whose copy is here does not wait for another step's fetch.
+        guard try request.need.keepsSpare || candidates(request).isEmpty else { return nil }
         return try await fetches.run(request.key) {
-            _ = try copies.mounts()
             let own = try candidates(request)
             guard own.isEmpty else {
                 // Without a spare the other nodes wait longer, which fails nothing.
@@ -138,8 +140,10 @@ package final class HostCaches: Sendable {
         _ request: CacheRequest, as mount: CacheMounts.Request, write: BlobDigest?, step: BlobDigest?
     ) async throws -> Mounted {
         let mounts = try copies.mounts()
+        var hasSurplus = false
         while true {
             let mounted = try copies.update(request.key, directory: request.directory) { record in
+                defer { hasSurplus = !record.surplus(now: NodeRunner.unixMilliseconds).isEmpty }
                 let mounted = try lease(request, as: mount, step: step, of: &record, in: mounts)
                 if let mounted {
                     record.noteUse(
@@ -149,7 +153,7 @@ package final class HostCaches: Sendable {
                 return mounted
             }
             if let mounted {
-                if mounted.isNew { copies.removeSurplus(of: request.key, in: mounts) }
+                if hasSurplus { copies.removeSurplus(of: request.key, in: mounts) }
                 return mounted
             }
             try await Task.sleep(for: Self.lockInterval)

@@ -28,7 +28,7 @@ struct CacheLocations: Sendable {
 
     private struct Known: Sendable {
         let node: Scheduler.NodeID
-        var copy: CacheCopy
+        let copy: CacheCopy
     }
 
     /// Milliseconds: a node's estimate is not trusted beyond an hour.
@@ -36,38 +36,48 @@ struct CacheLocations: Sendable {
 
     /// By cache. One copy may stand here several times, with the writes of different questions.
     private var known: [BlobDigest: [Known]] = [:]
-    /// By cache, the writes that all nodes were asked for, and those of this build's runs.
-    private var asked: [BlobDigest: Set<BlobDigest>] = [:]
+    /// By cache, the writes of each question that all nodes were asked.
+    private var asked: [BlobDigest: [Set<BlobDigest>]] = [:]
+    /// By cache and write, the newest generation in which a node ever reported it.
+    private var reported: [BlobDigest: [BlobDigest: Int64]] = [:]
 
-    /// The answers replace what was known of the query's writes.
     mutating func note(_ reports: [Scheduler.NodeID: CacheReport], for query: CacheQuery, _ writers: CacheWriters) {
         for item in query.items {
-            let ids = Set(item.writes)
-            asked[item.cache, default: []].formUnion(ids)
-            var copies = (known[item.cache] ?? []).compactMap { known -> Known? in
-                guard writers.nodes[known.node] != nil else { return nil }
-                // An older node can't confirm what this build wrote there.
-                guard writers.tracksWrites(known.node) else { return known }
-                var copy = CacheCopy(
-                    writes: known.copy.writes.filter { !ids.contains($0) },
-                    missing: known.copy.missing.contains(where: ids.contains) ? [] : known.copy.missing,
-                    generation: known.copy.generation)
-                copy.moveTime = known.copy.moveTime
-                let isSame = copy.isComplete == known.copy.isComplete
-                return isSame && !(copy.writes.isEmpty && copy.isComplete) ? Known(node: known.node, copy: copy) : nil
-            }
+            asked[item.cache, default: []].append(Set(item.writes))
             for (node, report) in reports.sorted(by: { $0.key.raw < $1.key.raw }) {
-                copies += report.items.filter { $0.cache == item.cache }.flatMap(\.copies).map {
-                    Known(node: node, copy: $0)
+                var copies = report.items.filter { $0.cache == item.cache }.flatMap(\.copies)
+                if !writers.tracksWrites(node), report.warmth.keys.contains(where: { $0.cache == item.cache }) {
+                    copies = [CacheCopy()]
+                    copies[0].untrackedUntil = .max
                 }
-                guard !writers.tracksWrites(node), report.warmth.keys.contains(where: { $0.cache == item.cache }) else {
-                    continue
-                }
-                var copy = CacheCopy()
-                copy.untrackedUntil = .max
-                copies.append(Known(node: node, copy: copy))
+                for copy in copies { add(copy, at: node, in: item.cache) }
             }
-            known[item.cache] = copies
+        }
+    }
+
+    private mutating func add(_ copy: CacheCopy, at node: Scheduler.NodeID, in cache: BlobDigest) {
+        for id in copy.writes + copy.missing {
+            reported[cache, default: [:]][id] = max(reported[cache]?[id] ?? 0, copy.generation)
+        }
+        guard known[cache]?.contains(where: { $0.node == node && $0.copy == copy }) != true else { return }
+        known[cache, default: []].append(Known(node: node, copy: copy))
+    }
+
+    /// Drops the copies that have any of the query's writes. Their other writes must then be asked for again.
+    mutating func forget(_ query: CacheQuery, _ writers: CacheWriters) {
+        for item in query.items {
+            var doubted: Set<BlobDigest> = []
+            known[item.cache]?.removeAll { known in
+                let ids = known.copy.writes + known.copy.missing
+                let isAffected = ids.contains(where: item.writes.contains) || known.copy.untrackedUntil != nil
+                // An older node can't be asked, so what is known of it holds while it is there.
+                guard writers.nodes[known.node] == nil || isAffected && writers.tracksWrites(known.node) else {
+                    return false
+                }
+                doubted.formUnion(ids)
+                return true
+            }
+            asked[item.cache]?.removeAll { !$0.isDisjoint(with: doubted) }
         }
     }
 
@@ -82,7 +92,6 @@ struct CacheLocations: Sendable {
         copy.add((ids.isEmpty ? [] : source?.copy.writes ?? []) + ids + [write].compactMap(\.self))
         copy.moveTime = max(moveTime, ids.isEmpty ? 0 : source?.copy.moveTime ?? 0)
         known[need.cache, default: []].insert(Known(node: node, copy: copy), at: 0)
-        if let write { asked[need.cache, default: []].insert(write) }
     }
 
     /// Nil when the nodes must be asked: they never were, or those that had the data have left and may have handed it over.
@@ -96,8 +105,8 @@ struct CacheLocations: Sendable {
         let present = covering.filter { writers.nodes[$0.node] != nil }
         var usable = present.filter { sends($0) || writers.hasSlots($0.node) }
         if usable.contains(where: \.copy.isComplete) { usable.removeAll { !$0.copy.isComplete } }
-        let isAsked = writes.allSatisfy { asked[cache]?.contains($0.id) == true }
-        guard usable.first?.copy.isComplete == true || isAsked && present.count == covering.count else { return nil }
+        let isAsked = asked[cache]?.contains { $0.isSuperset(of: exact.map(\.id)) } ?? false
+        guard !usable.isEmpty || isAsked && present.count == covering.count else { return nil }
         func nodes(_ copies: [Known]) -> [Scheduler.NodeID] { Set(copies.map(\.node)).sorted { $0.raw < $1.raw } }
         return Holders(
             nodes: nodes(usable), senders: nodes(usable.filter(sends)),
@@ -105,8 +114,8 @@ struct CacheLocations: Sendable {
             moveTime: min(max(usable.map(\.copy.moveTime).max() ?? 0, 0), Self.moveTimeMax))
     }
 
-    /// Whether some copy was said to have the write, or to stand in for it.
+    /// Whether some copy was ever said to have the write, or to stand in for it.
     func wasFound(_ write: BlobDigest, in cache: BlobDigest, generation: Int64) -> Bool {
-        known[cache]?.contains { $0.copy.generation >= generation && $0.copy.covers([CacheWrite(id: write)]) } ?? false
+        reported[cache]?[write].map { $0 >= generation } ?? false
     }
 }

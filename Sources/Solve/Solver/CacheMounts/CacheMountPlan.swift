@@ -35,7 +35,7 @@ struct CacheMountPlan: Sendable {
     private static let spareTimeMax: Int64 = 30_000
     private static let hour: Int64 = 3_600_000
 
-    private var table: CacheWriteTable
+    private var table = CacheWriteTable()
     private var locations = CacheLocations()
     private var readers: [StageIndex: Reader] = [:]
     /// By the digest of a writer, the planned stages that need its write.
@@ -46,9 +46,7 @@ struct CacheMountPlan: Sendable {
     private var misplaced: Set<BuildMachine.Job> = []
     var renewals: CacheRenewals
 
-    init(beganAt: Int64, renewals: CacheRenewals = CacheRenewals()) {
-        (table, self.renewals) = (CacheWriteTable(beganAt: beganAt), renewals)
-    }
+    init(renewals: CacheRenewals = CacheRenewals()) { self.renewals = renewals }
 
     // MARK: Questions
 
@@ -81,7 +79,7 @@ struct CacheMountPlan: Sendable {
     mutating func note(_ reports: [Scheduler.NodeID: CacheReport], for query: CacheQuery, _ writers: CacheWriters)
         -> CacheQuery?
     {
-        table.note(reports)
+        table.note(reports, now: writers.now)
         locations.note(reports, for: query, writers)
         guard renewals.note(reports, for: query) else { return nil }
         var next = query
@@ -260,16 +258,23 @@ struct CacheMountPlan: Sendable {
     ) -> Bool {
         let wasKnown = needs(of: index, writers).allSatisfy { $0.writes.isEmpty || $0.holders != nil }
         let stated = sent[job] ?? []
+        locations.forget(CacheQuery(refreshing: stated), writers)
         locations.note(reports, for: CacheQuery(refreshing: stated), writers)
         let isHard = misplaced.remove(job) != nil ? wasKnown : stated.allSatisfy(\.holders.isEmpty)
         readers[index, default: Reader()].setbacks += isHard ? Self.hardSetback : 1
         return readers[index]?.setbacks ?? 0 <= Self.setbacksMax + Self.hardSetback
     }
 
-    /// The writers to run again after the job's failure; none if it had all of their data.
-    func lostWriters(of job: BuildMachine.Job, _ index: StageIndex, _ writers: CacheWriters) -> [StageIndex] {
+    /// Marks the writers whose data the job lacked, and says so. Nil if it lacked none, or has had its retry.
+    mutating func runWritersAgain(
+        for job: BuildMachine.Job, _ index: StageIndex, which outcome: String, _ writers: CacheWriters
+    ) -> String? {
         let caches = (sent[job] ?? []).filter { $0.fallback != .none }.map(\.cache)
-        return Set(caches.flatMap { writers.lineage(below: index, $0).all }).sorted()
+        let lost = Set(caches.flatMap { writers.lineage(below: index, $0).all }).sorted()
+        guard renewals.runAgain(lost, for: index, writers) else { return nil }
+        let names = lost.map { writers[$0].stage.title.description }.joined(separator: ", ")
+        return
+            "\(writers[index].stage.title) \(outcome) without the lost files of its cache mount, so \(names) will run again before one retry"
     }
 }
 

@@ -5,16 +5,13 @@ import Scheduling
 import Stages
 
 struct CacheWriteTable: Sendable {
-    /// Milliseconds from the end of a step to the publication of its stage.
-    private static let publishTimeMax: Int64 = 3_600_000
+    /// Milliseconds from the end of a step to the publication of its stage. After a slower one its writes count as lost.
+    private static let publishTimeMax: Int64 = 300_000
 
-    /// Unix milliseconds.
-    private let beganAt: Int64
     /// What nodes have cached of the writing steps.
     private var hits: [StageDigest: [(node: Scheduler.NodeID, step: RememberedStep)]] = [:]
-    private var warmth: [CacheUse: [Scheduler.NodeID: CacheWarmth]] = [:]
-
-    init(beganAt: Int64) { self.beganAt = beganAt }
+    /// Unix milliseconds at which a step of that name last used the cache on each node.
+    private var lastUses: [CacheUse: [Scheduler.NodeID: Int64]] = [:]
 
     mutating func note(_ memories: [NodeMemory], of image: ImageState) {
         for number in image.cacheGraph.caches.indices where !image.cacheGraph.caches[number].isEmpty {
@@ -23,9 +20,9 @@ struct CacheWriteTable: Sendable {
         }
     }
 
-    mutating func note(_ reports: [Scheduler.NodeID: CacheReport]) {
+    mutating func note(_ reports: [Scheduler.NodeID: CacheReport], now: Int64) {
         for (node, report) in reports {
-            for (use, found) in report.warmth { warmth[use, default: [:]][node] = found }
+            for (use, found) in report.warmth { lastUses[use, default: [:]][node] = found.idle.map { now - $0 } }
         }
     }
 
@@ -60,31 +57,28 @@ struct CacheWriteTable: Sendable {
         }
         guard stage.publicity == .step else {
             guard let published = state.published else { return nil }
-            let time = published.id.timestamp
-            return untracked(published.facts.imageID, use, at: time, writers) { _, idle in
-                idle.map { $0 <= beganAt - time + Self.publishTimeMax } ?? false
-            }
+            let (id, time) = (published.facts.imageID, published.id.timestamp)
+            guard !isFound(id) else { return NeededWrite(id: id) }
+            return untracked(id, use, at: time, writers) { _, usedAt in usedAt >= time - Self.publishTimeMax }
         }
         var found = hits[digest] ?? []
         if case .remembered(let layer) = state.fate { found.removeAll { $0.step.layer != layer } }
         let newest = found.map(\.step.refreshedAt).max()
         let ids = found.filter { $0.step.refreshedAt == newest }.compactMap(\.step.cacheWrite)
         if let id = ids.first(where: isFound) ?? ids.first { return NeededWrite(id: id) }
-        return untracked(Self.placeholder(digest), use, at: 0, writers) { node, idle in
-            idle != nil && found.contains { $0.node == node }
+        return untracked(Self.placeholder(digest), use, at: 0, writers) { node, _ in found.contains { $0.node == node }
         }
     }
 
     /// Of the nodes that may have run the writer, the one where a step of its name used the cache last.
     private func untracked(
         _ id: BlobDigest, _ use: CacheUse, at time: Int64, _ writers: CacheWriters,
-        mayHaveRun: (Scheduler.NodeID, _ idle: Int64?) -> Bool
+        mayHaveRun: (Scheduler.NodeID, _ usedAt: Int64) -> Bool
     ) -> NeededWrite {
-        if writers.nodes.count == 1, let node = writers.nodes.keys.first {
-            return NeededWrite(id: id, untracked: (node, time))
+        let last = (lastUses[use] ?? [:]).filter { mayHaveRun($0.key, $0.value) }.max {
+            ($0.value, $0.key.raw) < ($1.value, $1.key.raw)
         }
-        let last = (warmth[use] ?? [:]).filter { $0.value.idle != nil && mayHaveRun($0.key, $0.value.idle) }
-            .min { ($0.value.idle ?? 0, $0.key.raw) < ($1.value.idle ?? 0, $1.key.raw) }
-        return NeededWrite(id: id, untracked: last.map { ($0.key, time) })
+        let node = writers.nodes.count == 1 ? writers.nodes.keys.first : last?.key
+        return NeededWrite(id: id, untracked: node.map { ($0, time) })
     }
 }

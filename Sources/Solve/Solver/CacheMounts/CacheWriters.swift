@@ -10,6 +10,8 @@ struct CacheWriters {
     let images: [ImageState]
     let makers: [StageKey: StageIndex]
     let nodes: [Scheduler.NodeID: NodeArrival]
+    /// Unix milliseconds.
+    let now: Int64
 
     /// The writers of one cache below one stage.
     struct Lineage {

@@ -1,0 +1,192 @@
+// Which copy of a cache mount a step gets on a host, and how copies move between two stores.
+import BlobStore
+import Digests
+import Glibc
+import Linux
+import Mirroring
+import Sandbox
+import Stages
+import SystemPackage
+import TestSupport
+import Testing
+
+@testable import Executor
+
+@Suite(.tags(.io), .enabled(if: geteuid() == 0, "needs root"), .timeLimit(.minutes(5))) struct `Copies of a cache` {
+    /// The sender's side of the exchange, without a network.
+    private struct Peer: CachePeers {
+        let source: HostCaches
+
+        func fetch(_ request: CacheRequest, from node: String, into caches: HostCaches) async throws -> Int64 {
+            let copy = try await source.sender.freeze(request)
+            let receiver = try CacheReceiver(request, header: copy.header, listing: copy.listing.encoded, into: caches)
+            let (bytes, contents) = (receiver.wantedBytes, try copy.contents(receiver.request))
+            while let piece = try contents.next() { try receiver.take(piece[...]) }
+            try receiver.commit()
+            return bytes
+        }
+    }
+
+    private static let cache = BlobDigest(of: Array("x".utf8))
+
+    private let scratch: Scratch
+    private let (a, b): (HostCaches, HostCaches)
+
+    init() throws {
+        scratch = try Scratch()
+        a = HostCaches(store: try Store(root: FilePath(scratch.path).appending("a")))
+        b = HostCaches(store: try Store(root: FilePath(scratch.path).appending("b")), peers: Peer(source: a))
+    }
+
+    private static func id(_ name: String) -> BlobDigest { BlobDigest(of: Array(name.utf8)) }
+
+    private static func request(
+        _ writes: [String] = [], _ fallback: CacheNeed.Fallback = .none, generation: Int64 = 0,
+        change: (inout CacheNeed) -> Void = { _ in }
+    ) -> CacheRequest {
+        var need = CacheNeed(cache: cache, writes: writes.map { CacheWrite(id: id($0)) }, generation: generation)
+        (need.fallback, need.holders) = (fallback, ["a"])
+        change(&need)
+        return CacheRequest(buildClass: "", directory: cache, need: need)
+    }
+
+    /// Starts a step that is known by `name`, and makes a file of that name unless `isIdle`.
+    @discardableResult
+    private func start(
+        _ name: String, on host: HostCaches, _ request: CacheRequest = request(),
+        sharing: CacheMounts.Sharing = .shared,
+        isIdle: Bool = false
+    ) async throws -> HostCaches.Mounted {
+        let mount = CacheMounts.Request(id: "x", sharing: sharing)
+        let copy = try await host.mount(request, as: mount, write: Self.id(name), step: Self.id("step"))
+        if !isIdle {
+            try Kernel.writeFile(
+                FileName(name), at: .duplicate(of: copy.lease.descriptor), Array(name.utf8), mode: 0o644)
+        }
+        return copy
+    }
+
+    private func names(_ copy: HostCaches.Mounted) throws -> [String] {
+        try Kernel.names(in: Kernel.openDirectory(.itself, at: .duplicate(of: copy.lease.descriptor))).map(\.text)
+            .sorted()
+    }
+
+    private func count(on host: HostCaches) -> Int { host.copies.records.flatMap(\.copies.entries).count }
+
+    @Test func `a locked one is awaited, until the wait is cancelled`() async throws {
+        let first = try await start("first", on: a, sharing: .locked)
+        await withThrowingTaskGroup(of: [String].self) { group in
+            // It runs up to its first suspension, so it has found the copy locked before the test goes on.
+            group.addImmediateTask { try await names(start("cancelled", on: a, sharing: .locked)) }
+            group.cancelAll()
+            await #expect(throws: CancellationError.self) { try await group.next() }
+        }
+        try await withThrowingTaskGroup(of: [String].self) { group in
+            group.addImmediateTask { try await names(start("second", on: a, sharing: .locked)) }
+            #expect(try names(first) == ["first"])
+            first.lease.end()
+            let second = try await group.next()
+            #expect(second == ["first", "second"])
+        }
+    }
+
+    @Test func `private steps get one each, and a later step that of its writer`() async throws {
+        let (first, second) = (
+            try await start("one", on: a, sharing: .private), try await start("two", on: a, sharing: .private)
+        )
+        #expect(try names(first) == ["one"] && names(second) == ["two"])
+        first.lease.end()
+        second.lease.end()
+        #expect(try await names(start("next", on: a, Self.request(["two"]), sharing: .private)) == ["next", "two"])
+    }
+
+    @Test func `a step whose data is lost gets no other copy, and is warm the next time`() async throws {
+        try await start("older", on: a)
+        await #expect(throws: CacheUnavailable.self) { try await start("read", on: a, Self.request(["lost"])) }
+        #expect(try await names(start("read", on: a, Self.request(["lost"], .empty))) == ["read"])
+        #expect(try await names(start("unrelated", on: a)) == ["older", "unrelated"])
+        #expect(try await names(start("again", on: a, Self.request(["lost"], .standIn))) == ["again", "read"])
+    }
+
+    @Test func `an evicted copy has no writes when its directory is made again`() async throws {
+        let place = try await start("written", on: a).place
+        try Kernel.removeTree(FileName(a.copies.path(place).string))
+        #expect(try await start("other", on: a).place == place)
+        await #expect(throws: CacheUnavailable.self) { try await start("read", on: a, Self.request(["written"])) }
+    }
+
+    @Test func `a new generation starts empty, and leaves a running build its copy`() async throws {
+        try await start("broken", on: a)
+        _ = a.answer(CacheQuery(items: [CacheQuery.Item(cache: Self.cache, writes: [], generation: 1)]), for: "")
+        #expect(try await names(start("fresh", on: a)) == ["fresh"])
+        #expect(try await names(start("running", on: a, Self.request(["broken"]))) == ["broken", "running"])
+        await #expect(throws: CacheUnavailable.self) {
+            try await start("new", on: a, Self.request(["broken"], generation: 1))
+        }
+    }
+
+    @Test func `a directory of an earlier release has the writes from before the upgrade only`() async throws {
+        try Kernel.ensureDirectory(a.copies.store.prepareCaches().appending(Self.cache.hex).string)
+        func request(at time: Int64) -> CacheRequest { Self.request(["old"]) { $0.writes[0].untrackedAt = time } }
+        await #expect(throws: CacheUnavailable.self) { try await start("read", on: a, request(at: 1 << 60)) }
+        #expect(try await !start("read", on: a, request(at: 0)).isNew)
+    }
+
+    @Test func `a copy is updated in place while that loses nothing, and never mixed`() async throws {
+        try await start("one", on: a)
+        try await start("own", on: b)
+        #expect(try await b.obtain(Self.request(["one"]))?.bytes == 3)
+        #expect(try await names(start("idle", on: b, Self.request(["one"]), isIdle: true)) == ["one"])
+        try await start("second", on: a)
+        #expect(try await b.obtain(Self.request(["second"]))?.bytes == 6 && count(on: b) == 2)
+        #expect(
+            try await names(start("local", on: b, Self.request(["second", "idle"]))) == ["local", "one", "second"])
+        try await start("3", on: a)
+        #expect(try await b.obtain(Self.request(["3"]))?.bytes == 1 && count(on: b) == 3)
+        #expect(try await names(start("", on: b, Self.request(["3"]), isIdle: true)) == ["3", "one", "second"])
+        #expect(try await names(start("", on: b, Self.request(["local"]), isIdle: true)) == ["local", "one", "second"])
+        #expect(try await names(start("", on: b, Self.request(["own"]), isIdle: true)) == ["own"])
+    }
+
+    @Test func `a copy that a step uses does not move until the step ends`() async throws {
+        try await start("one", on: a)
+        let running = try await start("half", on: a)
+        await #expect(throws: CacheUnavailable.self) { try await b.obtain(Self.request(["one"])) }
+        async let moved = b.obtain(Self.request(["one"]) { $0.patience = 120_000 })
+        while !a.copies.isGated(running.place) { try await Task.sleep(for: .milliseconds(5)) }
+        running.lease.end()
+        #expect(try await moved?.bytes == 7)
+    }
+
+    @Test func `a spare can be fetched while steps use the original`() async throws {
+        let source = HostCaches(store: a.copies.store, peers: Peer(source: b))
+        try await start("one", on: source)
+        let request = Self.request(["one"]) { $0.keepsSpare = true }
+        for _ in 0..<2 { #expect(try await source.obtain(request) == nil && count(on: a) == 2) }
+        let running = try await start("running", on: source, request)
+        #expect(try await b.obtain(Self.request(["one"]))?.bytes == 3)
+        #expect(try names(running) == ["one", "running"])
+    }
+
+    @Test func `a copy whose update was cut short is given to no step`() async throws {
+        let place = try await start("one", on: a).place
+        try a.copies.update(Self.request().key, directory: nil) { $0[place]?.isUpdating = true }
+        await #expect(throws: CacheUnavailable.self) { try await start("read", on: a, Self.request(["one"])) }
+        #expect(try await names(start("next", on: a)) == ["next"] && count(on: a) == 1)
+    }
+
+    @Test func `a record is read as it was written`() throws {
+        var entry = CacheCopies.Entry(
+            place: CacheCopies.Place(directory: Self.cache, number: 3),
+            copy: CacheCopy(writes: [Self.id("a")], missing: [Self.id("b")], generation: -1), head: Self.id("c"),
+            usedAt: 4)
+        (entry.copy.untrackedUntil, entry.copy.moveTime, entry.measureAt, entry.isUpdating) = (5, 6, 7, true)
+        (entry.steps, entry.origin) = ([Self.id("d"): 8], CacheCopies.Origin(head: Self.id("e"), files: Self.id("f")))
+        var record = CacheRecord(key: CacheKey(cache: Self.cache, buildClass: "ci"))
+        (record.copies.generation, record.copies.entries) = (2, [entry])
+        #expect(try CacheRecord(encoded: record.encoded) == record)
+        for count in record.encoded.indices {
+            #expect(throws: (any Error).self) { try CacheRecord(encoded: Array(record.encoded.prefix(count))) }
+        }
+    }
+}

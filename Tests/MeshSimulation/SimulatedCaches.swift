@@ -1,0 +1,157 @@
+// The cache mounts of all nodes, with files in them. Copies are chosen by the real `CacheCopies`.
+import Digests
+import Stages
+import Synchronization
+
+/// A step's text is its program: `read NAME@VERSION` fails without that file, `try NAME@VERSION` goes on without it, and
+/// `write NAME@VERSION` replaces it. To read another version than the expected one breaks the rule.
+package final class SimulatedCaches: Sendable {
+    private struct Host {
+        var caches: [BlobDigest: CacheCopies] = [:]
+        var files: [CacheCopies.Place: [Substring: Substring]] = [:]
+        var users: [CacheCopies.Place: Int] = [:]
+        var usedAt: [CacheUse: Int64] = [:]
+    }
+
+    private struct State {
+        var hosts: [String: Host] = [:]
+        /// For IDs of writes and numbers of copies.
+        var count = 0
+        var misses = 0
+
+        mutating func newID() -> BlobDigest {
+            count += 1
+            return BlobDigest(of: Array("write \(count)".utf8))
+        }
+    }
+
+    private let world: SimulatedWorld
+    /// Nodes that behave as before protocol version 7: each step gets the node's only copy.
+    private let older: Set<String>
+    private let state = Mutex(State())
+
+    init(_ world: SimulatedWorld, older: Set<String>) { (self.world, self.older) = (world, older) }
+
+    /// How often a step did not find a file.
+    var misses: Int { state.withLock { $0.misses } }
+
+    func answer(_ query: CacheQuery, at node: String) -> CacheReport {
+        let now = world.milliseconds
+        return state.withLock { state in
+            let used = state.hosts[node]?.usedAt.filter { query.uses.contains($0.key) } ?? [:]
+            let items =
+                older.contains(node) ? [] : query.items.compactMap { state.hosts[node]?.caches[$0.cache]?.answer($0) }
+            return CacheReport(warmth: used.mapValues { CacheWarmth(idle: now - $0) }, items: items)
+        }
+    }
+
+    /// Runs the step's program around `work`, and gives the ID of its write.
+    func run(_ order: StageOrder, at node: String, _ work: () async throws -> Void) async throws -> BlobDigest? {
+        guard let mounted = MountedCache.all(in: order.work.mounts, of: order.title).first else {
+            try await work()
+            return nil
+        }
+        let need = older.contains(node) ? CacheNeed(cache: mounted.id) : order.cacheNeeds[0]
+        if !has(need, at: node) { try await fetch(need, to: node) }
+        if need.keepsSpare { _ = copy(need, from: node, to: node) }
+        let (place, write) = try mount(need, mounted.use, at: node)
+        defer { state.withLock { $0.hosts[node]?.users[place]? -= 1 } }
+        try await work()
+        try interpret(order, place, at: node)
+        return older.contains(node) ? nil : write
+    }
+
+    private func has(_ need: CacheNeed, at node: String) -> Bool {
+        need.writes.isEmpty || state.withLock { !Self.candidates(need, $0.hosts[node]).isEmpty }
+    }
+
+    private static func candidates(_ need: CacheNeed, _ host: Host?, step: BlobDigest? = nil) -> [CacheCopies.Entry] {
+        host?.caches[need.cache]?.candidates(for: need, in: need.cache, step: step) ?? []
+    }
+
+    private func fetch(_ need: CacheNeed, to node: String) async throws {
+        for holder in need.holders {
+            world.require(!node.isEmpty && !older.contains(holder), "a copy is to move from '\(holder)' to '\(node)'")
+            for _ in 0...need.patience / 500 where has(need, at: holder) {
+                try await world.clock.sleep(for: .milliseconds(500))
+                if copy(need, from: holder, to: node) {
+                    return world.say("a cache mount moves from \(holder) to \(node)")
+                }
+            }
+        }
+    }
+
+    /// False unless `source` has an idle copy for the need.
+    private func copy(_ need: CacheNeed, from source: String, to node: String) -> Bool {
+        let now = world.milliseconds
+        return state.withLock { state in
+            let host = state.hosts[source]
+            guard let entry = Self.candidates(need, host).last(where: { host?.users[$0.place] ?? 0 == 0 }) else {
+                return false
+            }
+            let (files, place) = (state.newID(), CacheCopies.Place(directory: need.cache, number: state.count))
+            state.hosts[node, default: Host()].files[place] = host?.files[entry.place]
+            state.hosts[node]?.caches[need.cache, default: CacheCopies()]
+                .noteArrival(of: entry, at: place, files: files, replaced: nil, usedAt: source == node ? 0 : now)
+            return true
+        }
+    }
+
+    private func mount(_ need: CacheNeed, _ use: CacheUse, at node: String) throws -> (CacheCopies.Place, BlobDigest) {
+        let now = world.milliseconds
+        return try state.withLock { state in
+            var host = state.hosts[node] ?? Host()
+            let (write, found) = (state.newID(), Self.candidates(need, host, step: use.step).first)
+            guard found != nil || need.mayStartEmpty else { throw CacheUnavailable("\(node) has no copy") }
+            let place = found?.place ?? CacheCopies.Place(directory: need.cache, number: state.count)
+            if found == nil {
+                host.caches[need.cache, default: CacheCopies()].addEmpty(for: need, at: place, head: write)
+            }
+            host.caches[need.cache]?.noteUse(of: place, need: need, write: write, step: use.step, now: now)
+            host.users[place, default: 0] += 1
+            host.usedAt[use] = now
+            state.hosts[node] = host
+            return (place, write)
+        }
+    }
+
+    private func interpret(_ order: StageOrder, _ place: CacheCopies.Place, at node: String) throws {
+        for command in order.title.text.split(separator: ";").map({ $0.split { $0 == " " || $0 == "@" } }) {
+            let (verb, name, version) = (command[0], command[1], command[2])
+            guard verb != "write" else {
+                state.withLock { $0.hosts[node]?.files[place, default: [:]][name] = version }
+                continue
+            }
+            guard let found = state.withLock({ $0.hosts[node]?.files[place]?[name] }) else {
+                state.withLock { $0.misses += 1 }
+                world.say("\(order.title) misses \(name)")
+                if verb == "read" { throw SimulatedFault(description: "\(name) is missing") }
+                continue
+            }
+            world.require(found == version, "\(order.title) on '\(node)' reads \(name)@\(found), not @\(version)")
+        }
+    }
+
+    // MARK: What happens to nodes
+
+    /// The node's disk is gone.
+    func lose(_ node: String) { state.withLock { $0.hosts[node] = nil } }
+
+    /// Removes half of the node's idle copies.
+    func evict(at node: String) {
+        world.say("\(node) evicts cache mounts")
+        let places = state.withLock { $0.hosts[node]?.caches.values.flatMap { $0.entries.map(\.place) } ?? [] }
+        for place in places.sorted(by: { $0.number < $1.number }) where world.chance(50) {
+            state.withLock { state in
+                guard state.hosts[node]?.users[place] ?? 0 == 0 else { return }
+                state.hosts[node]?.caches[place.directory]?[place] = nil
+                state.hosts[node]?.files[place] = nil
+                // As in a store, where a history goes with the cache's last copy.
+                if state.hosts[node]?.caches[place.directory]?.entries.isEmpty == true {
+                    let kept = state.hosts[node]?.usedAt.filter { $0.key.cache != place.directory }
+                    state.hosts[node]?.usedAt = kept ?? [:]
+                }
+            }
+        }
+    }
+}

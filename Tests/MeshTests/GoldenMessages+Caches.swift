@@ -1,0 +1,40 @@
+// Golden values of what protocol version 7 says about cache mounts.
+import Digests
+import MeshProtocol
+import RPC
+import Reports
+import Stages
+
+extension GoldenMessages {
+    static var caches: [(String, any Message)] {
+        let other = BlobDigest(of: [2])
+        var need = CacheNeed(cache: blob, writes: [CacheWrite(id: other, untrackedAt: 0)], generation: 1)
+        (need.fallback, need.holders, need.patience, need.keepsSpare) = (.empty, ["a"], 3, true)
+        var order = StageOrder(
+            stage: StageIndex(image: 0, number: 0), title: StageTitle(image: "a", name: "", text: "", place: ""),
+            digest: nil, work: .config, parent: StageContent(root: .scratch), sources: [:], isRemembered: false,
+            origins: nil)
+        (order.cacheNeeds, order.cacheSalt) = ([need], other)
+        var copy = CacheCopy(writes: [blob], missing: [other], generation: 1)
+        (copy.untrackedUntil, copy.moveTime) = (2, 3)
+        var step = RememberedStep(layer: nil, on: .anything)
+        step.cacheWrite = blob
+        var result = StageResult(layer: nil, pulledFrom: nil, duration: .zero)
+        (result.cacheWrite, result.cacheMoveTime) = (blob, 4)
+        let query = CacheQuery(items: [CacheQuery.Item(cache: blob, writes: [other], generation: 1, alias: blob)])
+        let report = CacheReport(items: [CacheReport.Item(cache: blob, generation: 1, copies: [copy])])
+        return [
+            (
+                "cache.order",
+                ShippedOrder(
+                    build: "b", order: order, contexts: [], layers: [], secrets: [], watcher: "w", buildClass: "ci")
+            ),
+            ("cache.step", RememberedSteps(steps: [digest: StatedStep(step, nil)])),
+            ("cache.result", StageOutcome.made(result)),
+            ("cache.query", StepQuery(steps: [], buildClass: "ci", caches: query)),
+            ("cache.report", RememberedSteps(steps: [:], caches: report)),
+            ("cache.outcome", StageOutcome.lacksCache(message: "a")),
+            ("cache.transfer", CacheTransfer(buildClass: "ci", directory: blob, need: need, history: [5])),
+        ]
+    }
+}
