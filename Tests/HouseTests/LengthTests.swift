@@ -27,7 +27,7 @@ import Testing
         "RemoteExecution.NodeHost": 564,
         "RemoteExecution.RemoteWorker": 307,
         "Sandbox.Runtime": 394,
-        "Scheduling.Scheduler": 1051,
+        "Scheduling.Scheduler": 1048,
         "Solver.BuildMachine": 1779,
         "StapelFrontend.ImageExpansion": 321,
         "Templates.BuiltinFunctions": 1398,

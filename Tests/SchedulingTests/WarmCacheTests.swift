@@ -70,6 +70,15 @@ import Testing
         #expect(story.nodes == [1] && story.assigned == [StageIndex(1)])
     }
 
+    @Test(arguments: [UInt32(1), 2]) func `of the nodes with the data, the warmest gets the stage`(node: UInt32) {
+        var story = SteppedBuild(nodes: 3, slots: 1)
+        var benefit = Self.benefit([node: 20, 3 - node: 2])
+        benefit.needsData = true
+        story.add(StageWork(), benefit: benefit)
+        story.tell()
+        #expect(story.nodes == [node])
+    }
+
     @Test func `a stage waits for an allowed node for as long as one is there`() {
         var story = Self.awayFromData(allowed: [NodeID(1)])
         Self.tick(&story, through: 0...60)

@@ -7,7 +7,7 @@ extension Scheduler {
         package var savings: [NodeID: Int64]
         /// Of a warm run; 0: unknown.
         package var duration: Int64
-        /// The stage needs what earlier ones wrote. `savings` are then the time to move that from the nodes that have it.
+        /// The stage needs what earlier ones wrote. `savings` are then of the nodes that have it, and at least the time of a move.
         package var needsData = false
         /// With `needsData`: it goes to no other node while one of these may run it. Nil for all nodes.
         package var allowed: Set<NodeID>?
@@ -29,8 +29,12 @@ extension Scheduler {
     /// expected wait is shorter than the saving, and no longer than the saving in all: a wrong estimate costs that at most.
     mutating func placeByCaches(_ offer: ShardOffer, of build: Int, usual: Int, notOn closed: NodeBits) -> Int? {
         let stage = Int(offer.shard[0].raw)
-        let warm = warmNodes(for: offer, of: build)
-        if builds[build].graph.needsData(stage) { return placeByData(offer, of: build, usual: usual, holders: warm) }
+        var (warm, usual) = (warmNodes(for: offer, of: build), usual)
+        if builds[build].graph.needsData(stage) {
+            guard let node = placeByData(offer, of: build, usual: usual, holders: warm) else { return nil }
+            // Among the nodes with the data, the warmest.
+            (warm, usual) = (warm.contains { $0.node == node } ? warm : [], node)
+        }
         guard !warm.isEmpty else { return usual }
         builds[build].cacheWaiters.removeAll { $0.stage == stage }
         let duration = builds[build].graph.warmDuration(of: offer.shard)
@@ -73,11 +77,10 @@ extension Scheduler {
         let free = openNodes[SlotClass.run.index].members.filter {
             !builds[build].fullNodes.contains($0) && nodes[$0].fits(offer.memory)
         }
-        let open = holders.map(\.node).filter(free.contains)
-        if let node = open.max(by: { nodes[$0].idleSlots(.run) < nodes[$1].idleSlots(.run) }) { return node }
+        if let node = holders.map(\.node).first(where: free.contains) { return node }
         let other = able.isEmpty || able.contains(usual) ? usual : able.first(where: free.contains)
         if let other, nodes[other].idleSlots(.run) > 0 { builds[build].idleWaits[stage, default: 0] += tickLength }
-        if let other, builds[build].idleWaits[stage, default: 0] >= holders.map(\.saving).max() ?? 0 { return other }
+        if let other, builds[build].idleWaits[stage, default: 0] >= holders.map(\.saving).min() ?? 0 { return other }
         builds[build].cacheWaiters.append(CacheWaiter(stage: stage, node: holders.first?.node ?? able[0], duration: 0))
         hasCacheWaiters = true
         return nil

@@ -13,7 +13,7 @@ extension Scheduler {
         let node = slot(of: id)
         let hasOtherVersions = nodes[node].capacity.versions != capacity.versions
         nodes[node].capacity = capacity
-        if hasOtherVersions { countVersions() }
+        if hasOtherVersions { commonVersions = nodes.commonVersions }
         countPlatforms()
         nodes[node].runByOthers = capacity.busy > 0 ? max(capacity.busy - shards.runs(at: node), 0) : 0
         if nodes[node].runByOthers > 0 { sharesNodes = true }

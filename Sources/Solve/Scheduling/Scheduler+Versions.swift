@@ -29,9 +29,12 @@ extension Scheduler {
         for node in nodes.indices where !nodes[node].capacity.meets(needs) { closed.set(node, to: true) }
         return closed
     }
+}
 
-    mutating func countVersions() {
-        commonVersions = nodes.reduce(0..<UInt64.max) { common, node in
+extension [NodeLoad] {
+    /// The protocol versions that all of them take.
+    var commonVersions: Range<UInt64> {
+        reduce(0..<UInt64.max) { common, node in
             let versions = node.capacity.versions
             return common.clamped(to: UInt64(versions.lowerBound)..<UInt64(versions.upperBound) + 1)
         }

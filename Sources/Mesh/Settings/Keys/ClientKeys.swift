@@ -22,7 +22,7 @@ extension KeyTable {
         DocumentedKey("work.emulate", "true", "Allow emulation of this client's steps, on nodes and on this host."),
         DocumentedKey(
             "work.cachePaths", "[/var/cache/ci]",
-            "Stapel `fromPath` mounts at or below these paths are only caches: each host uses its own."),
+            "Stapel `fromPath` mounts at or below these paths are only caches, like `build_dir`."),
         DocumentedKey("uploads", "", "How layers get from nodes to a registry."),
         DocumentedKey(
             "uploads.shareTokens", "[registry.example.com]",

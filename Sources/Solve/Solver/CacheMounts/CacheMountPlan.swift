@@ -160,7 +160,11 @@ struct CacheMountPlan: Sendable {
                 let mustWait = !own.isEmpty && (holders.senders.isEmpty || setbacks >= Self.setbacksBeforeWaiting)
                 able = mustWait ? own : own.union(workers.filter(writers.movesCopies))
                 let time = Self.moveTimeMin + holders.moveTime + (setbacks > 1 ? patience(setbacks) : 0)
-                for node in own { savings[node, default: 0] += (mustWait ? Self.hour : time) * 1_000_000 }
+                let warmth = writers.images[index.image].caches.benefit(of: [need.cache.use])?.savings ?? [:]
+                let least = own.map { warmth[$0] ?? 0 }.min() ?? 0
+                for node in own {
+                    savings[node, default: 0] += (mustWait ? Self.hour : time) * 1_000_000 + (warmth[node] ?? 0) - least
+                }
             }
             if !allowed.isDisjoint(with: able) { allowed.formIntersection(able) }
         }
