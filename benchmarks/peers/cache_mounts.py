@@ -7,7 +7,7 @@
   spread  Images on one node and on three, each node with one slot. All steps mount one cache, and sleep for --seconds.
           In `independent` an image has one step. In `pairs` a second step reads what the first wrote. In `common writer` all
           images read what one step of their common stage wrote. The share is the speed-up divided by three.
-  move    A step on node a writes --files of 4 KiB, and a step that depends on it runs on node b. Then a step on a rewrites
+  move    A step on node a writes --files of 4 KiB of random text, and a step that depends on it runs on node b. Then a step on a rewrites
           one file in a hundred, and b needs the mount again. The time is what b logs for the transfer, with hashing, over
           mutual TLS. rsync copies the same directory of a's store from its daemon over loopback, without TLS, with -aHX
           --delete: as it is, which trusts sizes and times, and with --checksum, which like weft does not.
@@ -105,8 +105,8 @@ def measure_move(program: str, options: argparse.Namespace) -> dict[tuple[str, s
         project = world.project({'Dockerfile': text, 'werf.yaml': werf(image('app'))})
         mesh = start_mesh(world, 'ab')
         for case, count in writes.items():
-            text += (f'{RUN} for d in $(seq {directories}); do mkdir -p /kept/$d && head -c {count * FILE_BYTES} /dev/urandom'
-                     f' | split -b {FILE_BYTES} -a 3 - /kept/$d/; done\n')
+            text += (f'{RUN} for d in $(seq {directories}); do mkdir -p /kept/$d && cd /kept/$d && busybox base64 -w {FILE_BYTES - 1}'
+                     f""" /dev/urandom | head -n {count} | busybox awk '{{ print > NR; close(NR) }}'; done\n""")
             # A drain would hand b's copy back to a.
             mesh.nodes['b'].kill()
             project.write({'Dockerfile': text})
