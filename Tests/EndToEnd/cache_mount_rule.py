@@ -94,7 +94,7 @@ def test_lost_data_is_written_again_once_or_done_without(world):
 
 
 def test_clients_at_once_get_their_own_programs(world):
-    """Five projects share one cache on two nodes with one slot each. The last has two writers that do not depend on each other."""
+    """Five projects share one cache on two nodes with one slot each. The last has two independent writers."""
     mesh = Mesh(world, 'ab', capacity={'slots': 1, 'memory': '1GiB', 'reserve': '1MiB'})
     builder = on_nodes(world, mesh, mesh.registry())
     steps = [(COMPILE + COPY_OUT).replace('/kept/program', f'/kept/{number}') for number in range(4)]

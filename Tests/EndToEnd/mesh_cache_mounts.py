@@ -1,4 +1,4 @@
-"""Steps with cache mounts go to the node where their cache is warm, whichever client warmed it, and caches outlive their nodes."""
+"""Steps with cache mounts go where their cache is warm, whichever client warmed it, and caches outlive their nodes."""
 import glob
 import os
 

@@ -7,10 +7,10 @@
   spread  Images on one node and on three, each node with one slot. All steps mount one cache, and sleep for --seconds.
           In `independent` an image has one step. In `pairs` a second step reads what the first wrote. In `common writer` all
           images read what one step of their common stage wrote. The share is the speed-up divided by three.
-  move    A step on node a writes --files of 4 KiB of random text, and a step that depends on it runs on node b. Then a step on a rewrites
-          one file in a hundred, and b needs the mount again. The time is what b logs for the transfer, with hashing, over
-          mutual TLS. rsync copies the same directory of a's store from its daemon over loopback, without TLS, with -aHX
-          --delete: as it is, which trusts sizes and times, and with --checksum, which like weft does not.
+  move    A step on node a writes --files of 4 KiB of random text, and a step that depends on it runs on node b. Then a step
+          on a rewrites one file in a hundred, and b needs the mount again. The time is what b logs for the transfer, with
+          hashing, over mutual TLS. rsync copies the same directory of a's store from its daemon over loopback, without TLS,
+          with -aHX --delete: as it is, which trusts sizes and times, and with --checksum, which like weft does not.
 
 Every build has a client with an empty store, and every round a new mesh.
 Needs root, git, an OCI runtime, docker-registry, rsync and a static busybox. Run it on a quiet machine.
@@ -25,7 +25,6 @@ import statistics
 import subprocess
 import sys
 import time
-from typing import Any
 
 sys.dont_write_bytecode = True
 import bounds  # noqa: E402
@@ -33,7 +32,7 @@ import meshnodes  # noqa: E402
 import rounds  # noqa: E402
 from chains import HERE, SETTLE_SECONDS, new_world  # noqa: E402
 from images import push_shell  # noqa: E402
-from world import World, busybox, image, werf  # noqa: E402
+from world import Project, World, busybox, image, werf  # noqa: E402
 
 RUN = 'RUN --mount=type=cache,target=/kept'
 FILE_BYTES = 4096
@@ -53,9 +52,9 @@ def start_mesh(world: World, names: str) -> meshnodes.Mesh:
     return mesh
 
 
-def build(world: World, mesh: meshnodes.Mesh, project: Any, *via: str) -> rounds.Sample:
+def build(world: World, mesh: meshnodes.Mesh, project: Project, *via: str) -> rounds.Sample:
     words = mesh.command(project.folder, via=via, store=f'client-{time.monotonic_ns()}')
-    sample = rounds.run(rounds.Command(words, environment=world.environment()), 'weft build')
+    sample: rounds.Sample = rounds.run(rounds.Command(words, environment=world.environment()), 'weft build')
     if 'without the lost files' in sample.output + sample.errors:
         sys.exit('cache_mounts: a step lacked its data')
     return sample
@@ -65,7 +64,8 @@ def measure_spread(program: str, options: argparse.Namespace, shape: str, names:
     with new_world(program) as world:
         steps = SHAPES[shape].format(run=RUN, seconds=options.seconds)
         images = [image(f'image{number}', args={'NAME': str(number)}) for number in range(options.images)]
-        project = world.project({'Dockerfile': f'FROM {push_shell(world.registry(), busybox())}\n{steps}', 'werf.yaml': werf(*images)})
+        base = push_shell(world.registry(), busybox())
+        project = world.project({'Dockerfile': f'FROM {base}\n{steps}', 'werf.yaml': werf(*images)})
         return float(build(world, start_mesh(world, names), project).wall)
 
 
@@ -88,7 +88,8 @@ def rsync(world: World, source: str, target: str, *flags: str) -> float:
     words = ['rsync', '--daemon', '--no-detach', f'--config={config}', f'--address={RSYNC}']
     with subprocess.Popen(words, stdin=subprocess.DEVNULL) as daemon:
         try:
-            meshnodes.wait_until(lambda: not subprocess.run(['rsync', f'{RSYNC}::'], capture_output=True).returncode, 'rsync listens')
+            listing = ['rsync', f'{RSYNC}::']
+            meshnodes.wait_until(lambda: not subprocess.run(listing, capture_output=True).returncode, 'rsync listens')
             os.sync()
             words = ['rsync', '-aHX', '--delete', *flags, f'{RSYNC}::cache/', world.path(target)]
             return float(rounds.run(rounds.Command(words), 'rsync').wall)
@@ -105,8 +106,9 @@ def measure_move(program: str, options: argparse.Namespace) -> dict[tuple[str, s
         project = world.project({'Dockerfile': text, 'werf.yaml': werf(image('app'))})
         mesh = start_mesh(world, 'ab')
         for case, count in writes.items():
-            text += (f'{RUN} for d in $(seq {directories}); do mkdir -p /kept/$d && cd /kept/$d && busybox base64 -w {FILE_BYTES - 1}'
-                     f""" /dev/urandom | head -n {count} | busybox awk '{{ print > NR; close(NR) }}'; done\n""")
+            text += (f'{RUN} for d in $(seq {directories}); do mkdir -p /kept/$d && cd /kept/$d'
+                     f' && busybox base64 -w {FILE_BYTES - 1} /dev/urandom'
+                     f""" | head -n {count} | busybox awk '{{ print > NR; close(NR) }}'; done\n""")
             # A drain would hand b's copy back to a.
             mesh.nodes['b'].kill()
             project.write({'Dockerfile': text})
@@ -117,7 +119,8 @@ def measure_move(program: str, options: argparse.Namespace) -> dict[tuple[str, s
             os.sync()
             before = len(mesh.nodes['b'].log)
             mesh.weft('mesh', 'drain', 'a', f'--mesh={mesh.client()}')
-            project.write({'Dockerfile': f'{text}{RUN},ro test $(find /kept -type f | wc -l) = {directories * FILES_PER_DIRECTORY}\n'})
+            total = directories * FILES_PER_DIRECTORY
+            project.write({'Dockerfile': f'{text}{RUN},ro test $(find /kept -type f | wc -l) = {total}\n'})
             project.commit()
             build(world, mesh, project)
             mesh.weft('mesh', 'drain', 'a', '--undo', f'--mesh={mesh.client()}')
@@ -134,7 +137,8 @@ def measure_move(program: str, options: argparse.Namespace) -> dict[tuple[str, s
 def move_table(program: str, options: argparse.Namespace) -> str:
     samples = [measure_move(program, options) for _ in range(rounds.round_count(options))]
     medians = {key: statistics.median(sample[key] for sample in samples) for key in samples[0]}
-    rows = [[case, engine, f'{seconds:.2f}', f'{seconds / medians[case, "weft"]:.2f}'] for (case, engine), seconds in medians.items()]
+    rows = [[case, engine, f'{seconds:.2f}', f'{seconds / medians[case, "weft"]:.2f}']
+            for (case, engine), seconds in medians.items()]
     return str(rounds.markdown_table(['Move', 'Engine', 'Median s', 'Ratio to weft'], rows, text_columns=2))
 
 

@@ -1,5 +1,6 @@
 // Looks a stage up in the repos: asks what its selection rule needs to know, each question once in a build.
 import Digests
+import Reports
 import Scheduling
 import Stages
 
@@ -53,6 +54,17 @@ struct RepoKnowledge: Sendable {
     func repo(of id: StageID) -> Int {
         guard listings.count > 1 else { return 0 }
         return listings.firstIndex { $0.contains(id) && !$0.isRejected(id) } ?? 0
+    }
+
+    func clockWarnings(for request: BuildRequest) -> [BuildMachine.Effect] {
+        guard let id = listings.first?.ahead else { return [] }
+        let minutes = (id.timestamp - request.beganAt) / 60_000
+        return [
+            .report(
+                .warning(
+                    "\(request.repo):\(id) was published \(minutes) minutes ahead of this host's clock: stages with "
+                        + "future timestamps are ignored. Correct the clock on the host where it is wrong"))
+        ]
     }
 
     /// Whether a candidate that was read has a record of its own.

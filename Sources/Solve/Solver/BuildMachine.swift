@@ -165,7 +165,7 @@ package struct BuildMachine: Sendable {
         case .listed(let tags, let secondary):
             let clock = carryover.unixMilliseconds(at: now)
             repos.listings = ([tags] + secondary).map { TagListing($0, now: clock) }
-            return warnings() + openFirst()
+            return repos.clockWarnings(for: request) + openFirst()
         case .expanded(let image, let expansion): return expanded(image, expansion)
         case .expandedEarly(let image, let steps): return expandedEarly(image, steps)
         case .remembered(let image, let steps): return remembered(image, steps)
@@ -184,17 +184,6 @@ package struct BuildMachine: Sendable {
             .delivered, .rejected, .rejectionFailed:
             return []
         }
-    }
-
-    private func warnings() -> [Effect] {
-        guard let id = repos.listings.first?.ahead else { return [] }
-        let minutes = (id.timestamp - request.beganAt) / 60_000
-        return [
-            .report(
-                .warning(
-                    "\(request.repo):\(id) was published \(minutes) minutes ahead of this host's clock: stages with "
-                        + "future timestamps are ignored. Correct the clock on the host where it is wrong"))
-        ]
     }
 
     // MARK: The scheduler

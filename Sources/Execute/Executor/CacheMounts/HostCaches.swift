@@ -39,7 +39,7 @@ package final class HostCaches: Sendable {
 
     /// Between two tries of a lock: flock can't be awaited.
     static let lockInterval = Duration.milliseconds(20)
-    /// What a move is expected to take (RESULTS.md#cache-mounts).
+    /// What a move is expected to take: `benchmarks/peers/cache_mounts.py move` measures it.
     private static let bytesPerMillisecond: Int64 = 100_000
     private static let filesPerMillisecond: Int64 = 10
     /// A copy is measured again after so many times the duration of the last walk.
