@@ -85,8 +85,8 @@ struct CacheWriters {
         return Set(runs).sorted()
     }
 
-    /// Whether one of `steps` mounts a cache that an image below `image` writes to. They can't start early then: the
-    /// writes below them are found by their base's image ID.
+    /// Whether one of `steps` and an image below `image` both mount caches, be they the same or not. The steps can't
+    /// start early then: the writes below them are found by their base's image ID.
     func areNeeded(by steps: [Stage], of image: Int) -> Bool {
         steps.contains { !$0.caches.isEmpty } && hasWriters(below: image)
     }
