@@ -124,6 +124,8 @@ import Testing
     @Test func `don't begin when the peer has gone before`() async throws {
         try await withSocket(echo) { socket in
             socket.close()
+            // The server's SETTINGS may have arrived before the close, and would complete the handshake.
+            while try await socket.receive() != nil {}
             let status = await #expect(throws: GRPCStatus.self) { try await GRPCTunnel.run(over: socket) { _ in } }
             #expect(status?.code == .unavailable)
         }
