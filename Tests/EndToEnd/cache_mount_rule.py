@@ -1,5 +1,4 @@
 """A step finds in a cache mount what the steps that it depends on wrote there, on one host and on a mesh."""
-import concurrent.futures
 import glob
 import itertools
 import json
@@ -11,7 +10,7 @@ import tarfile
 from io import BytesIO
 
 from docker_mesh import NEVER, on_nodes
-from docker_world import Builder, contents
+from docker_world import Builder, build_at_once, contents
 from image_contents import ImageReader
 from images import HandMade, shell_layer
 from mesh_world import Mesh
@@ -39,7 +38,7 @@ def states(run):
 def build(builder, directory, *flags):
     """The run and the image. On a mesh, each build has an empty store."""
     if builder.flags:
-        builder = Builder(builder.world, builder.registry, builder.flags, builder.world.path(f'store-{next(SERIALS)}'))
+        builder = builder.with_empty_store()
     run, found = builder.attempt(directory, *flags)
     assert found, run
     return run, found
@@ -105,8 +104,7 @@ def test_clients_at_once_get_their_own_programs(world):
         sources = [f'project {number} commit {commit}' for number in range(len(steps))]
         for directory, source in zip(directories, sources, strict=True):
             directory.write({'source': source})
-        with concurrent.futures.ThreadPoolExecutor(len(steps)) as pool:
-            built = list(pool.map(lambda directory: build(builder, directory), directories))
+        built = build_at_once([(builder.with_empty_store(), directory) for directory in directories])
         assert [found['/program'].data.decode() for _, found in built] == sources
         assert not [run for run, _ in built if 'without the lost files' in run.all]
 

@@ -1,9 +1,8 @@
 """`weft docker build` on a mesh."""
-import concurrent.futures
 import os
 from pathlib import Path
 
-from docker_world import STAMP, Builder, Directory, WebServer, below, contents, rewrite
+from docker_world import STAMP, Builder, Directory, WebServer, below, build_at_once, contents, rewrite
 from mesh_world import NET, Mesh, within
 from released_world import older_binary, running
 from thin_clients import assert_nothing_unpacked, thin
@@ -103,8 +102,7 @@ def test_people_who_build_the_same_step_run_it_once(world):
             os.chown(path, number, number)
             os.utime(path, (number * 1000, number * 1000))
         people.append((builder, directory))
-    with concurrent.futures.ThreadPoolExecutor() as pool:
-        images = list(pool.map(lambda person: person[0].image(person[1]), people[:2]))
+    images = [image for _, image in build_at_once(people[:2])]
     builder, directory = people[2]
     assert images[0]['/stamp'] == images[1]['/stamp'] == builder.image(directory)['/stamp']
     assert len(commands_run(mesh)) == 3, commands_run(mesh)

@@ -1,4 +1,6 @@
 """What the tests of `weft docker build` share: directories without git, runs of the command, and the images that it pushes."""
+import concurrent.futures
+import copy
 import itertools
 import os
 import subprocess
@@ -35,6 +37,12 @@ class Builder:
     def __init__(self, world, registry=None, flags=(), store=None):
         self.world, self.registry, self.flags, self.store = world, registry or world.registry(), flags, store
         self.base, self.reader = push_shell(self.registry, busybox()), ImageReader([])
+
+    def with_empty_store(self):
+        """The same client, registry and base, as another CI job."""
+        other = copy.copy(self)
+        other.store = self.world.path(f'store-of-job-{next(SERIALS)}')
+        return other
 
     def directory(self, steps, files=None):
         """A new context whose Dockerfile has these steps. `FROM BASE` names the base, and is the default first line."""
@@ -85,6 +93,16 @@ class Builder:
     def read(self, reference):
         """`/path` → `image_contents.Entry`, and the settings of the config."""
         return self.reader.from_registry(self.registry, 'app', reference)
+
+
+def build_at_once(jobs):
+    """The run and the image of each builder and directory. Images are read when all pushes have ended: docker-registry
+    fails requests for a blob while a client pushes it again."""
+    tags = [f'build-{next(SERIALS)}' for _ in jobs]
+    with concurrent.futures.ThreadPoolExecutor(len(jobs)) as pool:
+        runs = [pool.submit(builder.build, directory, '--push', '-t', builder.name(tag))
+                for (builder, directory), tag in zip(jobs, tags, strict=True)]
+    return [(run.result(), builder.read(tag)) for run, (builder, _), tag in zip(runs, jobs, tags, strict=True)]
 
 
 def assert_error(run, *texts):
