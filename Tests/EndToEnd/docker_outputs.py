@@ -10,8 +10,9 @@ import cleanups
 from docker_world import STAMP, Builder, Directory, assert_error
 from image_contents import layer_entries
 from images import HandMade, entry, link, tar
-from multiarch import FOREIGN, HOST
+from multiarch import FOREIGN, HOST, index_entries
 from other_tools import Docker
+from registry_proxy import error, start_proxy
 from world import need
 
 # The last stage has a whiteout, an owner, a link and an empty directory.
@@ -29,6 +30,24 @@ def test_registry_and_image_outputs(world):
     digests = registry.digests('app')
     assert set(digests) == {'registry', 'one', 'two'} and len(set(digests.values())) == 1, digests
     builder.fails(directory, '-o', 'type=floppy', says=['floppy'])
+
+
+def test_an_index_is_pushed_while_another_job_pushes_its_images(world):
+    """The proxy answers the first put of each tag as docker-registry does in that race."""
+    refused = set()
+
+    def handle(request):
+        if (request.method, request.kind) == ('PUT', 'manifests') and request.reference in {'one', 'two'} - refused:
+            refused.add(request.reference)
+            return error(400, 'MANIFEST_BLOB_UNKNOWN', 'blob unknown to registry')
+
+    proxy = start_proxy(world, handle)
+    builder = Builder(world, proxy.registry)
+    builder.build(builder.directory('FROM scratch\nCOPY file /\n', {'file': ''}), f'--platform={HOST},{FOREIGN}', '--push',
+                  '-t', f'{proxy.host}/app:one', '-t', f'{proxy.host}/app:two')
+    assert refused == {'one', 'two'}
+    for tag in refused:
+        assert set(index_entries(proxy.registry, 'app', tag)) == {HOST, FOREIGN}
 
 
 def test_without_an_output_the_result_stays_in_the_cache(world):

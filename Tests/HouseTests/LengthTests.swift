@@ -22,7 +22,7 @@ import Testing
         "Publishing.RegistryRepo": 445,
         "RPC.FieldReader": 325,
         "RPC.LinkSession": 327,
-        "Registry.RegistryClient": 1061,
+        "Registry.RegistryClient": 1059,
         "RegistryServer.RegistryService": 569,
         "RemoteExecution.NodeHost": 564,
         "RemoteExecution.RemoteWorker": 307,

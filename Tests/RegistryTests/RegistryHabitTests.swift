@@ -116,6 +116,31 @@ private final class Counter: Sendable {
         }
     }
 
+    /// Docker's registry does so while another client pushes a manifest that the index lists.
+    @Test(arguments: [0, 1, 4, 5])
+    func `that do not know a part of an index get five attempts`(refusals: Int) async throws {
+        let index = EncodedDocument(bytes: Array(#"{"schemaVersion":2,"manifests":[]}"#.utf8), mediaType: .ociIndex)
+        let refusal = #"{"errors":[{"code":"DIGEST_INVALID"},{"code":"MANIFEST_BLOB_UNKNOWN"}]}"#
+        let attempts = Mutex(0)
+        let clock = JumpingClock()
+        try await ScriptedServer.run({ request, number in
+            guard request.path == "/v2/app/manifests/v1" else { return upload(request, number) }
+            return attempts.withLock { attempts in
+                attempts += 1
+                return attempts <= refusals ? .json(400, refusal) : .answer(201)
+            }
+        }) { server in
+            try await withClient(.test(clock)) { client in
+                let error = try await registryError {
+                    try await client.putManifest(index, at: .tag("v1"), of: RepositoryName("\(server.host)/app"))
+                }
+                #expect(error?.isForUnknownBlob == (refusals == 5 ? true : nil))
+            }
+        }
+        #expect(attempts.withLock { $0 } == min(refusals + 1, 5))
+        #expect(clock.sleeps == [500, 1_000, 2_000, 4_000].prefix(refusals).map { Duration.milliseconds($0) })
+    }
+
     /// Docker's registry does so while another client pushes the same blob; the first error is its own, too.
     @Test(arguments: [#""detail":"\#(digest)""#, #""detail":{"digest":"\#(digest)"}"#, #""message":"x""#])
     func `that do not know a blob of a manifest get it again, unasked`(detail: String) async throws {

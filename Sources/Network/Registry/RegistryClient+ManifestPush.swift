@@ -1,18 +1,29 @@
 // Puts manifests: under tags that may be immutable, and in the form that the registry takes.
 package import Digests
+import HTTPClient
 import HTTPTypes
 package import Images
 import Logging
 import Tasks
 
 extension RegistryClient {
-    /// What registries answer for a tag that may not be moved: ECR and Nexus 400, Artifactory 403, ACR 405, Harbor 412.
-    private static let immutableTagStatuses: Set<Int> = [400, 403, 405, 409, 412]
-
     /// Stores `document` under `target` and gives its digest. A tag that exists is moved. If the registry rejects that, a tag
     /// that points to `document` already is a success; for another manifest the error has `existingManifest`.
+    ///
+    /// "Unknown blob" is retried with back-off. While any client pushes a blob or a manifest, docker-registry 2 rewrites
+    /// the repository's link to it in place, and rejects every manifest or index that names it.
     @discardableResult
     package func putManifest(
+        _ document: EncodedDocument, at target: ManifestTarget, of repository: RepositoryName
+    ) async throws -> BlobDigest {
+        try await configuration.repeating("a manifest names an unknown blob", .putting(target, into: repository)) {
+            do {
+                return .done(try await putOnce(document, at: target, of: repository))
+            } catch let error as RegistryError where error.isForUnknownBlob { return .refused(error, .failed) }
+        }
+    }
+
+    private func putOnce(
         _ document: EncodedDocument, at target: ManifestTarget, of repository: RepositoryName
     ) async throws -> BlobDigest {
         do {
@@ -34,7 +45,7 @@ extension RegistryClient {
     private func send(_ document: EncodedDocument, to target: ManifestTarget, of repository: RepositoryName)
         async throws
     {
-        let asked = Asked(what: "put the manifest \(target) into \(repository)", host: repository.registry)
+        let asked = Asked.putting(target, into: repository)
         try check(target, asked)
         if case .digest(let wanted) = target, wanted != document.digest {
             throw RegistryError(.unusable, asked, reason: "the content has the digest \(document.digest)")
@@ -56,13 +67,11 @@ extension RegistryClient {
         }
     }
 
-    /// Registries share no code for an immutable tag, so the tag is read. Nil when it has nothing that can be read.
+    /// Registries share no code for an immutable tag, so the tag is read. Returns nil if it can't be read.
     private func existingManifest(
         at target: ManifestTarget, of repository: RepositoryName, after error: RegistryError
     ) async throws -> BlobDigest? {
-        guard case .tag = target, Self.immutableTagStatuses.contains(error.status ?? 0), !error.isForUnknownBlob else {
-            return nil
-        }
+        guard case .tag = target, error.mayBeForImmutableTag else { return nil }
         let reason = error.reason.lowercased()
         let isSaidToExist = reason.contains("immutab") || reason.contains("already exists")
         let limit = min(configuration.bounds.tagLagMax, configuration.bounds.retryWaitMax)
@@ -75,30 +84,20 @@ extension RegistryClient {
         } catch is RegistryError { return nil }
     }
 
-    /// The same for a manifest whose blobs were pushed before. A registry may not know one of them all the same, as while
-    /// another client pushes it, too: `push` then sends those again, without asking, and the manifest is put once more.
+    /// Puts a manifest whose blobs the caller can push again. After the first "unknown blob", `push` sends those blobs
+    /// without a `HEAD` request, since the registry may have deleted them.
     @discardableResult
     package func putManifest(
         _ document: EncodedDocument, at target: ManifestTarget, of repository: RepositoryName,
         pushingAgain push: (Descriptor) async throws -> Void
     ) async throws -> BlobDigest {
         do {
-            return try await putManifest(document, at: target, of: repository)
+            return try await putOnce(document, at: target, of: repository)
         } catch let error as RegistryError where error.isForUnknownBlob {
             configuration.logger.info("pushing the blobs of a manifest again", metadata: ["reason": "\(error)"])
-            for blob in Self.blobs(of: document, named: error.unknownBlobs) { try await push(blob) }
+            for blob in error.unknownBlobs(of: document) { try await push(blob) }
             return try await putManifest(document, at: target, of: repository)
         }
-    }
-
-    /// All of them where none of `names` is among them.
-    private static func blobs(of document: EncodedDocument, named names: [BlobDigest]) -> [Descriptor] {
-        guard case .image(let manifest)? = try? ManifestDocument(document.bytes, contentType: document.mediaType) else {
-            return []
-        }
-        let all = [manifest.config] + manifest.layers
-        let named = all.filter { names.contains($0.digest) }
-        return named.isEmpty ? all : named
     }
 
     // MARK: Docker's and OCI's form
@@ -161,5 +160,26 @@ extension RegistryClient {
             case .image(let image)? = try? ManifestDocument(document.bytes, contentType: document.mediaType)
         else { return document }
         return ImageForm.oci.manifest(config: image.config, layers: image.layers).encoded()
+    }
+}
+
+extension Asked {
+    fileprivate static func putting(_ target: ManifestTarget, into repository: RepositoryName) -> Asked {
+        Asked(what: "put the manifest \(target) into \(repository)", host: repository.registry)
+    }
+}
+
+extension RegistryError {
+    /// For a tag that may not be moved, ECR and Nexus answer 400, Artifactory 403, ACR 405 and Harbor 412.
+    fileprivate var mayBeForImmutableTag: Bool { [400, 403, 405, 409, 412].contains(status ?? 0) && !isForUnknownBlob }
+
+    /// The blobs of `document` that this error names, or all its blobs if the error names none of them.
+    fileprivate func unknownBlobs(of document: EncodedDocument) -> [Descriptor] {
+        guard case .image(let manifest)? = try? ManifestDocument(document.bytes, contentType: document.mediaType) else {
+            return []
+        }
+        let all = [manifest.config] + manifest.layers
+        let named = all.filter { unknownBlobs.contains($0.digest) }
+        return named.isEmpty ? all : named
     }
 }
