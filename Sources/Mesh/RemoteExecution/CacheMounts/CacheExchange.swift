@@ -119,10 +119,9 @@ package final class CacheExchange: Sendable {
         var counts: [String: Int] = [:]
         for request in caches.handovers where !handed.withLock({ $0.contains(request) }) {
             // All copies of one cache go to one peer, and the caches spread over the nearest ones.
-            let rank = { (peer: NodePlace) in
-                (peer.isFar ? 1 : 0, BlobDigest(of: request.need.cache.rawBytes + peer.name.utf8))
-            }
-            for peer in peers.sorted(by: { rank($0) < rank($1) }) {
+            let ranked = RendezvousHash(peers.map { ($0.name, 1) })
+                .indices(for: request.need.cache.rawBytes, count: peers.count).map { peers[$0] }
+            for peer in ranked.filter({ !$0.isFar }) + ranked.filter(\.isFar) {
                 do {
                     guard try await offer(request, to: peer) else { continue }
                     handed.withLock { _ = $0.insert(request) }

@@ -262,8 +262,9 @@ struct CacheMountPlan: Sendable {
     ) -> Bool {
         let wasKnown = needs(of: index, writers).allSatisfy { $0.writes.isEmpty || $0.holders != nil }
         let stated = sent[job] ?? []
-        locations.forget(CacheQuery(refreshing: stated), writers)
-        locations.note(reports, for: CacheQuery(refreshing: stated), writers)
+        let query = CacheQuery(refreshing: stated)
+        locations.forget(query, writers)
+        locations.note(reports, for: query, writers)
         let isHard = misplaced.remove(job) != nil ? wasKnown : stated.allSatisfy(\.holders.isEmpty)
         readers[index, default: Reader()].setbacks += isHard ? Self.hardSetback : 1
         return readers[index]?.setbacks ?? 0 <= Self.setbacksMax + Self.hardSetback
