@@ -100,9 +100,9 @@ def build_at_once(jobs):
     fails requests for a blob while a client pushes it again."""
     tags = [f'build-{next(SERIALS)}' for _ in jobs]
     with concurrent.futures.ThreadPoolExecutor(len(jobs)) as pool:
-        runs = [pool.submit(builder.build, directory, '--push', '-t', builder.name(tag))
-                for (builder, directory), tag in zip(jobs, tags, strict=True)]
-    return [(run.result(), builder.read(tag)) for run, (builder, _), tag in zip(runs, jobs, tags, strict=True)]
+        runs = list(pool.map(lambda job, tag: job[0].build(job[1], '--push', '-t', job[0].name(tag)), jobs, tags))
+    assert not any(run.output for run in runs), runs
+    return [(run, builder.read(tag)) for run, (builder, _), tag in zip(runs, jobs, tags, strict=True)]
 
 
 def assert_error(run, *texts):
