@@ -7,7 +7,8 @@ extension Scheduler {
         package var savings: [NodeID: Int64]
         /// Of a warm run; 0: unknown.
         package var duration: Int64
-        /// The stage needs what earlier ones wrote. `savings` are then of the nodes that have it, and at least the time of a move.
+        /// The stage needs what earlier stages wrote. `savings` then lists the nodes that have that data, and each saving
+        /// is at least the time of a move.
         package var needsData = false
         /// With `needsData`: it goes to no other node while one of these may run it. Nil for all nodes.
         package var allowed: Set<NodeID>?

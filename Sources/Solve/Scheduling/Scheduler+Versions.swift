@@ -32,7 +32,7 @@ extension Scheduler {
 }
 
 extension [NodeLoad] {
-    /// The protocol versions that all of them take.
+    /// The protocol versions that every node supports.
     var commonVersions: Range<UInt64> {
         reduce(0..<UInt64.max) { common, node in
             let versions = node.capacity.versions
