@@ -241,7 +241,7 @@ let modules: [Target] = [
         "DockerOutputs", in: .commands,
         uses: [
             "BlobStore", "BuildInputs", "CommandSupport", "Digests", "Dockerfiles", "GoCompat", "HTTPClient", "Images",
-            "Layers", "Linux", "Publishing", "Reports", .system,
+            "Layers", "Linux", "Publishing", "Stages", .system,
         ]),
     module(
         "DockerFlags", in: .commands,
@@ -428,7 +428,7 @@ let modules: [Target] = [
         of: "DockerOutputs",
         with: [
             "BlobStore", "BuildInputs", "CommandSupport", "Digests", "Fetching", "GoCompat", "Images", "Layers",
-            "Linux", "Publishing", "Registry", "Reports", "Stages", .logging, .system,
+            "Linux", "Publishing", "Registry", "Reports", "Solver", "Stages", .logging, .system,
         ]),
     tests(of: "Dashboard", with: ["BuildRecords", "PKI", "RPC"]),
     tests(of: "VoterSupervisor", with: ["MeshProtocol", .system]),

@@ -72,8 +72,7 @@ struct FrontendRequestTests {
             }
         }
         let read = try linked(to: definition)
-        #expect(read.links.map { NamedContextAddress.image($0.key) } == [read.build.namedContexts["base"]])
-        #expect(Array(read.links.values) == ["parent"])
+        #expect(read.build.namedContexts == ["base": .link(ref: "parent")] && read.links == ["base": "parent"])
         #expect(refusal { try linked(to: definition + definition) }.contains("raw LLB"))
     }
 

@@ -71,20 +71,16 @@ struct `A client's push` {
         }
     }
 
-    @Test func `sends each blob once for all names, and mounts a base's layers`() async throws {
+    @Test func `sends each blob once for all names, and mounts what an earlier build pushed`() async throws {
         try await withRegistry { host in
             let (base, client) = ([TarFile.file("base")], RecordingClient())
             try await images.send(
                 images.stage([base]), to: client, exporter("image", ["push": "true", "name": "\(host)/base"]),
                 facts: buildFacts())
-            let layer = try #require(
-                BlobDigest(jsonText(await manifest("\(host)/base"), "layers", "0", "digest") ?? ""))
-            var facts = buildFacts()
-            facts.blobSources[layer] = try RepositoryName("\(host)/base")
             let names = "\(host)/app:1,\(host)/app:2,\(host)/copy:1"
             let response = try await images.send(
                 images.stage([base, [.file("own")]]), to: client, exporter("image", ["push": "true", "name": names]),
-                facts: facts
+                facts: buildFacts()
             ).response
             #expect(response["image.name"] == names)
             #expect(

@@ -4,6 +4,7 @@ import Foundation
 import Glibc
 import Images
 import Linux
+import Stages
 import Testing
 
 @testable import DockerOutputs
@@ -118,6 +119,15 @@ import Testing
             try Layout(images.bytes($0)).image().manifest.layers.map(\.mediaType)
         }
         #expect(types == [.ociLayerGzip, .ociLayerZstd, .dockerLayerGzip])
+    }
+
+    @Test(arguments: ["", ",force-compression=false", ",force-compression=true"])
+    func `keeps the blobs of its base unless compression is forced`(force: String) async throws {
+        let image = try images.stage([[.file("base")], [.file("own")]], baseCount: 1)
+        try await images.write(image, to: "type=oci,dest=@/t,compression=zstd" + force)
+        let layers = try Layout(images.bytes("t")).image().manifest.layers
+        #expect(layers.map(\.mediaType) == [force.hasSuffix("true") ? .ociLayerZstd : .ociLayerGzip, .ociLayerZstd])
+        #expect((layers[0].digest == image[0].base?.manifest.layers[0].digest) == !force.hasSuffix("true"))
     }
 
     @Test func `in a directory replaces only its own tags`() async throws {

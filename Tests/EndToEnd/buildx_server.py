@@ -11,6 +11,7 @@ import git_servers
 from buildx_world import CREATE, Buildx, Server, assert_refused, served
 from docker_world import STAMP, Builder, WebServer
 from multiarch import HOST
+from released_world import DOCKER_RELEASES
 from services import wait_until
 from traces import areas, mounts, processes
 from world import RUN_SECONDS_MAX
@@ -114,13 +115,13 @@ def test_the_rest_is_refused_by_name(world):
 
 
 def test_no_name_selects_an_image_of_the_store(world):
-    """The store has the images of all callers as `docker_build:TAG`. That name means docker.io, whose mirror the test serves."""
+    """A store of 917a0f25 has all callers' images as `docker_build:TAG`. That means docker.io, whose mirror the test serves."""
     registry, daemon = world.registry(), Path(world.path('daemon.json'))
     daemon.write_text(json.dumps({'registry-mirrors': [f'http://{registry.host}/']}))
     world.variables['WEFT_DOCKER_DAEMON_CONFIG'] = str(daemon)
-    server = Server(world)
-    owner, other = Buildx(world, server.create, registry), Buildx(world, server.create, registry)
-    owner.build(owner.directory('FROM scratch\nCOPY word /\n', {'word': 'private'}))
+    DOCKER_RELEASES[0].project(world, 'docker.tar.gz', 'service')
+    server = Server(world, store=world.store)
+    other = Buildx(world, server.create, registry)
     [tag] = [path.name for path in Path(server.store, 'repos/docker_build').rglob('*') if path.is_file()]
     assert re.fullmatch(r'[0-9a-f]{56}-\d{13}', tag), tag
     name = f'docker_build:{tag}'

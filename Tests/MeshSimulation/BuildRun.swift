@@ -41,7 +41,11 @@ package struct BuildRun: Sendable {
         coordinator = Coordinator(
             drawn.request(mode, tasksLimit: tasksLimit, keepsGoing: keepsGoing, durations: durations, retries: retries),
             world: Coordinator.World(
-                frontend: project, repo: repo,
+                frontend: project,
+                destination: .repo(repo) { records in
+                    let images = records.map { StageContent(root: .published($0.facts.id)) }
+                    try project.readLayers(below: images, for: "the delivery")
+                },
                 nodes: nodes,
                 report: { [tries] event in
                     tries.note(event)
@@ -51,11 +55,7 @@ package struct BuildRun: Sendable {
                         world.forgive("run of \(title)", after: earlier)
                     }
                 },
-                now: { world.moment },
-                deliver: { records in
-                    let images = records.map { StageContent(root: .published($0.facts.id)) }
-                    try project.readLayers(below: images, for: "the delivery")
-                }))
+                now: { world.moment }))
     }
 
     package static func arrival(_ node: SimulatedNode, _ capacity: Scheduler.NodeCapacity) -> NodeArrival {
@@ -136,6 +136,7 @@ package struct BuildRun: Sendable {
         case .publishStarted(let title, _): "publishing \(title)"
         case .stagePublished(let title, let facts, _, let adopted):
             "published \(title) as \(facts.tag)\(adopted ? ", adopted" : "")"
+        case .imageAssembled(let title, _): "assembled \(title)"
         case .stageFailed(let title, let message): "failed \(title): \(message)"
         case .stageStopped(let title): "stopped \(title)"
         case .imageFinished(let record): "image \(record.label) finished"

@@ -126,13 +126,15 @@ package struct DrawnProject: Sendable {
 
     package func request(
         _ mode: BuildRequest.Mode = .build, tasksLimit: Int? = nil, keepsGoing: Bool = false, runsAhead: Bool = true,
-        durations: [UInt8] = [], retries: Int = 0
+        durations: [UInt8] = [], retries: Int = 0, isPublished: Bool = true
     ) -> BuildRequest {
         let targets = images.map { image in
-            BuildTarget(
+            var target = BuildTarget(
                 name: image.platformOf ?? image.name, platform: image.platform,
                 needs: image.needs.map(\.image), isFinal: true,
                 configType: image.isStaged ? .staged : .dockerfile, hasEarlySteps: !image.isStaged)
+            target.isPublished = isPublished
+            return target
         }
         return BuildRequest(
             targets: targets, mode: mode, tasksLimit: tasksLimit, keepsGoing: keepsGoing, runsAhead: runsAhead,

@@ -23,11 +23,9 @@ import Testing
         let node = try await nodes.add("a")
         let desk = NodeDesk.open(script, on: maker.links.system)
         let uploads = MeshUploads(node.layers, buildClass: "default", tokenRegistries: [])
-        let repository = try RepositoryName("localhost/shop")
         @Sendable func named(_ diffID: BlobDigest, as wanted: Descriptor? = nil) async throws -> Descriptor? {
             guard let holder = node.layers.workers(with: [diffID]).first else { return nil }
-            let upload = LayerUpload(diffID, as: wanted, to: repository, subject: "app")
-            return try await uploads.blob(of: upload, at: holder, isDoubted: false)
+            return try await uploads.blob(of: diffID, as: wanted, at: holder)
         }
         try await nodes.running {
             let rumoured = try await named(layer)
@@ -59,15 +57,13 @@ import Testing
         let node = try await nodes.add("a")
         let desk = NodeDesk.open(script, on: maker.links.system)
         let uploads = MeshUploads(node.layers, buildClass: "default", tokenRegistries: [])
-        let repository = try RepositoryName("localhost/shop")
         try await nodes.running {
             for blob in blobs {
                 node.layers.note(["maker"], have: blob)
                 let holder = try #require(node.layers.workers(with: [blob]).first)
                 for text in ["gzip:1", "gzip:6", "zstd:3"] {
                     let setting = try #require(CompressionSetting(text))
-                    let upload = LayerUpload(blob, compression: setting, to: repository, subject: "app")
-                    let found = try await uploads.blob(of: upload, at: holder, isDoubted: false)
+                    let found = try await uploads.blob(of: blob, compression: setting, at: holder)
                     let isTaken = blob == blobs[0] && setting == .standard
                     #expect(found == (isTaken ? Descriptor(mediaType: .dockerLayerGzip, digest: blob, size: 5) : nil))
                 }

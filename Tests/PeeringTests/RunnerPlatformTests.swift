@@ -30,7 +30,7 @@ private struct NoInputs: StageInputs {
         let registry = RegistryClient(RegistryConfiguration(now: { 0 }, jitter: { 0 }, logger: quiet))
         let runner = NodeRunner(
             store: temporary.store,
-            supply: LayerSupply(store: temporary.store, registry: registry, published: NoStages()),
+            fetcher: LayerFetcher(store: temporary.store, registry: registry),
             runtimes: RuntimeChoice(preferred: nil) { _ in }, inputs: NoInputs(), threads: BlockingThreads(count: 1),
             stateRoot: temporary.store.root.appending("state").string)
         let order = StageOrder(

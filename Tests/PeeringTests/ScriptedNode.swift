@@ -62,15 +62,6 @@ final class EmptyPlaces: LayersElsewhere {
     ) async throws -> Bool { false }
 }
 
-struct NoStages: PublishedLayers {
-    struct Absent: Error {}
-
-    let isLocal = false
-
-    func image(of stage: StageID) async throws -> BaseImage { throw Absent() }
-    func stage(_ reference: ImageReference) -> StageID? { nil }
-}
-
 struct ScriptedMesh {
     let nodes: TestNodes
     let client: TestNode
@@ -94,8 +85,8 @@ struct ScriptedMesh {
         let names = Mutex(0)
         let build = RemoteWorker.Build(
             name: "b", links: client.links,
-            supply: LayerSupply(
-                store: client.store, registry: registry, published: NoStages(), elsewhere: elsewhere),
+            fetcher: LayerFetcher(
+                store: client.store, registry: registry, elsewhere: elsewhere),
             shipment: { _ in OrderShipment() }, store: client.store, threads: BlockingThreads(count: 2),
             nodeName: { _ in "node" },
             newName: {

@@ -64,19 +64,19 @@ private struct Failure: Error {}
         let layers = UploadedLayers { time.withLock { $0 } }
         let diffID = BlobDigest(of: [1])
         let blob = Descriptor(mediaType: .dockerLayerGzip, digest: BlobDigest(of: [2]), size: 1)
-        func count(inherited: Descriptor? = nil) async throws -> Int {
-            _ = try await layers.ensure(.init(diffID: diffID, inherited: inherited, byteCount: nil)) {
+        func count(_ source: ImageLayer.Source = .built(tarByteCount: 1)) async throws -> Int {
+            _ = try await layers.ensure(.init(diffID: diffID, source: source)) {
                 uploads.withLock { $0 += 1 }
                 return (blob, false)
             }
             return uploads.withLock { $0 }
         }
         await #expect(throws: Failure.self) {
-            try await layers.ensure(.init(diffID: diffID, inherited: nil, byteCount: nil)) { throw Failure() }
+            try await layers.ensure(.init(diffID: diffID, source: .built(tarByteCount: 1))) { throw Failure() }
         }
         #expect(try await [count(), count()] == [1, 1])
         // A base may have the same files in another blob.
-        #expect(try await count(inherited: blob) == 2)
+        #expect(try await count(.stored(blob)) == 2)
         time.withLock { $0 += UploadedLayers.ageMax }
         #expect(try await [count(), count()] == [3, 3])
         layers.forget()

@@ -50,7 +50,7 @@ import Testing
             let coordinator = Solver.Coordinator(
                 project.request(),
                 world: Solver.Coordinator.World(
-                    frontend: SimulatedProject(project, world, builder: "weft"), repo: EmptyRepo(),
+                    frontend: SimulatedProject(project, world, builder: "weft"), destination: .repo(EmptyRepo()),
                     nodes: .init(arrivals, changes: mesh?.changes) { try await clock.sleep(for: $0) },
                     report: { _ in }, now: { world.moment }),
                 isVerified: true)

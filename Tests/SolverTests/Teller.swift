@@ -73,6 +73,8 @@ struct Teller {
     var ancestors: Set<String> = []
     /// Stages that lack a layer, by `IMAGE/STAGE`: delivering fails until they are rejected.
     var broken: Set<String> = []
+    /// So many deliveries of returned images find all layers and cached steps gone.
+    var losses = 0
 
     private(set) var lines: [String] = []
     /// `run app/RUN1` → `publish base/RUN1`
@@ -91,14 +93,14 @@ struct Teller {
     init(
         _ project: DrawnProject, _ registry: Registry = Registry(), mode: BuildRequest.Mode = .build,
         slots: Int = 8, tasksLimit: Int? = nil, keepsGoing: Bool = false, runsAhead: Bool = true,
-        durations: [UInt8] = [], retries: Int = 0
+        durations: [UInt8] = [], retries: Int = 0, isPublished: Bool = true
     ) {
         self.project = project
         self.registry = registry
         machine = BuildMachine(
             project.request(
                 mode, tasksLimit: tasksLimit, keepsGoing: keepsGoing, runsAhead: runsAhead, durations: durations,
-                retries: retries),
+                retries: retries, isPublished: isPublished),
             nodes: [
                 NodeArrival(
                     id: BuildMachine.ownNode, name: "", capacity: .init(run: slots, transfer: slots), worker: NoWorker()
@@ -203,6 +205,16 @@ struct Teller {
             if let message = failing[line] { return .failed(message: message) }
             return .ancestryChecked(question, isAncestor: ancestors.contains(question.commit))
         case .deliver: return broken.isEmpty ? .delivered : .failed(message: "a layer is missing")
+        case .assemble(let job, let order):
+            let image = FinishedImage(
+                platform: order.platform, config: ImageConfig(platform: order.platform), key: BlobDigest(of: []),
+                base: nil,
+                baseHistoryCount: 0, builtLayers: order.content.layers, holders: order.holders)
+            return .assembled(job, image)
+        case .deliverImages:
+            guard losses > 0 else { return failing[line].map { .failed(message: $0) } ?? .delivered }
+            (losses, steps) = (losses - 1, [:])
+            return .layerLost(message: "no node has it")
         case .rejectBroken:
             defer { broken = [] }
             registry.tags += broken.compactMap { registry.ids[$0] }.map { "\($0)-rejected" }
@@ -267,6 +279,8 @@ struct Teller {
         case .verify(let key, _): "verify at \(key.commit)"
         case .checkAncestry(let question): "is \(question.commit) an ancestor of \(question.head)"
         case .deliver, .expandEarly: nil
+        case .assemble(_, let order): "assemble \(text(order.content))"
+        case .deliverImages(let images): "deliver \(images.count)"
         case .rejectBroken: "reject broken"
         case .run(_, let orders): "run \(orders[0].title) on \(text(orders[0].parent))"
         case .publish(_, let order): "publish \(order.title) of \(text(order.content))"

@@ -100,7 +100,7 @@ struct TwoNodes {
             case .recall(let job): recalled.append(job)
             case .deliver: send(.delivered, at: seconds)
             case .rejectBroken: send(.rejected(false), at: seconds)
-            case .describe, .inspect, .adopt, .verify, .checkAncestry, .index, .report: break
+            case .describe, .inspect, .adopt, .verify, .checkAncestry, .index, .report, .assemble, .deliverImages: break
             }
         }
     }

@@ -54,7 +54,7 @@ import Testing
             let coordinator = Solver.Coordinator(
                 project.request(),
                 world: Solver.Coordinator.World(
-                    frontend: SimulatedProject(project, world, builder: "weft"), repo: EmptyRepo(),
+                    frontend: SimulatedProject(project, world, builder: "weft"), destination: .repo(EmptyRepo()),
                     nodes: Solver.Coordinator.Nodes(Self.arrivals(makers)), report: { _ in }, now: { world.moment }),
                 isVerified: true)
             _ = await coordinator.run()

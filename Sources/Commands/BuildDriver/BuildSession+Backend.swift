@@ -1,4 +1,5 @@
 // What a build runs on: this host alone, or with the nodes of its mesh.
+import BlobExchange
 import CommandSupport
 import Digests
 import DockerfileFrontend
@@ -18,6 +19,23 @@ import Settings
 import Solver
 import Stages
 
+/// What the solver runs on.
+struct BuildBackend {
+    let fetcher: LayerFetcher
+    /// Nil in a build by Docker's rules.
+    let repo: (any RejectingRepo)?
+    var nodes: Coordinator.Nodes
+    let importChecksums: any ImportChecksums
+    let patchChecker: PatchChecker
+    let isVerified: Bool
+    /// Hears which nodes have a layer.
+    var note: @Sendable ([BlobDigest: [Scheduler.NodeID]]) -> Void = { _ in }
+    /// The same by the names of nodes.
+    var noteHolders: @Sendable ([String], BlobDigest) -> Void = { _, _ in }
+    /// `work.cachePaths` of the client's config.
+    var cachePaths: [String] = []
+}
+
 extension BuildSession {
     /// Publications and pulls at once.
     private static let transfersMax = 8
@@ -29,51 +47,37 @@ extension BuildSession {
         max(4, min(ProcessInfo.processInfo.activeProcessorCount, CgroupLimits.own.cores ?? .max) * 2)
     }
 
-    /// What the solver runs on.
-    struct Backend {
-        let supply: LayerSupply
-        let repo: any RejectingRepo
-        var nodes: Coordinator.Nodes
-        let importChecksums: any ImportChecksums
-        let patchChecker: PatchChecker
-        let isVerified: Bool
-        /// Hears which nodes have a layer.
-        var note: @Sendable ([BlobDigest: [Scheduler.NodeID]]) -> Void = { _ in }
-        /// `work.cachePaths` of the client's config.
-        var cachePaths: [String] = []
-    }
-
     func withBackend(
         _ reading: Reading, _ mode: BuildRequest.Mode,
-        _ body: @escaping @Sendable (Backend) async throws -> BuildOutcome
+        _ body: @escaping @Sendable (BuildBackend) async throws -> BuildOutcome
     ) async throws -> BuildOutcome {
         let client = try parts.openMesh()
         if let client { return try await client.run { try await withMesh(client, reading, mode, body) } }
         if mode == .build { try parts.requireLocalExecution() }
-        let supply = try parts.supply(opened.project)
-        let (runner, repo) = (parts.runner(reading.sources.inputs, supply), try parts.repo(opened, supply))
+        let fetcher = try parts.fetcher(opened.project)
+        let (runner, repo) = (parts.runner(reading.sources.inputs, fetcher), try parts.repo(opened, fetcher))
         let here = NodeArrival(
             id: BuildMachine.ownNode, name: "", capacity: .init(run: limit ?? Self.slots, transfer: Self.transfersMax),
             worker: Worker(runner: runner), platforms: HostPlatforms.detect())
         return try await body(
-            Backend(
-                supply: supply, repo: repo, nodes: Coordinator.Nodes([here]),
-                importChecksums: try importChecksums(mode, repo, supply, runner),
-                patchChecker: patchChecker(mode, supply, runner), isVerified: verifies))
+            BuildBackend(
+                fetcher: fetcher, repo: repo, nodes: Coordinator.Nodes([here]),
+                importChecksums: try importChecksums(mode, repo, fetcher, runner),
+                patchChecker: patchChecker(mode, fetcher, runner), isVerified: verifies))
     }
 
     private func withMesh(
         _ client: MeshClient, _ reading: Reading, _ mode: BuildRequest.Mode,
-        _ body: @escaping @Sendable (Backend) async throws -> BuildOutcome
+        _ body: @escaping @Sendable (BuildBackend) async throws -> BuildOutcome
     ) async throws -> BuildOutcome {
         let (mesh, inputs) = (MeshBuild(client, parts, parts.logger), reading.sources.inputs)
         defer { mesh.nodes.end() }
-        let supply = try parts.supply(opened.project, elsewhere: mesh.layers, uploads: mesh.uploads)
-        let runner = parts.runner(inputs, supply)
+        let fetcher = try parts.fetcher(opened.project, elsewhere: mesh.layers, uploads: mesh.uploads)
+        let runner = parts.runner(inputs, fetcher)
         let nodes = try await mesh.join(
             Worker(runner: runner), slots: limit ?? Self.slots,
             transfers: parts.isLocal ? Self.transfersMax : Self.meshTransfersMax,
-            supply, inputs, hasStapel: reading.sources.hasStapel, isDryRun: mode.isPlan)
+            fetcher, inputs, hasStapel: reading.sources.hasStapel, isDryRun: mode.isPlan)
         // An agent that happens to be there must not fail a step that older nodes run without one.
         let workers = nodes.first.map(\.capacity).filter(\.sharesWork)
         if !workers.isEmpty, workers.allSatisfy({ $0.versions.upperBound < ProtocolVersion.sshAgents }) {
@@ -81,21 +85,20 @@ extension BuildSession {
         }
         let ledger = parts.isLocal || mode.isPlan ? nil : try await mesh.ledger(of: parts.repository())
         let patience = try flags.publishPatience()
-        let repo = MeshRepo(
-            repo: try parts.repo(
-                opened, supply, ledger: ledger.map { mesh.patient($0, limit: patience) },
-                clockOffsets: mesh.clockOffsets, lockServers: mesh.lockServers),
-            note: mesh.note, summaries: try ledger.map(mesh.summaries))
-        let hashing = mesh.askingNodes(supply, inputs) { try await $0.checksum(of: $1, in: $2, providing: $3) }
-        let checking = mesh.askingNodes(supply, inputs, mayProvide: mode == .build) {
+        let repo = try parts.repo(
+            opened, fetcher, ledger: ledger.map { mesh.patient($0, limit: patience) },
+            clockOffsets: mesh.clockOffsets, lockServers: mesh.lockServers
+        ).map { MeshRepo(repo: $0, note: mesh.note, summaries: try ledger.map(mesh.summaries)) }
+        let hashing = mesh.askingNodes(fetcher, inputs) { try await $0.checksum(of: $1, in: $2, providing: $3) }
+        let checking = mesh.askingNodes(fetcher, inputs, mayProvide: mode == .build) {
             try await $0.firstConflict(of: $1, in: $2, providing: $3)
         }
-        let backend = Backend(
-            supply: supply, repo: repo, nodes: nodes,
-            importChecksums: try importChecksums(mode, repo, supply, runner, remote: hashing),
-            patchChecker: patchChecker(mode, supply, runner, remote: checking),
+        let backend = BuildBackend(
+            fetcher: fetcher, repo: repo, nodes: nodes,
+            importChecksums: try importChecksums(mode, repo, fetcher, runner, remote: hashing),
+            patchChecker: patchChecker(mode, fetcher, runner, remote: checking),
             isVerified: verifies || client.settings.verifies, note: mesh.note,
-            cachePaths: client.settings.cachePaths)
+            noteHolders: { mesh.layers.note($0, have: $1) }, cachePaths: client.settings.cachePaths)
         if parts.lockPlace.isMesh, mode == .build { try await mesh.requireLocks() }
         async let _: Void = mesh.reportOutages()
         async let _: Void = mesh.look(at: mode == .build ? ledger : nil)
@@ -106,8 +109,8 @@ extension BuildSession {
                 } else {
                     try await body(backend)
                 }
-            if !parts.signals.isStopped { await repo.summaries?.share() }
-            if ledger != nil, mode == .build, outcome.failure == nil { await mesh.sweep(repo) }
+            if !parts.signals.isStopped { await repo?.summaries?.share() }
+            if let repo, ledger != nil, mode == .build, outcome.failure == nil { await mesh.sweep(repo) }
             return outcome
         }
     }

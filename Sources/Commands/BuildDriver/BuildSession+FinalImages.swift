@@ -36,35 +36,36 @@ extension BuildSession {
     /// layer turns out to be lost here, the build starts over and `use` is called again.
     package func build<Value: Sendable>(
         _ patterns: [String], copyingTo finalRepo: String?, tagging customTags: [String] = [],
-        then use: @escaping @Sendable ([ImageRecord], LayerSupply) async throws -> Value
+        then use: @escaping @Sendable ([ImageRecord], LayerFetcher) async throws -> Value
     ) async throws -> BuildResult<Value> {
         // Wrong flags are refused before anything is built.
-        _ = try finalImages(patterns, finalRepo, customTags, parts.supply(opened.project))
+        _ = try finalImages(patterns, finalRepo, customTags, parts.fetcher(opened.project))
         let delivered = Mutex<(value: Value, records: [ImageRecord])?>(nil)
-        let outcome = try await build(patterns) { records, supply, repo in
-            let copied = try await finalImages(patterns, finalRepo, customTags, supply)?
+        let delivery = BuildDelivery.stages { records, fetcher, repo in
+            let copied = try await finalImages(patterns, finalRepo, customTags, fetcher)?
                 .deliver(records, sourceTags: repo.otherTags())
             // Copying takes long enough for a cleanup to begin. A check protects its images only here, once it has passed.
             if finalRepo != nil || flags.checkBuiltImages {
                 try await repo.keep(records.map { KeptImage($0, isNew: false) })
             }
-            let value = try await use(records, supply)
+            let value = try await use(records, fetcher)
             delivered.withLock { $0 = (value, copied ?? records) }
         }
+        let outcome = try await build(patterns, delivering: delivery)
         return BuildResult(outcome, delivered.withLock { $0 })
     }
 
     /// Nil when nothing is wanted of them.
     private func finalImages(
-        _ patterns: [String], _ finalRepo: String?, _ customTags: [String], _ supply: LayerSupply
+        _ patterns: [String], _ finalRepo: String?, _ customTags: [String], _ fetcher: LayerFetcher
     ) throws -> FinalImages? {
         guard finalRepo != nil || !customTags.isEmpty else { return nil }
-        let repo = try finalRepo.map { try self.finalRepo($0, supply) }
+        let repo = try finalRepo.map { try self.finalRepo($0, fetcher) }
         let tagger = try customTags.isEmpty ? nil : customTagger(customTags, patterns, repo)
         return FinalImages(repo: repo, tagger: tagger, isCheck: flags.checkBuiltImages, report: parts.report)
     }
 
-    private func finalRepo(_ written: String, _ supply: LayerSupply) throws -> FinalRepo {
+    private func finalRepo(_ written: String, _ fetcher: LayerFetcher) throws -> FinalRepo {
         let repository: RepositoryName
         do {
             repository = try RepositoryName(written)
@@ -72,7 +73,7 @@ extension BuildSession {
         try waitOutOutages(of: repository)
         parts.client.expectPush(to: repository)
         return FinalRepo(
-            name: written, repository: repository, export: try parts.export(of: opened.project, from: supply))
+            name: written, repository: repository, from: try parts.export(of: opened.project, from: fetcher))
     }
 
     private func customTagger(_ templates: [String], _ patterns: [String], _ repo: FinalRepo?) throws -> CustomTagger {

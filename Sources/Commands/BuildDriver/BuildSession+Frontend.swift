@@ -17,13 +17,13 @@ import StapelStages
 import Tasks
 
 extension BuildSession {
-    func frontend(_ reading: Reading, _ mode: BuildRequest.Mode, on backend: Backend) throws -> any Frontend {
+    func frontend(_ reading: Reading, _ mode: BuildRequest.Mode, on backend: BuildBackend) throws -> any Frontend {
         let platforms = reading.images.platforms(builtOn: backend.buildPlatform)
         let source = try reading.sources.dockerfileFrontend(platforms: platforms, isDryRun: mode.isPlan)
         var stapel: [Int: StapelImage] = [:]
         for number in reading.images.indices { stapel[number] = reading.sources.images[number].stapel }
         let world = HostStapelWorld(
-            git: reading.sources.mappings, sshAgents: opened.sshAgents, bases: source.bases, supply: backend.supply,
+            git: reading.sources.mappings, sshAgents: opened.sshAgents, bases: source.bases, fetcher: backend.fetcher,
             imports: backend.importChecksums,
             patchChecker: backend.patchChecker,
             warnings: DistinctWarnings { [report = parts.report] in report(.warning($0)) })
@@ -34,11 +34,12 @@ extension BuildSession {
             stapelImages: Set(stapel.keys))
         return SpecAppender(
             both, specs: reading.specs,
-            configs: mode == .build ? .read { [supply = backend.supply] in try await supply.config(of: $0) } : .dryRun)
+            configs: mode == .build
+                ? .read { [fetcher = backend.fetcher] in try await fetcher.config(of: $0) } : .dryRun)
     }
 
     func stapelSettings(
-        _ reading: Reading, _ mode: BuildRequest.Mode, _ backend: Backend, _ platforms: [ImagePlatforms]
+        _ reading: Reading, _ mode: BuildRequest.Mode, _ backend: BuildBackend, _ platforms: [ImagePlatforms]
     ) -> StapelSettings {
         let environment = ProcessInfo.processInfo.environment
         var settings = StapelSettings(
@@ -64,7 +65,7 @@ private struct HostStapelWorld: StapelWorld {
     let git: any GitSources
     let sshAgents: SSHAgents?
     let bases: BaseImages
-    let supply: LayerSupply
+    let fetcher: LayerFetcher
     let imports: any ImportChecksums
     let patchChecker: PatchChecker
     let warnings: DistinctWarnings
@@ -78,7 +79,7 @@ private struct HostStapelWorld: StapelWorld {
     func id(named name: String, for platform: Platform) async throws -> BlobDigest {
         try await bases.id(named: name, for: platform)
     }
-    func image(of stage: StageID) async throws -> BaseImage { try await supply.image(of: stage) }
-    func config(of stage: StageID) async throws -> ImageConfig { try await supply.config(of: stage) }
+    func image(of stage: StageID) async throws -> BaseImage { try await fetcher.image(of: stage) }
+    func config(of stage: StageID) async throws -> ImageConfig { try await fetcher.config(of: stage) }
     func warn(_ text: String) { warnings.warn(text) }
 }

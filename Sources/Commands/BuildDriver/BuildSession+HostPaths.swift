@@ -8,7 +8,7 @@ import StapelStages
 
 extension BuildSession {
     /// Cache hits mount nothing, so where an image has such a mount a dry run decides.
-    func refuseHostPaths(of reading: Reading, on backend: Backend) async throws {
+    func refuseHostPaths(of reading: Reading, on backend: BuildBackend) async throws {
         guard let obstacle = parts.obstacle else { return }
         let settings = stapelSettings(reading, .build, backend, [])
         let suspects = reading.images.enumerated().compactMap { number, request in

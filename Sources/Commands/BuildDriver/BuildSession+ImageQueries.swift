@@ -20,31 +20,31 @@ import SystemPackage
 extension BuildSession {
     /// - Parameter remote: asks the nodes of a mesh.
     func importChecksums(
-        _ mode: BuildRequest.Mode, _ repo: any RejectingRepo, _ supply: LayerSupply, _ runner: NodeRunner,
+        _ mode: BuildRequest.Mode, _ repo: (any RejectingRepo)?, _ fetcher: LayerFetcher, _ runner: NodeRunner,
         remote: @escaping ImportHashing.Remote = { _, _ in nil }
     ) throws -> any ImportChecksums {
         let project = opened.project
         let records = StoredTexts(path: NodeParts.hashesFolder(parts.store.root).appending("imports"))
         let hashing = ImportHashing(
-            bases: BaseImages(registry: parts.client, own: try parts.ownStages(project)),
-            secondaries: mode == .build ? [] : parts.others.secondaries(of: project.name, parts), supply: supply,
+            bases: try parts.bases(of: project, isDryRun: false),
+            secondaries: mode == .build ? [] : parts.others.secondaries(of: project.name, parts), fetcher: fetcher,
             records: records, local: { try await runner.checksums(of: $1, in: $0) }, remote: remote,
             report: parts.report
         )
         return RepoImportChecksums(
-            repo: parts.repoName(project), tags: repo.importTags, writesTags: mode == .build, records: records
+            repo: parts.repoName(project), tags: repo?.importTags, writesTags: mode == .build, records: records
         ) { try await hashing.checksum(of: $0) }
     }
 
     /// A dry run fetches no layer, and assumes no conflict where none is at hand.
     func patchChecker(
-        _ mode: BuildRequest.Mode, _ supply: LayerSupply, _ runner: NodeRunner,
+        _ mode: BuildRequest.Mode, _ fetcher: LayerFetcher, _ runner: NodeRunner,
         remote: @escaping @Sendable (BaseImage, PatchCheck) async throws -> Int?? = { _, _ in .none }
     ) -> PatchChecker {
         { [report = parts.report, store = parts.store] check, image in
             if let answer = try await remote(image, check) { return answer }
             guard mode == .build || image.config.diffIDs.allSatisfy({ store.layers.contains($0) }) else { return nil }
-            let layers = try await supply.layers(of: StageContent(root: .base(image)), report: report)
+            let layers = try await fetcher.layers(of: StageContent(root: .base(image)), report: report)
             return try await runner.firstConflict(of: check, in: layers.diffIDs)
         }
     }
@@ -53,7 +53,7 @@ extension BuildSession {
 extension MeshBuild {
     /// Nodes are asked even for layers that this host has. A thin client cannot mount them, so it gives them to a node.
     func askingNodes<Question, Answer>(
-        _ supply: LayerSupply, _ inputs: InputTable, mayProvide: Bool = true,
+        _ fetcher: LayerFetcher, _ inputs: InputTable, mayProvide: Bool = true,
         _ ask:
             @escaping @Sendable (RemoteImageQueries, Question, [BlobDigest], RemoteImageQueries.Provider?) async throws
             -> Answer?
@@ -61,13 +61,13 @@ extension MeshBuild {
         let nodes = RemoteImageQueries(
             links: client.links, build: name, buildClass: client.settings.buildClass,
             candidates: { await layers.holders(of: $0) }, report: parts.report)
-        let (build, report, isThin) = (remoteBuild(supply, inputs), parts.report, parts.obstacle != nil)
+        let (build, report, isThin) = (remoteBuild(fetcher, inputs), parts.report, parts.obstacle != nil)
         return { image, question in
             let diffIDs = image.config.diffIDs
             if let answer = try await ask(nodes, question, diffIDs, nil) { return answer }
             guard isThin, mayProvide, !diffIDs.isEmpty else { return nil }
             // First, so that a broken image does not count as the fault of each node.
-            _ = try await supply.layers(of: StageContent(root: .base(image)), report: report)
+            _ = try await fetcher.layers(of: StageContent(root: .base(image)), report: report)
             try await waitForWorker()
             return try await ask(nodes, question, diffIDs) {
                 try await RemoteWorker(build, at: $0.address).provide(image, report)

@@ -39,7 +39,7 @@ extension BuildSession {
             var tags = memory.tags()
             let before = tags
             for (request, solved) in zip(images, outcome.images) {
-                guard let tag = solved.published?.id.description else { continue }
+                guard let tag = solved.resultName else { continue }
                 // A tag stands for one digest and one record; only the steps of an unstaged image may have been seen anew.
                 let name = request.memoryName
                 guard tags[name] != tag || solved.stages.contains(where: { $0.publicity == .step }) else {

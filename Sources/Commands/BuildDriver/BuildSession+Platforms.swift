@@ -11,7 +11,7 @@ import Solver
 import Stages
 import StapelStages
 
-extension BuildSession.Backend {
+extension BuildBackend {
     /// `BUILDPLATFORM`: the client's if a host that shares the work runs that natively, or else that of most such hosts.
     var buildPlatform: Platform {
         let own = NodeParts.platform
@@ -31,7 +31,7 @@ extension BuildSession {
 
     /// Throws when a stage that has to be built runs a program that no host can. Cache hits need no emulator, so where the
     /// project has such a program a dry run decides.
-    func requireHosts(for reading: Reading, on backend: Backend) async throws {
+    func requireHosts(for reading: Reading, on backend: BuildBackend) async throws {
         let hosts = backend.nodes.first.filter(\.takesWork).map(\.assumedPlatforms)
         guard !hosts.isEmpty else { return }
         func lacksHost(_ platform: Platform) -> Bool { hosts.allSatisfy { $0.mode(for: platform) == nil } }
@@ -66,7 +66,7 @@ extension BuildSession {
         }
     }
 
-    private static func advice(for platform: Platform, _ backend: Backend) -> String {
+    private static func advice(for platform: Platform, _ backend: BuildBackend) -> String {
         if !backend.nodes.hasOthers, let problem = HostPlatforms.problem(running: platform) {
             return problem.description
         }

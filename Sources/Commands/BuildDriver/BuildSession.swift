@@ -26,9 +26,6 @@ package struct BuildSession {
     /// Of the images' platforms, the one to build; nil for all.
     private let onlyPlatform: Platform?
 
-    /// Uses the images of a build that succeeded; `supply` reads their layers.
-    typealias Delivery = @Sendable ([ImageRecord], _ supply: LayerSupply, any RejectingRepo) async throws -> Void
-
     /// What a build was asked for, read and not yet acted on.
     struct Reading: Sendable {
         let images: [ImageRequest]
@@ -49,7 +46,7 @@ package struct BuildSession {
     }
 
     /// Builds the images that `patterns` select and everything that they need.
-    func build(_ patterns: [String], delivering deliver: @escaping Delivery) async throws -> BuildOutcome {
+    func build(_ patterns: [String], delivering deliver: BuildDelivery) async throws -> BuildOutcome {
         let reading = try read(patterns)
         try refuseDigestsOfLocalImages(reading.images.map(\.image))
         try reading.sources.check()
@@ -57,7 +54,7 @@ package struct BuildSession {
         if !parts.isLocal { try waitOutOutages(of: parts.repository()) }
         if let meta = parts.others.meta { try waitOutOutages(of: meta) }
         let sshWarnings = flags.checkBuiltImages ? [] : reading.sources.prepareSSH()
-        parts.report(.planned(sets: reading.sets, limit: limit))
+        if opened.project.hasRepo { parts.report(.planned(sets: reading.sets, limit: limit)) }
         for warning in reading.sources.dockerfiles.warnings + sshWarnings + reading.specs.warnings {
             parts.report(.warning(warning))
         }
@@ -96,19 +93,16 @@ package struct BuildSession {
     func plan(_ patterns: [String], expandsAll: Bool) async throws -> (Reading, BuildOutcome) {
         let (reading, mode) = (try read(patterns), BuildRequest.Mode.plan(expandsAll: expandsAll))
         let outcome = try await withBackend(reading, mode) { backend in
-            await (try coordinator(reading, mode, on: backend, durations: [], report: parts.report) { _, _, _ in })
-                .run()
+            try await coordinator(reading, mode, on: backend, durations: [], report: parts.report).run()
         }
         return (reading, outcome)
     }
 
     /// Reports nothing, and leaves the nodes' changes for the build that follows.
-    func dryRun(_ reading: Reading, on backend: Backend) async throws -> BuildOutcome {
+    func dryRun(_ reading: Reading, on backend: BuildBackend) async throws -> BuildOutcome {
         var backend = backend
         backend.nodes = Coordinator.Nodes(backend.nodes.first)
-        let plan = try coordinator(reading, .plan(expandsAll: false), on: backend, durations: [], report: { _ in }) {
-            _, _, _ in
-        }
+        let plan = try coordinator(reading, .plan(expandsAll: false), on: backend, durations: [], report: { _ in })
         parts.signals.call { plan.stop(.user) }
         return await plan.run()
     }
@@ -134,7 +128,7 @@ package struct BuildSession {
     }
 
     private func build(
-        _ reading: Reading, _ mode: BuildRequest.Mode, on backend: Backend, _ deliver: @escaping Delivery
+        _ reading: Reading, _ mode: BuildRequest.Mode, on backend: BuildBackend, _ deliver: BuildDelivery
     ) async throws -> BuildOutcome {
         if mode == .build {
             try await refuseHostPaths(of: reading, on: backend)
@@ -152,21 +146,21 @@ package struct BuildSession {
         var outcome = await coordinator.run()
         outcome.addIgnoredSourceHint(reading.sources.inputs)
         if backend.isVerified, outcome.failure == nil {
-            outcome.verification = await verify(coordinator, backend.supply, backend.note)
+            outcome.verification = await verify(coordinator, backend.fetcher, backend.note)
         }
         explainMisses(outcome, reading.images)
         remember(outcome, reading.images)
         learned.add(outcome.durations)
-        if let terminal { await flags.introspection.conclude(&outcome, coordinator, terminal, backend.supply, parts) }
+        if let terminal { await flags.introspection.conclude(&outcome, coordinator, terminal, backend.fetcher, parts) }
         // A build that was stopped, or got by without them, may have met broken stages, too.
-        _ = try await backend.repo.rejectBroken()
+        _ = try await backend.repo?.rejectBroken()
         return outcome
     }
 
     private func coordinator(
-        _ reading: Reading, _ mode: BuildRequest.Mode, on backend: Backend, durations: [UInt8],
+        _ reading: Reading, _ mode: BuildRequest.Mode, on backend: BuildBackend, durations: [UInt8],
         terminal: UserTerminal? = nil, report: @escaping @Sendable (BuildEvent) -> Void,
-        _ deliver: @escaping Delivery
+        _ deliver: BuildDelivery = .nothing
     ) throws -> Coordinator {
         var request = BuildRequest(
             targets: reading.images.map(\.target), mode: mode, tasksLimit: limit, keepsGoing: flags.keepGoing,
@@ -176,19 +170,19 @@ package struct BuildSession {
         (request.workerWait, request.chainsSteps) = (backend.nodes.workerWait, backend.nodes.stealing == nil)
         let start = ContinuousClock.now
         var world = Coordinator.World(
-            frontend: try frontend(reading, mode, on: backend), repo: backend.repo, nodes: backend.nodes,
-            report: report, now: { Scheduler.Moment(nanoseconds: start.duration(to: .now).nanoseconds) },
-            deliver: { [supply = backend.supply, repo = backend.repo] in try await deliver($0, supply, repo) })
+            frontend: try frontend(reading, mode, on: backend),
+            destination: deliver.destination(on: backend, store: parts.store), nodes: backend.nodes,
+            report: report, now: { Scheduler.Moment(nanoseconds: start.duration(to: .now).nanoseconds) })
         (request.introspection, request.emptiesCacheMounts) = (flags.introspection.onError, flags.emptiesCacheMounts)
         world.terminal = terminal
         return Coordinator(request, world: world, isVerified: backend.isVerified)
     }
 
     private func verify(
-        _ coordinator: Coordinator, _ supply: LayerSupply,
+        _ coordinator: Coordinator, _ fetcher: LayerFetcher,
         _ note: @escaping @Sendable ([BlobDigest: [Scheduler.NodeID]]) -> Void
     ) async -> Verification {
-        let comparison = CopyComparison(store: parts.store, supply: supply, threads: parts.threads)
+        let comparison = CopyComparison(store: parts.store, fetcher: fetcher, threads: parts.threads)
         let verifying = Task { [report = parts.report] in
             await coordinator.verify { copies in
                 for copy in [copies.first, copies.second] { copy.layer.map { note([$0.diffID: [copy.node]]) } }

@@ -20,13 +20,13 @@ package struct ExportJob: Sendable {
         var image: String { record.name.isEmpty ? "~" : record.name }
     }
 
-    package let export: ImageExport
+    private let stages: StageExport
     package let target: ExportTarget
     package let labels: [String: String]
     let items: [Item]
 
-    package init(export: ImageExport, target: ExportTarget, labels: [String: String], items: [Item]) {
-        self.export = export
+    package init(export: StageExport, target: ExportTarget, labels: [String: String], items: [Item]) {
+        stages = export
         self.target = target
         self.labels = labels
         self.items = items
@@ -36,8 +36,9 @@ package struct ExportJob: Sendable {
     package func run(in session: BuildSession) async throws {
         var images: [(item: Item, image: ExportedContent)] = []
         for item in items {
-            images.append((item, try await export.content(of: item.record, adding: labels, date: item.date)))
+            images.append((item, try await stages.content(of: item.record, adding: labels, date: item.date)))
         }
+        let export = stages.export
         switch target {
         case .registry:
             for (item, image) in images {

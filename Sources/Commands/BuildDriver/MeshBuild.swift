@@ -61,11 +61,11 @@ struct MeshBuild {
     /// The nodes of a build: this process, which publishes and, where the config says so or nobody else is there, builds
     /// too; and those of the mesh that answer.
     func join(
-        _ own: any WorkerLink, slots: Int, transfers: Int, _ supply: LayerSupply, _ inputs: InputTable,
+        _ own: any WorkerLink, slots: Int, transfers: Int, _ fetcher: LayerFetcher, _ inputs: InputTable,
         hasStapel: Bool, isDryRun: Bool
     ) async throws -> Coordinator.Nodes {
         let nodes = nodes
-        let build = remoteBuild(supply, inputs)
+        let build = remoteBuild(fetcher, inputs)
         let (work, ownSlots) =
             parts.obstacle == nil ? (workHere, min(slots, client.settings.slots)) : (.never, 0)
         let capabilities = hasStapel ? Capabilities.ofHost.union(.client) : .client
@@ -96,9 +96,9 @@ struct MeshBuild {
         return all
     }
 
-    func remoteBuild(_ supply: LayerSupply, _ inputs: InputTable) -> RemoteWorker.Build {
+    func remoteBuild(_ fetcher: LayerFetcher, _ inputs: InputTable) -> RemoteWorker.Build {
         var build = RemoteWorker.Build(
-            name: name, links: client.links, supply: supply, shipment: { try await inputs.shipment(for: $0) },
+            name: name, links: client.links, fetcher: fetcher, shipment: { try await inputs.shipment(for: $0) },
             store: parts.store, threads: parts.threads,
             nodeName: { [nodes] in nodes.name(of: $0) }, newName: { UUID().uuidString.lowercased() },
             buildClass: client.settings.buildClass, verdicts: client.verdicts,

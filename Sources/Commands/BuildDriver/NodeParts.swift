@@ -169,33 +169,40 @@ package struct NodeParts {
             : RegistryImages(client: client, repository: try repository(), store: store)
     }
 
-    func supply(
+    func fetcher(
         _ project: Project, elsewhere: (any LayersElsewhere)? = nil, uploads: (any LayerUploads)? = nil
-    ) throws -> LayerSupply {
-        var supply = LayerSupply(
-            store: store, registry: client, published: try ownStages(project), elsewhere: elsewhere,
+    ) throws -> LayerFetcher {
+        var fetcher = LayerFetcher(
+            store: store, registry: client, published: project.hasRepo ? try ownStages(project) : nil,
+            elsewhere: elsewhere,
             caches: others.caches, uploads: uploads, syncsInBackground: true)
-        (supply.compression, supply.gate) = (compression, layerGate)
-        return supply
+        (fetcher.compression, fetcher.gate) = (compression, layerGate)
+        return fetcher
     }
 
     /// Copies images out of the repo.
-    package func export(of project: Project, from supply: LayerSupply) throws -> ImageExport {
-        ImageExport(store: store, client: client, supply: supply, images: try ownStages(project), report: report)
+    package func export(of project: Project, from fetcher: LayerFetcher) throws -> StageExport {
+        StageExport(of: try ownStages(project), through: export(from: fetcher))
     }
 
-    /// With the stages of secondary repos.
+    func export(from fetcher: LayerFetcher) -> ImageExport {
+        ImageExport(store: store, client: client, fetcher: fetcher, report: report)
+    }
+
+    /// With the stages of secondary repos; nil for a project without a repo.
     ///
     /// - Parameters:
     ///   - ledger: the mesh's; nil for this host's own.
     ///   - clockOffsets: of this host's clock from those of the mesh's nodes, in milliseconds.
     ///   - lockServers: where the mesh's voters serve locks.
     func repo(
-        _ opened: OpenedProject, _ supply: LayerSupply, ledger: (any Ledger)? = nil,
+        _ opened: OpenedProject, _ fetcher: LayerFetcher, ledger: (any Ledger)? = nil,
         clockOffsets: @escaping @Sendable () -> [String: Int64] = { [:] },
         lockServers: @escaping @Sendable () async throws -> [String] = { [] }
-    ) throws -> any RejectingRepo {
-        others.beside(try ownRepo(opened, supply, ledger, clockOffsets, lockServers), of: opened.project.name, self)
+    ) throws -> (any RejectingRepo)? {
+        guard opened.project.hasRepo else { return nil }
+        return others.beside(
+            try ownRepo(opened, fetcher, ledger, clockOffsets, lockServers), of: opened.project.name, self)
     }
 
     /// What this build published and fetched is copied to the cache repos.
@@ -210,13 +217,13 @@ package struct NodeParts {
     }
 
     private func ownRepo(
-        _ opened: OpenedProject, _ supply: LayerSupply, _ ledger: (any Ledger)?,
+        _ opened: OpenedProject, _ fetcher: LayerFetcher, _ ledger: (any Ledger)?,
         _ clockOffsets: @escaping @Sendable () -> [String: Int64],
         _ lockServers: @escaping @Sendable () async throws -> [String]
     ) throws -> any AdoptingRepo {
         guard !isLocal else {
             return LocalRepo(
-                store: store, project: opened.project.name, locks: try lockPlace.files(), supply: supply,
+                store: store, project: opened.project.name, locks: try lockPlace.files(), fetcher: fetcher,
                 platform: Self.platform, now: Clock.milliseconds, report: report)
         }
         let repository = try repository()
@@ -228,7 +235,7 @@ package struct NodeParts {
         return RegistryRepo(
             place, locks: try lockPlace.locks(markers, voters: lockServers, ledger: ledger, report: report),
             ledger: try ledger ?? FileLedger(root: store.root, repo: RepoID(name: place.repository.description)),
-            supply: supply, platform: Self.platform,
+            fetcher: fetcher, platform: Self.platform,
             cleanup: try opened.cleanupTags(),
             meta: MetaRepo(others.meta, of: markers),
             now: Clock.milliseconds, nodesClockOffsets: clockOffsets, nonce: { UUID().uuidString.lowercased() },
@@ -237,8 +244,7 @@ package struct NodeParts {
 
     /// Base images. A dry run also finds the stages that a build would copy from secondary repos.
     func bases(of project: Project, isDryRun: Bool) throws -> BaseImages {
-        // This repo holds the results of all callers of a server, so no Dockerfile may name one of its images.
-        guard project.name != LocalImages.dockerProject else { return BaseImages(registry: client, own: nil) }
+        guard project.hasRepo else { return BaseImages(registry: client, own: nil) }
         var own: any OwnStages = try ownStages(project)
         if isDryRun {
             let local = LocalImages(store: store, project: project.name)
@@ -252,9 +258,9 @@ package struct NodeParts {
     /// Where names of contents that were computed before are kept.
     static func hashesFolder(_ store: FilePath) -> FilePath { store.appending("hashes") }
 
-    func runner(_ inputs: any StageInputs, _ supply: LayerSupply) -> NodeRunner {
+    func runner(_ inputs: any StageInputs, _ fetcher: LayerFetcher) -> NodeRunner {
         NodeRunner(
-            store: store, supply: supply, runtimes: runtimes, inputs: inputs, threads: threads,
+            store: store, fetcher: fetcher, runtimes: runtimes, inputs: inputs, threads: threads,
             stateRoot: ownStateRoot,
             policy: StepPolicy(network: .ownOrHost(networks), limits: StepLimits()), shared: runners)
     }

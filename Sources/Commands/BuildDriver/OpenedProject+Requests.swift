@@ -51,6 +51,7 @@ extension OpenedProject {
                 configType: image.stapel != nil ? .stapel : image.isStaged ? .staged : .dockerfile,
                 hasEarlySteps: image.stapel == nil && !image.isStaged && image.dockerfile?.docker == nil)
             target.isPlatformExplicit = image.platforms != [NodeParts.platform]
+            target.isPublished = project.hasRepo
             target.showsPlatform = places.count > 1
             return ImageRequest(image: image, target: target)
         }

@@ -6,7 +6,6 @@ import FoundationEssentials
 import Git
 import Images
 package import Projects
-import Publishing
 import SSH
 import Sandbox
 import SystemPackage
@@ -39,8 +38,7 @@ package struct OpenedProject {
         _ image: DockerfileImage, dockerfile: [UInt8], directories: [String: DirectorySpec], sshAgents: SSHAgents,
         clones: RemoteCache, caller: (any RemoteInputs)?
     ) {
-        // The names of such images cover all their inputs, so directories need not be kept apart.
-        project = Project(name: LocalImages.dockerProject, images: [.dockerfile(image)])
+        project = Project(name: Project.dockerName, images: [.dockerfile(image)])
         files = ProjectFileSet(all: OneFile(path: image.dockerfilePath, bytes: dockerfile))
         (self.directories, self.sshAgents, git) = (directories, sshAgents, nil)
         (remotes, self.caller) = (clones, caller)
@@ -76,6 +74,14 @@ package struct OpenedProject {
         guard let git else { return try body() }
         return try git.changes.reading(body)
     }
+}
+
+extension Project {
+    /// What build records and learned durations call all builds by Docker's rules. No werf.yaml can have this name.
+    fileprivate static let dockerName = "docker_build"
+
+    /// False for a build by Docker's rules, which returns its images.
+    var hasRepo: Bool { name != Self.dockerName }
 }
 
 private struct OneFile: ProjectFiles {

@@ -8,8 +8,6 @@ package import Images
 import Stages
 
 package struct FrontendRequest: Sendable {
-    /// No registry has this name (RFC 2606).
-    private static let linkPrefix = "target.invalid/link-"
     private static let optionsMax = 100_000
     private static let refused = [
         "requestid": "--call and --check", "shm-size": "--shm-size", "ulimit": "--ulimit",
@@ -28,8 +26,6 @@ package struct FrontendRequest: Sendable {
 
     package private(set) var build: DockerBuildRequest
     package let options: [String: String]
-    /// The refs of other builds, by the image names that stand for them in `build.namedContexts`.
-    private(set) var links: [String: String] = [:]
     package private(set) var warnings: [String] = []
 
     package init(_ solve: GatewaySolve, platform: Platform) throws {
@@ -54,6 +50,11 @@ package struct FrontendRequest: Sendable {
             warnings.append(
                 "the option \(key) is ignored" + (Self.ignored.contains(key) ? ": nodes set the limits of steps" : ""))
         }
+    }
+
+    /// The refs of other builds, by the names of the contexts that they give.
+    var links: [String: String] {
+        build.namedContexts.compactMapValues { if case .link(let ref) = $0 { ref } else { nil } }
     }
 
     /// The address of the context that the client reads from its standard input.
@@ -107,7 +108,7 @@ package struct FrontendRequest: Sendable {
         throw UsageError("the build context is no address of a git repository or an archive: write it with its scheme")
     }
 
-    private mutating func context(
+    private func context(
         _ name: String, _ value: String, _ inputs: [String: String], on host: CallerHost
     ) throws -> NamedContextAddress? {
         switch goCut(value, at: ":") {
@@ -116,9 +117,7 @@ package struct FrontendRequest: Sendable {
             guard let ref = inputs[key] else {
                 throw UsageError("the context \(name) names an input that was not sent")
             }
-            let image = Self.linkPrefix + String(links.count)
-            links[image] = ref
-            return .image(image)
+            return .link(ref: ref)
         default: return try NamedContextAddress.all(["\(name)=\(value)"], on: host).values.first
         }
     }

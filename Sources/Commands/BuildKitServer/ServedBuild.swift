@@ -21,7 +21,7 @@ final class ServedBuild: Sendable {
 
     private struct Plan: Sendable {
         let request: FrontendRequest
-        let links: [String: SharedAnswer<BuiltImage>]
+        let links: [String: SharedResult]
     }
 
     /// For a client's last calls, which would otherwise find no build and hide its result behind their own errors.
@@ -29,7 +29,7 @@ final class ServedBuild: Sendable {
 
     let progress: ProgressStream
     /// Given before the outputs are written.
-    let image = SharedAnswer<BuiltImage>()
+    let image = SharedResult()
     private let solve: ControlSolve
     /// Nil when the client returns without one, as it does to learn the capabilities.
     private let plan = SharedAnswer<Plan?>()
@@ -71,14 +71,19 @@ final class ServedBuild: Sendable {
     func refuseFileAccess() -> GRPCStatus {
         guard solve.isInternal else { return GRPCStatus(.unimplemented, Refusal.rawLLB) }
         let refusal = GRPCStatus(.unimplemented, Refusal.remoteDefinition)
-        returned.give(refusal)
+        noteReturn(refusal)
         return refusal
     }
 
     func end(failure: GRPCStatus?) {
-        returned.give(failure)
+        noteReturn(failure)
         plan.give(nil)
         if failure != nil { stop.stop() }
+    }
+
+    private func noteReturn(_ failure: GRPCStatus?) {
+        returned.give(failure)
+        image.close()
     }
 
     // MARK: The build
@@ -94,7 +99,7 @@ final class ServedBuild: Sendable {
         }
         var failure: GRPCStatus?
         if case .failure(let error) = result { failure = error as? GRPCStatus ?? GRPCStatus(.unknown, "\(error)") }
-        image.give(.failed(failure ?? GRPCStatus(.notFound, "the build has no result")))
+        image.end(with: failure ?? GRPCStatus(.notFound, "the build has no result"))
         progress.finish(error: failure?.message)
         await returned.wait(atMost: Self.lateCallTimeMax)
         await progress.hasReader.wait(atMost: Self.lateCallTimeMax)
@@ -104,7 +109,7 @@ final class ServedBuild: Sendable {
     private func response(on host: Host) async throws -> [String: String] {
         if !solve.frontend.name.isEmpty || solve.frontend.hasDefinition {
             // No gateway calls follow.
-            returned.give(nil)
+            noteReturn(nil)
             try start(solve.frontend) { _ in nil }
         }
         guard let plan = try await plan.value() else {
@@ -118,8 +123,7 @@ final class ServedBuild: Sendable {
         }
         let caller = SessionCaller(
             plan.request, appliesPolicies: !solve.policySession.isEmpty, rights: host.rights, session: session,
-            links: plan.links, results: LocalImages(store: host.parts.store, project: LocalImages.dockerProject),
-            progress: progress,
+            links: plan.links, progress: progress,
             facts: FactCollector(
                 ref: solve.ref, options: plan.request.options, platforms: platforms, builder: HostPlatforms.host),
             findSession: host.findSession)
@@ -149,15 +153,17 @@ final class ServedBuild: Sendable {
         _ request: FrontendRequest, for caller: SessionCaller, _ outputs: ClientOutputs, parts: NodeParts
     ) async throws -> [String: String] {
         let build = DockerBuild(request.build, named: outputs.displayName, for: caller, parts: parts)
-        return try await build.run(pushingTo: outputs.pushRepositories) { [self] record, date, export in
+        return try await build.run(pushingTo: outputs.pushRepositories) { [self] images, date, export in
             let facts = caller.facts.finished
-            image.give(.built(record, facts))
+            try await image.offer(.built(images, facts)) {
+                for image in images { try await export.fetchBuiltLayers(of: image) }
+            }
             // bake returns a failure for this target when another one fails.
             if let failure = try await returned.value() { throw failure }
             if outputs.isEmpty { return [:] }
             return try await progress.showing(outputs.title) {
                 let (response, summary) = try await outputs.write(
-                    record, sourceDate: date, facts: facts, export: export, store: parts.store, threads: parts.threads)
+                    images, sourceDate: date, facts: facts, export: export, store: parts.store, threads: parts.threads)
                 for line in summary { progress.log(line, in: outputs.title) }
                 return response
             }

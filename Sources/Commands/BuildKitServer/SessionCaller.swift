@@ -3,18 +3,15 @@ import BuildDriver
 import BuildInputs
 import BuildKitSession
 import CommandSupport
-import Digests
 import DockerFlags
 import DockerOutputs
 import Dockerfiles
 import Git
 import GoCompat
 import Images
-import Publishing
 import Stages
 import Synchronization
 import SystemPackage
-import Tasks
 
 /// Who calls, and what the server allows them.
 struct CallerRights: Sendable {
@@ -31,9 +28,9 @@ final class SessionCaller: BuildCaller, OutputClient {
     private let rights: CallerRights
     private let session: ClientSession
     private let findSession: @Sendable (_ id: String) async throws -> ClientSession
-    private let links: [String: SharedAnswer<BuiltImage>]
-    /// Holds the images of all callers. Only a link of this caller may select one.
-    private let results: LocalImages
+    private let links: [String: SharedResult]
+    /// The name, platform and target of each link that was asked for.
+    private let askedLinks = Mutex<Set<[String]>>([])
     private let progress: ProgressStream
     let facts: FactCollector
     private let source = Mutex<SourceExcerpt?>(nil)
@@ -43,12 +40,11 @@ final class SessionCaller: BuildCaller, OutputClient {
     /// - Parameter links: by the names of `FrontendRequest.links`.
     init(
         _ request: FrontendRequest, appliesPolicies: Bool, rights: CallerRights, session: ClientSession,
-        links: [String: SharedAnswer<BuiltImage>], results: LocalImages,
+        links: [String: SharedResult],
         progress: ProgressStream, facts: FactCollector,
         findSession: @escaping @Sendable (String) async throws -> ClientSession
     ) {
         (self.request, self.rights, self.session, self.links) = (request, rights, session, links)
-        self.results = results
         (self.progress, self.facts, self.findSession, self.appliesPolicies) = (
             progress, facts, findSession, appliesPolicies
         )
@@ -125,11 +121,20 @@ final class SessionCaller: BuildCaller, OutputClient {
         }
     }
 
-    func linkedImage(named name: String, for platform: Platform, target: Platform) async throws -> BaseImage? {
-        guard let link = links[name] else { return nil }
-        let (stage, materials) = try await link.value().stage(for: platform)
-        facts.inherit(materials, target: target)
-        return try await results.image(of: stage)
+    /// As in BuildKit, an image of one platform stands for any.
+    func linkedImage(named name: String, for platform: Platform, target: Platform) async throws -> FinishedImage {
+        guard let link = links[name] else { throw UsageError("there is no linked target \"\(name)\"") }
+        // A build asks again when it starts over, perhaps because a layer of this image was lost with its node.
+        let isFirst = askedLinks.withLock { $0.insert([name, platform.description, target.description]).inserted }
+        switch try await isFirst ? link.value() : link.checkedValue() {
+        case .failed(let status): throw UsageError("a linked target failed: \(status)")
+        case .built(let images, let linked):
+            guard let image = images.first(where: { images.count == 1 || $0.platform == platform }) else {
+                throw UsageError("the linked target \(name) is not built for \(platform): add that to its platforms")
+            }
+            facts.note(linked.materials[image.platform] ?? [], target: target)
+            return image
+        }
     }
 
     func secret(_ id: String) async throws -> [UInt8]? { try await session.secret(id) }
@@ -141,8 +146,8 @@ final class SessionCaller: BuildCaller, OutputClient {
 
     func checkFetch(of address: String) throws { try rights.fetches.check(address) }
 
-    func note(_ material: BuildMaterial, blobs: [BlobDigest], target: Platform) {
-        facts.note(material, blobs: blobs, target: target)
+    func note(_ material: BuildMaterial, target: Platform) {
+        facts.note([material], target: target)
     }
 
     func note(context material: BuildMaterial, named name: String) {

@@ -23,6 +23,8 @@ package enum NamedContextAddress: Sendable, Equatable {
     case files(ContextAddress)
     /// The reference behind `docker-image://`.
     case image(String)
+    /// The result of another build of the same caller, as bake links targets.
+    case link(ref: String)
 }
 
 package struct DockerBuildRequest: Sendable, Equatable {

@@ -1,6 +1,5 @@
 // What a build's provenance is made from.
 package import BuildInputs
-package import Digests
 package import Images
 
 package struct BuildFacts: Sendable {
@@ -18,8 +17,6 @@ package struct BuildFacts: Sendable {
     package var remoteContext: BuildMaterial?
     /// By target platform, with those of linked targets.
     package var materials: [Platform: Set<BuildMaterial>] = [:]
-    /// For the layer blobs of the images in `materials`, the repository that has each: a push mounts them from there.
-    package var blobSources: [BlobDigest: RepositoryName] = [:]
 
     package init(builderPlatform: Platform) { self.builderPlatform = builderPlatform }
 }

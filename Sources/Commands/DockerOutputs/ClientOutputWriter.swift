@@ -7,12 +7,12 @@ import Images
 import Layers
 import Linux
 import Publishing
-import Reports
+import Stages
 import SystemPackage
 
 /// Its calls block.
 struct ClientOutputWriter: Sendable {
-    let record: ImageRecord
+    let images: [FinishedImage]
     let sourceDate: Int64?
     let isMultiPlatform: Bool
     let provenance: Provenance?
@@ -47,7 +47,7 @@ struct ClientOutputWriter: Sendable {
 
     private func writer(for output: ClientOutput) -> OutputWriter {
         var writer = OutputWriter(
-            record: record, labels: [:], sourceDate: output.sourceDate(otherwise: sourceDate), export: export,
+            images: images, labels: [:], sourceDate: output.sourceDate(otherwise: sourceDate), export: export,
             store: store, loader: nil, isMultiPlatform: isMultiPlatform, willWrite: { _ in })
         guard output.hasProvenance, let provenance else { return writer }
         if output.kind.isImage {
@@ -56,9 +56,9 @@ struct ClientOutputWriter: Sendable {
         } else {
             let sharesTop = isMultiPlatform && output.splitsPlatforms == false
             writer.addedFile = { image in
-                let infix = sharesTop ? "." + image.platform.replacing("/", with: "_") : ""
+                let infix = sharesTop ? "." + image.platform.description.replacing("/", with: "_") : ""
                 let statement = provenance.statement(
-                    about: try await files(of: image), for: try Platform(image.platform))
+                    about: try await files(of: image), for: image.platform)
                 return ("provenance\(infix).json", statement)
             }
         }
@@ -94,10 +94,10 @@ struct ClientOutputWriter: Sendable {
     }
 
     /// The regular files of one platform: the subjects of provenance.json.
-    private func files(of image: ImageRecord) async throws -> [Provenance.Subject] {
+    private func files(of image: FinishedImage) async throws -> [Provenance.Subject] {
         try await withTemporaryDirectory { directory in
             let writer = OutputWriter(
-                record: image, labels: [:], sourceDate: nil, export: export, store: store, loader: nil,
+                images: [image], labels: [:], sourceDate: nil, export: export, store: store, loader: nil,
                 willWrite: { _ in })
             try await writer.files(splitsPlatforms: false).write(into: directory)
             return try WrittenTree(directory).digests()

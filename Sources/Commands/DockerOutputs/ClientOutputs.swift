@@ -5,7 +5,7 @@ import GoCompat
 package import Images
 package import Linux
 package import Publishing
-package import Reports
+package import Stages
 
 package struct ClientOutputs: Sendable {
     /// In the order of the request.
@@ -62,13 +62,13 @@ package struct ClientOutputs: Sendable {
 
     /// Gives BuildKit's `ExporterResponse`, and a line for each output.
     package func write(
-        _ record: ImageRecord, sourceDate: Int64?, facts: BuildFacts, export: ImageExport, store: Store,
+        _ images: [FinishedImage], sourceDate: Int64?, facts: BuildFacts, export: ImageExport, store: Store,
         threads: BlockingThreads
     ) async throws -> (response: [String: String], summary: [String]) {
         let writer = ClientOutputWriter(
-            record: record, sourceDate: sourceDate, isMultiPlatform: build.isMultiPlatform,
+            images: images, sourceDate: sourceDate, isMultiPlatform: build.isMultiPlatform,
             provenance: build.provenance.map { Provenance($0, facts: facts) },
-            export: export.mounting(from: facts.blobSources), store: store, client: client)
+            export: export, store: store, client: client)
         return try await withTaskExecutorPreference(threads) { try await write(with: writer) }
     }
 

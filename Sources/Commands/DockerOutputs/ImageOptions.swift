@@ -11,6 +11,8 @@ struct ImageOptions: Equatable, Sendable {
     var annotations: [ImageAnnotation] = []
     var rewritesTimestamps = false
     var compression: CompressionSetting?
+    /// The base's layers are converted, too.
+    var forcesCompression = false
     var pushesByDigest = false
 
     init() {}
@@ -22,7 +24,9 @@ struct ImageOptions: Equatable, Sendable {
         for (key, value) in fields.take(where: AnnotationSyntax.isAttribute) {
             annotations.append(try AnnotationSyntax.annotation(ofAttribute: key, value: value))
         }
-        compression = try Self.compression(taking: &fields, warnings: &warnings)
+        let isForced = try fields.takeBool("force-compression") ?? false
+        compression = try Self.compression(taking: &fields, isForced: isForced, warnings: &warnings)
+        forcesCompression = isForced && compression != nil
     }
 
     func checkAnnotations(platforms: [Platform], hasIndex: Bool) throws(UsageError) {
@@ -49,20 +53,16 @@ struct ImageOptions: Equatable, Sendable {
     }
 
     private static func compression(
-        taking fields: inout OutputFields, warnings: inout [String]
+        taking fields: inout OutputFields, isForced: Bool, warnings: inout [String]
     ) throws(UsageError) -> CompressionSetting? {
         let (name, level) = (fields.take("compression"), fields.take("compression-level"))
-        let isForced = try fields.takeBool("force-compression")
-        guard name != nil || level != nil || isForced == true else { return nil }
+        guard name != nil || level != nil || isForced else { return nil }
         guard let format = CompressionSetting.Format(rawValue: name ?? "gzip") else {
             guard let name, ["uncompressed", "estargz"].contains(name) else {
                 throw fields.error("compression=\(name ?? "") is unknown: use gzip or zstd")
             }
             warnings.append(fields.message("compression=\(name) is ignored: weft writes gzip and zstd"))
             return nil
-        }
-        if isForced == false {
-            warnings.append(fields.message("force-compression=false is ignored: the base's layers are converted, too"))
         }
         guard let wanted = level.map({ Int($0) }) ?? format.defaultLevel else {
             throw fields.error("compression-level=\(level ?? "") is not a number")

@@ -5,7 +5,7 @@ import Glibc
 package import Images
 package import Linux
 package import Publishing
-package import Reports
+package import Stages
 import Synchronization
 import SystemPackage
 
@@ -45,11 +45,11 @@ package struct OutputPlan: Sendable {
 
     /// May be called again if the build starts over.
     package func write(
-        _ record: ImageRecord, sourceDate: Int64?, export: ImageExport, store: Store,
+        _ images: [FinishedImage], sourceDate: Int64?, export: ImageExport, store: Store,
         threads: BlockingThreads
     ) async throws -> WrittenOutputs {
         let writer = OutputWriter(
-            record: record, labels: request.labels, sourceDate: sourceDate, export: export, store: store,
+            images: images, labels: request.labels, sourceDate: sourceDate, export: export, store: store,
             loader: loader
         ) { if $0 == .standardOutput { try standardOutput.begin() } }
         return try await withTaskExecutorPreference(threads) { try await write(with: writer) }

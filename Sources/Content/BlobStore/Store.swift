@@ -16,6 +16,8 @@ package final class Store: Sendable {
     package let cacheHistories: CacheHistories
     package let cacheFolder: CacheFolder
     package let tags: TagFolder
+    package let imageTimes: BoundedRecords
+    package let pushedLayers: BoundedRecords
     package let work: WorkArea
     package let pins: Pins
     package let freeSpace: FreeSpaceWatch
@@ -43,6 +45,8 @@ package final class Store: Sendable {
         cacheHistories = CacheHistories(path: root.appending("caches"), work: work, log: log)
         cacheFolder = CacheFolder(path: root.appending("caches"), work: work, log: log)
         tags = TagFolder(path: root.appending("repos"), work: work, log: log)
+        imageTimes = BoundedRecords(path: root.appending("image-times"), kind: "image-time", work: work, log: log)
+        pushedLayers = BoundedRecords(path: root.appending("pushed-layers"), kind: "pushed-layer", work: work, log: log)
         do {
             try blobs.removeOldPartials(now: UnixTime.seconds)
         } catch { log("old downloads can't be removed: \(error)") }

@@ -8,11 +8,11 @@ package import Stages
 
 package struct CopyComparison: Sendable {
     private let store: Store
-    private let supply: LayerSupply
+    private let fetcher: LayerFetcher
     private let threads: BlockingThreads
 
-    package init(store: Store, supply: LayerSupply, threads: BlockingThreads) {
-        (self.store, self.supply, self.threads) = (store, supply, threads)
+    package init(store: Store, fetcher: LayerFetcher, threads: BlockingThreads) {
+        (self.store, self.fetcher, self.threads) = (store, fetcher, threads)
     }
 
     /// Empty when both times gave the same files; times are set aside.
@@ -25,7 +25,7 @@ package struct CopyComparison: Sendable {
         guard let one = first.layer, let other = second.layer else {
             return ["files were changed \(first.layer == nil ? there : here) only"]
         }
-        try await supply.bring([one, other], report: report)
+        try await fetcher.bring([one, other], report: report)
         let found = try await withTaskExecutorPreference(threads) { [store] in
             try store.layers.differences(of: one.diffID, other.diffID) { try Task.checkCancellation() }
         }

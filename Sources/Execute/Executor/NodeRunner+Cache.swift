@@ -52,7 +52,7 @@ extension NodeRunner {
     }
 
     private func withImage(_ content: StageContent) async -> StageContent {
-        guard case .published = content.root, let image = try? await supply.image(of: content) else { return content }
+        guard case .published = content.root, let image = try? await fetcher.image(of: content) else { return content }
         return StageContent(root: .base(image), layers: content.layers, changes: content.changes)
     }
 

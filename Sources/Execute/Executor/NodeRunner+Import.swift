@@ -34,7 +34,7 @@ extension NodeRunner {
             guard let content = order.sources[run[0].source] else {
                 throw BuildingError("stage \(order.title) depends on a stage that was not built")
             }
-            return try await supply.layers(of: content, report: report).diffIDs
+            return try await fetcher.layers(of: content, report: report).diffIDs
         }
         let target = try RootDirectory(path: merged)
         for (run, layers) in zip(runs, layers) {

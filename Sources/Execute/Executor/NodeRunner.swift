@@ -12,7 +12,7 @@ import Tasks
 
 package struct NodeRunner: StageRunner {
     let store: Store
-    let supply: LayerSupply
+    let fetcher: LayerFetcher
     let runtimes: RuntimeChoice
     let inputs: any StageInputs
     let policy: StepPolicy
@@ -41,12 +41,12 @@ package struct NodeRunner: StageRunner {
     }
 
     package init(
-        store: Store, supply: LayerSupply, runtimes: RuntimeChoice, inputs: any StageInputs,
+        store: Store, fetcher: LayerFetcher, runtimes: RuntimeChoice, inputs: any StageInputs,
         threads: BlockingThreads, stateRoot: String, policy: StepPolicy = .owner, witness: (any StepWitness)? = nil,
         shared: Shared? = nil
     ) {
         self.store = store
-        self.supply = supply
+        self.fetcher = fetcher
         self.runtimes = runtimes
         self.inputs = inputs
         (self.policy, scope) = (policy, .owner)
@@ -60,7 +60,7 @@ package struct NodeRunner: StageRunner {
     }
 
     private init(_ other: NodeRunner, inputs: any StageInputs, policy: StepPolicy, scope: StepScope) {
-        (store, supply, runtimes) = (other.store, other.supply, other.runtimes)
+        (store, fetcher, runtimes) = (other.store, other.fetcher, other.runtimes)
         (memory, hostCheck, temporaries) = (other.memory, other.hostCheck, other.temporaries)
         (threads, stateRoot, mountPoints) = (other.threads, other.stateRoot, other.mountPoints)
         (flights, freeSpace, hostCaches) = (other.flights, other.freeSpace, other.hostCaches)
@@ -135,7 +135,7 @@ package struct NodeRunner: StageRunner {
         if let problem = order.programPlatform.flatMap(HostPlatforms.problem(running:)) { throw problem }
         // Made while the layers are fetched and mounted.
         if let process = order.work.process { ownNetworks(for: process)?.prepare() }
-        let supplied = order.work.needsNothingBelow ? nil : try await supply.layers(of: order.parent, report: report)
+        let supplied = order.work.needsNothingBelow ? nil : try await fetcher.layers(of: order.parent, report: report)
         guard supplied?.diffIDs.count ?? 0 < Manifest.layersMax else {
             throw BuildingError(
                 "an image can have at most \(Manifest.layersMax) layers, and this stage would exceed that: combine "
@@ -212,7 +212,7 @@ package struct NodeRunner: StageRunner {
         guard let content = order.sources[stage] else {
             throw BuildingError("stage \(order.title) depends on a stage that was not built")
         }
-        let layers = try await supply.layers(of: content, report: report).diffIDs
+        let layers = try await fetcher.layers(of: content, report: report).diffIDs
         place.hold(try store.layers.hold(layers))
         let lower = try store.layers.overlayLowerPaths(layers) { try Task.checkCancellation() }.map(\.string)
         let folder = try place.makeFolder("source").string

@@ -154,7 +154,7 @@ struct StepMountMaker {
         if let key = from.key(of: patterns) {
             names = [try runner.inputs.contextName(of: order.stage, key)]
         } else if case .stage(let index) = from, let content = order.sources[index] {
-            names = try await runner.supply.layers(of: content, report: report).diffIDs.map(\.description)
+            names = try await runner.fetcher.layers(of: content, report: report).diffIDs.map(\.description)
         } else {
             return
         }

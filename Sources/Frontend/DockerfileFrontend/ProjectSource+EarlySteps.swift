@@ -107,10 +107,7 @@ extension ProjectSource {
         config.platform = image.platform ?? config.platform
         config.diffIDs += image.content.layers.map(\.diffID)
         guard !config.diffIDs.isEmpty else { return nil }
-        let descriptor = Descriptor(mediaType: .dockerManifest, digest: digest, size: 0)
-        return BaseImage(
-            reference: try ImageReference("\(RepositoryName.localStore)/unpublished"), manifestDigest: digest,
-            manifest: Manifest(config: descriptor, layers: []), config: config)
+        return try BaseImage(unpublished: config, key: digest)
     }
 
     /// A tar without entries is two blocks of zeros.

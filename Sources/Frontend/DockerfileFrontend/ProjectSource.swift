@@ -69,9 +69,12 @@ package struct ProjectSource: Sendable {
             if missing.isEmpty { return known }
             for name in missing {
                 let platform = name.platform ?? recipe.platform
-                let linked = try await images.inputs.requested?.caller
-                    .linkedImage(named: name.name, for: platform, target: recipe.platform)
-                known[name] = if let linked { linked } else { try await bases.image(named: name.name, for: platform) }
+                if name.isLink, let caller = images.inputs.requested?.caller {
+                    known[name] = try await BaseImage(
+                        linking: caller.linkedImage(named: name.name, for: platform, target: recipe.platform))
+                } else {
+                    known[name] = try await bases.image(named: name.name, for: platform)
+                }
             }
         }
         throw BuildingError(

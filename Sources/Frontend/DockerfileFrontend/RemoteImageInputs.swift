@@ -36,18 +36,17 @@ struct RemoteImageInputs {
     func noteMaterials(
         of lowered: LoweredImage, _ bases: [BaseName: BaseImage], from resolver: BaseImages, target: Platform
     ) async throws {
-        for (name, base) in bases where base.reference.repository.registry != RepositoryName.localStore {
+        for (name, base) in bases where !name.isLink {
             let platform = name.platform ?? target
             let digest = try await resolver.rootDigest(named: name.name, for: platform)
-            caller.note(
-                .image(base.reference, platform, digest), blobs: base.manifest.layers.map(\.digest), target: target)
+            caller.note(.image(base.reference, platform, digest), target: target)
         }
         for file in lowered.stages.flatMap(\.work.remoteFiles) {
             guard let digest = file.content else { continue }
-            caller.note(.download(address: RemoteText.withoutCredentials(file.url), digest), blobs: [], target: target)
+            caller.note(.download(address: RemoteText.withoutCredentials(file.url), digest), target: target)
         }
         for source in lowered.repositories.map(\.source) {
-            caller.note(source.material(at: inputs.commit(of: source)), blobs: [], target: target)
+            caller.note(source.material(at: inputs.commit(of: source)), target: target)
         }
     }
 }

@@ -25,9 +25,6 @@ extension LoweredImage {
             inputs: [.labelled("config", config.description), NameInput("steps", words: steps)])
         var stage = Stage(title: title, publicity: .published, parent: last, work: .collect, rule: rule)
         stage.labels = labels.mapValues(StageLabel.text)
-        stage.selection = Selection(inputs: config, base: base)
-        // A step keeps its key when `--no-cache` runs it again, perhaps for another image.
-        stage.selection.coversLayers = true
         return stage
     }
 }

@@ -113,7 +113,7 @@ extension DockerfileLowering {
         switch references.source(use) {
         case .scratch: break
         case .stage(let index): stage = finished[index]?.last
-        case .image(let name): stage = baseStages[BaseName(name)]
+        case .image(let name): stage = baseStages[name]
         }
         guard let stage else { return .scratch }
         sources.append(stage)

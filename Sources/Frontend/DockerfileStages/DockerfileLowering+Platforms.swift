@@ -13,9 +13,9 @@ extension DockerfileLowering {
 
     /// Nil for a stage on scratch or on another stage.
     func baseName(of index: Int) throws(StagingError) -> BaseName? {
-        guard case .image(let name) = references.bases[index] else { return nil }
+        guard case .image(let base) = references.bases[index] else { return nil }
         let platform = try requestedPlatform(of: recipe.dockerfile.stages[index])
-        return BaseName(name, platform: platform == recipe.platform ? nil : platform)
+        return BaseName(base.name, platform: platform == recipe.platform ? nil : platform, isLink: base.isLink)
     }
 
     /// `--platform` chooses among images of registries alone: scratch is for the image's own platform, another stage for

@@ -11,7 +11,7 @@ extension DockerfileLowering {
         let instructions = try self.instructions(of: index)
         for use in SourceUse.all(of: instructions) {
             if case .image(let name) = references.source(use) {
-                _ = try baseStage(named: BaseName(name), place: use.location)
+                _ = try baseStage(named: name, place: use.location)
             }
         }
         if recipe.image.staged, recipe.hasFromStage { appendFrom(stage, &walk) }

@@ -9,10 +9,10 @@ extension DockerfileLowering {
     func triggers(of index: Int) throws(StagingError) -> [LocatedInstruction] {
         switch references.bases[index] {
         case .scratch: return []
-        case .image(let name):
+        case .image(let base):
             var instructions: [LocatedInstruction] = []
             for trigger in try baseName(of: index).flatMap({ bases[$0] })?.config.config.onBuild ?? [] {
-                instructions.append(try parsed(trigger, of: name, at: recipe.dockerfile.stages[index].location))
+                instructions.append(try parsed(trigger, of: base.name, at: recipe.dockerfile.stages[index].location))
             }
             return instructions
         case .stage(let base):

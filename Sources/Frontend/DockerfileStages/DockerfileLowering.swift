@@ -70,7 +70,7 @@ package struct DockerfileLowering {
         for index in try lowering.needed() {
             if let name = try lowering.baseName(of: index) { missing.insert(name) }
             for use in SourceUse.all(of: try lowering.instructions(of: index)) {
-                if case .image(let name) = lowering.references.source(use) { missing.insert(BaseName(name)) }
+                if case .image(let name) = lowering.references.source(use) { missing.insert(name) }
             }
         }
         return missing.filter { known[$0] == nil }.sorted {

@@ -9,13 +9,17 @@ package enum StageReference: Hashable, Sendable {
     case scratch
     /// A stage of the same Dockerfile, by index.
     case stage(Int)
-    /// An image of a registry.
-    case image(String)
+    /// An image of a registry, or of a linked build.
+    case image(BaseName)
 
-    fileprivate init(_ name: String) { self = name == "scratch" ? .scratch : .image(name) }
+    fileprivate init(_ name: String) { self = name == "scratch" ? .scratch : .image(BaseName(name)) }
 
     fileprivate init(_ context: DockerInputs.NamedContext) {
-        self = if case .image(let name) = context { StageReference(name) } else { .scratch }
+        switch context {
+        case .image(let name): self.init(name)
+        case .link(let name): self = .image(BaseName(name, isLink: true))
+        case .directory: self = .scratch
+        }
     }
 }
 
@@ -89,7 +93,7 @@ package struct StageReferences: Sendable {
         let reason: String
         switch source(use) {
         case .scratch: return
-        case .image(let name): return try Self.checkImage(name, use.location)
+        case .image(let base): return base.isLink ? () : try Self.checkImage(base.name, use.location)
         case .stage(let stage) where dockerfile.stages.indices.contains(stage):
             if stage < index { return }
             reason =
@@ -106,7 +110,8 @@ package struct StageReferences: Sendable {
 
     /// Refuses a base that is neither a stage nor the name of an image.
     func checkBase(of index: Int) throws(StagingError) {
-        guard case .image(let name) = bases[index] else { return }
+        guard case .image(let base) = bases[index], !base.isLink else { return }
+        let name = base.name
         let location = dockerfile.stages[index].location
         guard stagesByName[name.lowercased()] == nil || name == name.lowercased() else {
             throw StagingError(

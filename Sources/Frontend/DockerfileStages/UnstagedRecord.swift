@@ -139,9 +139,9 @@ package struct UnstagedRecord {
     private func add(_ reference: StageReference, to hasher: inout InputHasher) {
         switch reference {
         case .scratch: hasher.add("scratch")
-        case .image(let name):
+        case .image(let base):
             hasher.add("image")
-            hasher.add(name)
+            hasher.add(base.name)
         case .stage(let index):
             hasher.add("stage")
             hasher.add(hashes[index])

@@ -6,6 +6,8 @@ package struct DockerInputs: Sendable, Equatable {
         /// By its name in `ContentSource.directory`.
         case directory(String)
         case image(String)
+        /// The image of another build, by the name that `RemoteInputs.linkedImage` takes.
+        case link(String)
     }
 
     /// Mounts get these agents and no others.

@@ -21,7 +21,7 @@ struct SpanList {
             assigned = (assignment, assigned?.readyAt ?? readyTime(of: assignment, at: now))
             if assignment.kind == .publish { open(at: now) } else if let start { open(at: start) }
         case .stageStarted: if assigned != nil { open(at: now) } else if !isOpen { unassignedStart = now }
-        case .stageRan, .stagePublished, .stepRemembered: finish(.succeeded, at: now)
+        case .stageRan, .stagePublished, .imageAssembled, .stepRemembered: finish(.succeeded, at: now)
         case .stageFailed: finish(.failed, at: now)
         case .stageStopped: if isOpen { close(.interrupted, at: now) }
         default: break

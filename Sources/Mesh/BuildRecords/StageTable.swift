@@ -68,7 +68,7 @@ struct StageTable {
         case .stageReused(let title, _), .stepRemembered(let title), .stepSkipped(let title), .assigned(let title, _),
             .stageStarted(let title),
             .stageRan(let title, _, _), .stagePublished(let title, _, _, _), .stageFailed(let title, _),
-            .stageStopped(let title):
+            .stageStopped(let title), .imageAssembled(let title, _):
             title
         default: nil
         }
@@ -98,6 +98,9 @@ struct StageTable {
         case .stagePublished(let title, let facts, let duration, _):
             (row.entry.state, row.entry.publishMilliseconds) = (.published, duration.milliseconds)
             row.entry.bytes = Self.size(of: title, facts)
+        case .imageAssembled(_, let byteCount):
+            end(&row, as: .published, at: now)
+            row.entry.bytes = Int(byteCount)
         case .stageFailed(_, let message):
             end(&row, as: .failed, at: now)
             row.entry.error = kept(message)

@@ -71,7 +71,7 @@ extension NodeProcess {
         }
         return NodeRunner(
             store: store,
-            supply: LayerSupply(store: store, registry: registry, published: NoStages(), elsewhere: layers),
+            fetcher: LayerFetcher(store: store, registry: registry, elsewhere: layers),
             runtimes: runtimes, inputs: NoInputs(),
             threads: threads, stateRoot: RuntimeState.root(of: store.work.path), witness: verdicts,
             shared: NodeRunner.Shared(store: store, peers: caches))
@@ -125,17 +125,6 @@ extension NodeProcess {
             read: { try? blobs.read($0, atMost: StageDocuments.configBytesMax) },
             write: { config in _ = try? blobs.write { try $0.append(config) } })
     }
-}
-
-/// A node is given bases, never stages of a repo that it would have to read.
-private struct NoStages: PublishedLayers {
-    let isLocal = false
-
-    func image(of stage: StageID) async throws -> BaseImage {
-        throw UsageError("stage \(stage) was sent to a node without its base image")
-    }
-
-    func stage(_ reference: ImageReference) -> StageID? { nil }
 }
 
 /// Orders bring their own.

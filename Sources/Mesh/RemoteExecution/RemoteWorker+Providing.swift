@@ -24,8 +24,8 @@ extension RemoteWorker {
         var layers: [LayerName] = []
         func root(_ content: StageContent) async throws -> StageContent {
             defer { layers += content.layers }
-            guard let image = try await build.supply.image(of: content) else { return content }
-            if build.supply.isLocal(content.root) {
+            guard let image = try await build.fetcher.image(of: content) else { return content }
+            if build.fetcher.isLocal(content.root) {
                 for (layer, diffID) in zip(image.manifest.layers, image.config.diffIDs) {
                     layers.append(LayerName(diffID: diffID, byteCount: layer.size))
                 }
@@ -74,7 +74,7 @@ extension RemoteWorker {
             // Who has one may be out of the node's reach, and not of this host's.
             let names = layers.filter { wanted.contains($0.diffID) }
                 .map { LayerName(diffID: $0.diffID, byteCount: $0.byteCount) }
-            try await build.supply.bring(names, report: report)
+            try await build.fetcher.bring(names, report: report)
             for diffID in wanted { try await send(layer: diffID, report) }
         }
     }

@@ -18,7 +18,7 @@ extension RemoteWorker {
     ) async throws {
         do {
             let (node, desk) = try await build.links.node(at: address)
-            let bases = ShardBases(shard, build.supply)
+            let bases = ShardBases(shard, build.fetcher)
             let progress = ShardProgress(shard) {
                 tell(bases.withSource($0))
             } check: { [build] result, order in

@@ -33,7 +33,7 @@ package struct RemoteWorker: WorkerLink {
         /// For fairness between builds, and for logs.
         package let name: String
         package let links: PeerLinks
-        package let supply: LayerSupply
+        package let fetcher: LayerFetcher
         /// What an order takes from the project. Blocks its thread.
         package let shipment: @Sendable (StageOrder) async throws -> OrderShipment
         package let store: Store
@@ -54,7 +54,7 @@ package struct RemoteWorker: WorkerLink {
         package var movesSuppliedOrders = false
 
         package init(
-            name: String, links: PeerLinks, supply: LayerSupply,
+            name: String, links: PeerLinks, fetcher: LayerFetcher,
             shipment: @escaping @Sendable (StageOrder) async throws -> OrderShipment, store: Store,
             threads: BlockingThreads, nodeName: @escaping @Sendable (UInt32) -> String?,
             newName: @escaping @Sendable () -> String, buildClass: String,
@@ -62,7 +62,7 @@ package struct RemoteWorker: WorkerLink {
         ) {
             self.name = name
             self.links = links
-            self.supply = supply
+            self.fetcher = fetcher
             self.shipment = shipment
             self.store = store
             self.threads = threads
@@ -113,7 +113,7 @@ package struct RemoteWorker: WorkerLink {
         of order: StageOrder, _ report: @escaping @Sendable (BuildEvent) -> Void
     ) async throws -> BaseSource? {
         func sendBase(_ content: StageContent) async throws -> BaseSource? {
-            guard !build.supply.isLocal(content.root), let image = try await build.supply.image(of: content) else {
+            guard !build.fetcher.isLocal(content.root), let image = try await build.fetcher.image(of: content) else {
                 return nil
             }
             return try await provide(image, report)
@@ -129,20 +129,20 @@ package struct RemoteWorker: WorkerLink {
         -> BaseSource?
     {
         let desk = try await build.links.node(at: address).desk
-        let isLocal = build.supply.isLocal(.base(image))
+        let isLocal = build.fetcher.isLocal(.base(image))
         let layers = Array(zip(image.manifest.layers, image.config.diffIDs))
         // By blob: a node that has built the same layer itself does not know that the image's blob holds it.
         let asked = layers.map {
             ShippedLayer(diffID: $1, blob: isLocal ? nil : $0.digest, byteCount: $0.size, holders: [])
         }
         let lacking = Set(try await desk.lacking(NeedsQuery(objects: [], layers: asked)).layers)
-        let source = isLocal ? nil : try await build.supply.bring(lacking, of: image, report: report)
+        let source = isLocal ? nil : try await build.fetcher.bring(lacking, of: image, report: report)
         var sent: Set<BlobDigest> = []
         for (blob, diffID) in layers where lacking.contains(diffID) && sent.insert(blob.digest).inserted {
             if isLocal {
                 try await send(layer: diffID, report)
             } else {
-                try await build.supply.fetch(blob, of: image, report: report)
+                try await build.fetcher.blobs.fetch(blob, of: image.reference, report: report)
                 try await send(blob: blob.digest, blob.size, of: diffID, report)
             }
         }

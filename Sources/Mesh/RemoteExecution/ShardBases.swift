@@ -7,10 +7,10 @@ import Synchronization
 
 final class ShardBases: Sendable {
     private let shard: [StageOrder]
-    private let supply: LayerSupply
+    private let fetcher: LayerFetcher
     private let sent = Mutex<[StageIndex: BaseSource?]>([:])
 
-    init(_ shard: [StageOrder], _ supply: LayerSupply) { (self.shard, self.supply) = (shard, supply) }
+    init(_ shard: [StageOrder], _ fetcher: LayerFetcher) { (self.shard, self.fetcher) = (shard, fetcher) }
 
     func areSent(for stage: StageIndex) -> Bool { sent.withLock { $0.keys.contains(stage) } }
 
@@ -23,7 +23,7 @@ final class ShardBases: Sendable {
         if result.pulledFrom == nil {
             result.pulledFrom = sent.withLock { $0[order.stage] ?? nil }
         } else {
-            result.pulledFrom = supply.stage(at: order.parent.root) == nil ? .registry : .repo
+            result.pulledFrom = fetcher.stage(at: order.parent.root) == nil ? .registry : .repo
         }
         return .made(number, result)
     }

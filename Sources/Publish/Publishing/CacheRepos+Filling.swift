@@ -17,12 +17,12 @@ extension CacheRepos {
     package func fill(from images: RegistryImages, _ store: Store) async {
         let stages = takeStages()
         guard !stages.isEmpty, !answering.isEmpty else { return }
-        let supply = LayerSupply(store: store, registry: images.client, published: images)
+        let fetcher = LayerFetcher(store: store, registry: images.client, published: images)
         _ = try? await mapBounded(stages, atOnce: Self.stagesAtOnce) { [self] id in
             guard let image = try? await images.image(of: id) else { return }
             for repository in answering {
                 do {
-                    try await copy(id, image, to: repository, store, supply)
+                    try await copy(id, image, to: repository, store, fetcher)
                 } catch is StoreError, is CancellationError {
                     // A blob was cleaned away, perhaps: the next build that needs it fetches it, and brings it then.
                     continue
@@ -32,7 +32,7 @@ extension CacheRepos {
     }
 
     private func copy(
-        _ id: StageID, _ image: BaseImage, to repository: RepositoryName, _ store: Store, _ supply: LayerSupply
+        _ id: StageID, _ image: BaseImage, to repository: RepositoryName, _ store: Store, _ fetcher: LayerFetcher
     ) async throws {
         // Whatever a tag holds there, it is not overwritten: blobs are found without it.
         guard try await !hasTag(id, repository) else { return }
@@ -42,7 +42,7 @@ extension CacheRepos {
             if !isHere, isMade(blob.digest) {
                 if try await client.blobExists(blob.digest, of: repository) { continue }
                 // That the repo does not give it is no fault of the cache.
-                isHere = (try? await supply.fetch(blob, of: image, report: report)) != nil
+                isHere = (try? await fetcher.blobs.fetch(blob, of: image.reference, report: report)) != nil
             }
             guard isHere else {
                 isWhole = false

@@ -25,19 +25,22 @@ package struct DockerArchive: Sendable {
         let output = try OutputFile(path)
         let archive = try unsafe FileArchive { try unsafe output.append($0) }
         var written: Set<String> = []
+        var listed: [String] = []
         for entry in entries {
-            let config = entry.image.documents(.docker).config
+            let config = entry.image.config.encoded(as: .dockerConfig)
             if written.insert(Self.name(config)).inserted {
                 try archive.begin(Self.name(config), size: Int64(config.bytes.count))
                 try archive.append(config.bytes)
             }
-            for layer in entry.image.layers where written.insert(Self.name(layer)).inserted {
-                let blob = try await export.blob(layer, of: entry.image)
-                try archive.begin(Self.name(layer), size: layer.size)
-                try PackedBlob.copy(layer, blob) { try archive.append($0) }
+            let layers = try await export.documents(of: .image(entry.image), style: .standard).layers
+            for (blob, layer) in layers where written.insert(Self.name(blob)).inserted {
+                let file = try await export.blobs.open(layer)
+                try archive.begin(Self.name(blob), size: blob.size)
+                try PackedBlob.copy(blob, file) { try archive.append($0) }
             }
+            listed.append(Self.listing(of: entry.name, config: config, layers: layers.map(\.blob)))
         }
-        let index = Array(Self.index(entries).utf8)
+        let index = Array(("[" + listed.joined(separator: ",") + "]\n").utf8)
         try archive.begin("manifest.json", size: Int64(index.count))
         try archive.append(index)
         try archive.close()
@@ -45,13 +48,9 @@ package struct DockerArchive: Sendable {
     }
 
     /// Digests and references have no character that JSON would escape.
-    private static func index(_ entries: [Entry]) -> String {
-        let images = entries.map { entry in
-            let layers = entry.image.layers.map { "\"" + name($0) + "\"" }.joined(separator: ",")
-            let config = name(entry.image.documents(.docker).config)
-            return "{\"Config\":\"\(config)\",\"RepoTags\":[\"\(familiar(entry.name))\"],\"Layers\":[\(layers)]}"
-        }
-        return "[" + images.joined(separator: ",") + "]\n"
+    private static func listing(of image: ImageReference, config: EncodedDocument, layers: [Descriptor]) -> String {
+        let layers = layers.map { "\"" + name($0) + "\"" }.joined(separator: ",")
+        return "{\"Config\":\"\(name(config))\",\"RepoTags\":[\"\(familiar(image))\"],\"Layers\":[\(layers)]}"
     }
 
     /// Docker Hub's names in their short form, as Docker itself writes them.

@@ -12,16 +12,18 @@ package struct FinalRepo: Sendable {
     /// As the user wrote it: the report's name of the repo.
     let name: String
     package let images: RegistryImages
+    private let stages: any PublishedLayers
     private let export: ImageExport
 
-    package init(name: String, repository: RepositoryName, export: ImageExport) {
+    package init(name: String, repository: RepositoryName, from source: StageExport) {
         self.name = name
-        self.export = export
+        stages = source.images
+        export = source.export
         images = RegistryImages(client: export.client, repository: repository, store: export.store)
     }
 
     /// The build's own repo; nil for `:local`.
-    var source: RegistryImages? { export.images as? RegistryImages }
+    var source: RegistryImages? { stages as? RegistryImages }
 
     func tags() async throws -> Set<String> { Set(try await images.client.tagsOrNone(of: images.repository)) }
 
@@ -41,7 +43,7 @@ package struct FinalRepo: Sendable {
     func facts(of stage: StageFacts) async throws -> StageFacts? {
         guard let found = try await images.summaryIfUsable(stage.id) else { return nil }
         if found.configDigest != stage.imageID {
-            let own = try await export.images.image(of: stage.id).config.config.labels
+            let own = try await stages.image(of: stage.id).config.config.labels
             let inputs = [own, found.labels ?? [:]].map { InputRecord(labels: $0, of: stage.id.digest)?.inputs }
             guard inputs[0] == inputs[1] else {
                 throw PublishingError(
@@ -58,10 +60,11 @@ package struct FinalRepo: Sendable {
 
     func copy(_ stage: StageFacts, subject: String) async throws -> StageFacts {
         let id = stage.id
-        let origin = try await export.images.image(of: id)
+        let origin = try await stages.image(of: id)
         do {
-            let (manifest, config) = try await export.push(
-                export.whole(origin), at: .tag(id.description), of: origin, to: images.repository, subject)
+            let layers = try await export.blobs.layers(ofStage: origin)
+            let (manifest, config) = try await export.upload(to: images.repository, subject)
+                .push(whole(origin, layers), of: layers, at: .tag(id.description))
             try StoredImage.write([config, manifest], to: export.store)
             return facts(of: id, try images.remember(id, manifest.digest).summary)
         } catch let error as RegistryError where error.existingManifest != nil {
@@ -71,13 +74,12 @@ package struct FinalRepo: Sendable {
             return found
         }
     }
-}
 
-extension ImageExport {
     /// An image with all its labels, byte for byte as the repo has it. One that lies on this host only gets a manifest of
     /// packed layers; its config stays what it is, and so does the image id.
-    fileprivate func whole(_ origin: BaseImage) throws -> PushedImage {
-        guard images.isLocal else { return try PushedImage(origin.manifest, digest: origin.manifestDigest, in: store) }
-        return PushedImage(try PushedImage.config(of: origin.manifest, in: store), layers: try packedLayers(of: origin))
+    private func whole(_ origin: BaseImage, _ layers: [ImageLayer]) throws -> PushedImage {
+        let store = export.store
+        guard stages.isLocal else { return try PushedImage(origin.manifest, digest: origin.manifestDigest, in: store) }
+        return PushedImage(try PushedImage.config(of: origin.manifest, in: store), layers: layers.compactMap(\.blob))
     }
 }

@@ -1,6 +1,7 @@
 // The configs, manifests and index of exported content, as files hold them.
 package import Digests
 package import Images
+import Tasks
 
 /// What a name stands for after an export.
 package struct ImageIdentity: Hashable, Sendable {
@@ -11,39 +12,48 @@ package struct ImageIdentity: Hashable, Sendable {
 }
 
 package struct ImageDocuments: Sendable {
+    typealias NamedLayer = (blob: Descriptor, layer: ImageLayer)
+
     package let identity: ImageIdentity
-    let images: [ExportedImage]
+    /// The layers of all images, each image's lowest first.
+    let layers: [NamedLayer]
     /// Each comes after those that it names.
     let documents: [EncodedDocument]
 
     static let layoutVersion = Array(#"{"imageLayoutVersion":"1.0.0"}"#.utf8)
     static let referenceKey = "org.opencontainers.image.ref.name"
 
-    package init(_ content: ExportedContent, style: ImageStyle) {
+    /// - Parameter name: gives the blob that a manifest names for a layer, and where to read it.
+    init(
+        _ content: ExportedContent, style: ImageStyle, name: @escaping @Sendable (ImageLayer) async throws -> NamedLayer
+    ) async throws {
+        var layers: [NamedLayer] = []
         var documents: [EncodedDocument] = []
-        func add(_ image: ExportedImage, for platform: Platform) -> Descriptor {
+        func add(_ image: ExportedImage, for platform: Platform) async throws -> Descriptor {
+            let named = try await mapBounded(image.layers, atOnce: ImageExport.layersAtOnce, name)
+            layers += named
             let config = image.config.encoded()
-            let manifest = style.manifest(config: config.descriptor, layers: image.layers, for: platform).encoded()
+            let manifest = style.manifest(config: config.descriptor, layers: named.map(\.blob), for: platform).encoded()
             documents += [config, manifest]
             return manifest.descriptor
         }
         switch content {
         case .image(let image):
             let platform = image.config.platform
-            let descriptor = style.descriptor(of: add(image, for: platform), for: platform)
+            let descriptor = style.descriptor(of: try await add(image, for: platform), for: platform)
             identity = ImageIdentity(descriptor: descriptor, config: documents[0].digest)
-            images = [image]
         case .index(let entries):
-            let manifests = entries.map { (platform: $0, manifest: add($1, for: $0)) }
+            var manifests: [(platform: Platform, manifest: Descriptor)] = []
+            for (platform, image) in entries { manifests.append((platform, try await add(image, for: platform))) }
             for attested in manifests.compactMap({ style.attestation?.documents(about: $1, for: $0) }) {
                 documents += attested.blobs + [attested.manifest]
             }
             let index = style.index(manifests).encoded()
             documents.append(index)
             identity = ImageIdentity(descriptor: style.descriptor(of: index.descriptor, for: nil), config: nil)
-            images = entries.map(\.image)
         }
         self.documents = documents
+        self.layers = layers
     }
 
     /// An entry of index.json.

@@ -4,38 +4,21 @@ import Digests
 import Fetching
 import Images
 import Registry
-import Reports
-import Stages
 import Tasks
 
 struct ImageUpload: Sendable {
-    private enum Blob: Sendable {
-        case layer(Descriptor, diffID: BlobDigest)
-        case document(EncodedDocument)
-    }
+    private let pusher: LayerPusher
 
-    private let export: ImageExport
-    private let repository: RepositoryName
-    private let subject: String
-    private let supply: LayerSupply
-    private let report: @Sendable (BuildEvent) -> Void
-    private let mountSource: @Sendable (BlobDigest) -> RepositoryName?
+    private var client: RegistryClient { pusher.client }
+    private var repository: RepositoryName { pusher.repository }
+    private var store: Store { pusher.blobs.store }
 
-    private var client: RegistryClient { export.client }
-
-    /// Of one image.
-    private static let blobsAtOnce = 8
+    private static let layersAtOnce = 8
     private static let platformsAtOnce = 4
+    /// By registry and diff ID. Of the builds of this process that share a layer, one uploads it and the others mount it.
+    private static let firstPushes = KeyedFlights<[String]>()
 
-    /// - Parameter mountSource: a repository of the same registry that has a layer; nil for the image's own.
-    init(
-        export: ImageExport, to repository: RepositoryName, subject: String, supply: LayerSupply,
-        report: @escaping @Sendable (BuildEvent) -> Void,
-        mountSource: @escaping @Sendable (BlobDigest) -> RepositoryName?
-    ) {
-        (self.export, self.repository, self.subject) = (export, repository, subject)
-        (self.supply, self.report, self.mountSource) = (supply, report, mountSource)
-    }
+    init(_ pusher: LayerPusher) { self.pusher = pusher }
 
     /// Without `targets`, by its digest.
     func push(_ content: ExportedContent, style: ImageStyle, at targets: [ManifestTarget]) async throws -> ImageIdentity
@@ -45,11 +28,11 @@ struct ImageUpload: Sendable {
         switch content {
         case .image(let image):
             let platform = image.config.platform
-            let pushed = PushedImage(image.config.encoded(), layers: image.layers, style: style, platform: platform)
-            let (manifest, config) = try await push(pushed, of: image.origin, at: targets.first)
+            let pushed = try await pushBlobs(of: image, for: platform, style: style)
+            let manifest = try await put(pushed, of: image.layers, at: targets.first)
             stored = manifest
             identity = ImageIdentity(
-                descriptor: style.descriptor(of: manifest.descriptor, for: platform), config: config.digest)
+                descriptor: style.descriptor(of: manifest.descriptor, for: platform), config: pushed.config.digest)
         case .index(let images):
             let manifests = try await mapBounded(images, atOnce: Self.platformsAtOnce) {
                 (platform: $0.platform, manifest: try await push($0.image, for: $0.platform, style: style))
@@ -62,38 +45,90 @@ struct ImageUpload: Sendable {
         return identity
     }
 
-    /// Gives the documents that the registry has stored.
-    func push(
-        _ image: PushedImage, of origin: BaseImage, at target: ManifestTarget?, along others: [EncodedDocument] = []
-    ) async throws -> (manifest: EncodedDocument, config: EncodedDocument) {
-        let image = try await image.withLayer(in: repository, client, export.store)
-        let config = image.config
-        var seen: Set<BlobDigest> = []
-        // A placeholder layer has no diff ID in `origin`, and was pushed above.
-        let layers = zip(image.manifest.layers, origin.config.diffIDs).filter { seen.insert($0.0.digest).inserted }
-        let blobs =
-            layers.sorted { $0.0.size > $1.0.size }.map { Blob.layer($0, diffID: $1) }
-            + ([config] + others).map(Blob.document)
-        _ = try await mapBounded(blobs, atOnce: Self.blobsAtOnce) { try await push($0, of: origin) }
-        let manifest = try await client.putImage(image.document, at: target, of: repository) { blob in
-            if blob.digest == config.digest {
-                try await client.push(config, to: repository, asksFirst: false)
+    /// For an image whose manifest is given, so each of `layers` has its blob. Gives what the registry has stored.
+    func push(_ image: PushedImage, of layers: [ImageLayer], at target: ManifestTarget) async throws
+        -> (manifest: EncodedDocument, config: EncodedDocument)
+    {
+        let image = try await image.withLayer(in: repository, client, store)
+        _ = try await push(layers, and: image.config)
+        return (try await put(image, of: layers, at: target), image.config)
+    }
+
+    private func pushBlobs(of image: ExportedImage, for platform: Platform, style: ImageStyle) async throws
+        -> PushedImage
+    {
+        let config = image.config.encoded()
+        guard image.layers.isEmpty else {
+            return PushedImage(
+                config, layers: try await push(image.layers, and: config), style: style, platform: platform)
+        }
+        let pushed = try await PushedImage(config, layers: [], style: style, platform: platform)
+            .withLayer(in: repository, client, store)
+        try await client.push(pushed.config, to: repository)
+        return pushed
+    }
+
+    /// Gives the blobs in the order of `layers`. The largest begin first.
+    private func push(_ layers: [ImageLayer], and config: EncodedDocument) async throws -> [Descriptor] {
+        async let pushedConfig: Void = client.push(config, to: repository)
+        let order = layers.indices.sorted { layers[$0].byteCount > layers[$1].byteCount }
+        let (diffIDs, uploaded) = (layers.map(\.diffID), UploadedLayers())
+        let blobs = try await mapBounded(order, atOnce: Self.layersAtOnce) { place in
+            try await uploaded.ensure(layers[place]) { try await push(layers[place], beside: diffIDs) }.descriptor
+        }
+        try await pushedConfig
+        return zip(order, blobs).sorted { $0.0 < $1.0 }.map(\.1)
+    }
+
+    private func push(_ layer: ImageLayer, beside others: [BlobDigest]) async throws -> LayerPusher.Pushed {
+        guard layer.repository?.registry != repository.registry else {
+            return try await pusher.push(layer, beside: others)
+        }
+        let history = PushHistory(store)
+        func earlier() -> RepositoryName? {
+            history.pushes(of: layer.diffID).map(\.repository).first { $0.registry == repository.registry }
+        }
+        func pushAndNote() async throws -> LayerPusher.Pushed {
+            let pushed = try await pusher.push(layer, beside: others, pushedTo: earlier())
+            history.note(layer.diffID, as: pushed.descriptor, in: repository)
+            return pushed
+        }
+        // All that wait go on after one attempt, and each gets its own error: the logins differ, and timeouts must not add up.
+        var first: Result<LayerPusher.Pushed, any Error>?
+        try await Self.firstPushes.share([repository.registry, layer.diffID.hex]) {
+            guard earlier() == nil else { return }
+            do { first = .success(try await pushAndNote()) } catch { first = .failure(error) }
+        }
+        if let first { return try first.get() }
+        return try await pushAndNote()
+    }
+
+    /// Gives the form of the manifest that was stored. Blobs that the registry misses are sent again.
+    private func put(_ image: PushedImage, of layers: [ImageLayer], at target: ManifestTarget?) async throws
+        -> EncodedDocument
+    {
+        try await client.putImage(image.document, at: target, of: repository) { blob in
+            if blob.digest == image.config.digest {
+                try await client.push(image.config, to: repository, asksFirst: false)
+            } else if let (_, layer) = zip(image.manifest.layers, layers).first(where: { $0.0.digest == blob.digest }) {
+                try await pusher.sendAgain(blob, of: layer)
             } else {
-                try await send(blob, of: origin, mountFrom: nil, asksFirst: false)
+                // The placeholder of an image without layers.
+                try await pusher.send(blob, asksFirst: false)
             }
         }
-        return (manifest, config)
     }
 
     /// An image of an index, and its attestation.
     private func push(_ image: ExportedImage, for platform: Platform, style: ImageStyle) async throws -> Descriptor {
-        let pushed = try await PushedImage(
-            image.config.encoded(), layers: image.layers, style: style, platform: platform
-        )
-        .withLayer(in: repository, client, export.store)
+        let pushed = try await pushBlobs(of: image, for: platform, style: style)
         // An attested manifest has OCI's form, which is stored byte for byte: its digest is known from here on.
         let attested = style.attestation?.documents(about: pushed.document.descriptor, for: platform)
-        let stored = try await push(pushed, of: image.origin, at: nil, along: attested?.blobs ?? []).manifest
+        async let stored = put(pushed, of: image.layers, at: nil)
+        _ = try await mapBounded(attested?.blobs ?? [], atOnce: Self.layersAtOnce) {
+            try await client.push($0, to: repository)
+        }
+        let descriptor = try await stored.descriptor
         if let attested {
             try await client.putManifest(attested.manifest, at: .digest(attested.manifest.digest), of: repository) {
                 lost in
@@ -102,7 +137,7 @@ struct ImageUpload: Sendable {
                 }
             }
         }
-        return stored.descriptor
+        return descriptor
     }
 
     /// Gives the form that was stored.
@@ -119,28 +154,5 @@ struct ImageUpload: Sendable {
             try await client.putManifest(other, at: .digest(other.digest), of: repository)
             return other
         }
-    }
-
-    private func push(_ blob: Blob, of origin: BaseImage) async throws {
-        switch blob {
-        case .document(let document): try await client.push(document, to: repository)
-        case .layer(let layer, let diffID):
-            let source = mountSource(layer.digest) ?? origin.reference.repository
-            let upload = LayerUpload(
-                diffID, as: layer, above: origin.config.diffIDs, to: repository, mountFrom: source, subject: subject)
-            if try await supply.uploads?.upload(upload, with: client, report: report) != nil { return }
-            try await send(layer, of: origin, mountFrom: source)
-        }
-    }
-
-    private func send(
-        _ layer: Descriptor, of origin: BaseImage, mountFrom other: RepositoryName?, asksFirst: Bool = true
-    ) async throws {
-        let reader = LazyBlob { try await export.opened(layer, of: origin) }
-        let transfer = Transfer(.push, subject: subject, blob: layer.digest)
-        try await client.pushBlob(
-            layer.digest, size: layer.size, to: repository, mountFrom: other, asksFirst: asksFirst,
-            progress: { report(.transferred(transfer, byteCount: $0, total: layer.size)) },
-            source: { offset, count in try await reader.file().read(offset, count) })
     }
 }

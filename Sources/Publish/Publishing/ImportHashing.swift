@@ -22,7 +22,7 @@ package struct ImportHashing: Sendable {
 
     private let bases: BaseImages
     private let secondaries: [SecondaryRepo]
-    private let supply: LayerSupply
+    private let fetcher: LayerFetcher
     private let records: StoredTexts
     private let local: Local
     private let remote: Remote
@@ -32,12 +32,12 @@ package struct ImportHashing: Sendable {
 
     /// - Parameter secondaries: of a run that copies no stage to its own repo.
     package init(
-        bases: BaseImages, secondaries: [SecondaryRepo], supply: LayerSupply, records: StoredTexts,
+        bases: BaseImages, secondaries: [SecondaryRepo], fetcher: LayerFetcher, records: StoredTexts,
         local: @escaping Local, remote: @escaping Remote, report: @escaping @Sendable (BuildEvent) -> Void
     ) {
         self.bases = bases
         self.secondaries = secondaries
-        self.supply = supply
+        self.fetcher = fetcher
         self.records = records
         self.local = local
         self.remote = remote
@@ -60,13 +60,13 @@ package struct ImportHashing: Sendable {
     private func hash(_ selection: ImportSelection, in image: BaseImage) async throws -> ImportChecksum {
         if let checksum = try await remote(image, selection) { return checksum }
         return try await localSlots.run(.any) {
-            let layers = try await supply.layers(of: StageContent(root: .base(image)), report: report)
+            let layers = try await fetcher.layers(of: StageContent(root: .base(image)), report: report)
             let (md5, exact) = try await local(layers.diffIDs, selection)
             return ImportChecksum(werf: md5, exact: exact)
         }
     }
 
-    /// A stage whose manifest or config is lost is noted as broken, as `supply` notes one that lost a layer.
+    /// A stage whose manifest or config is lost is noted as broken, as `fetcher` notes one that lost a layer.
     private func image(of source: ImportSource) async throws -> BaseImage {
         do {
             return try await bases.image(named: source.image, for: source.platform)
@@ -75,7 +75,7 @@ package struct ImportHashing: Sendable {
             for repo in secondaries {
                 if let image = try? await repo.image(of: stage) { return image }
             }
-            supply.note(error, in: StageContent(root: .published(stage)))
+            fetcher.note(error, in: StageContent(root: .published(stage)))
             throw error
         }
     }

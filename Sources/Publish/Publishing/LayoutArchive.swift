@@ -1,7 +1,9 @@
 // An OCI image layout in one tar, as buildx writes it for `type=oci` and `type=docker`.
+import BlobStore
 import Digests
 package import Images
 import Layers
+import Tasks
 
 // Safety: bytes are handed on within the call that gives them.
 
@@ -11,6 +13,8 @@ package struct LayoutArchive: Sendable {
     private let names: [ImageReference]
     private let isForDocker: Bool
 
+    package var identity: ImageIdentity { image.identity }
+
     /// Brings every layer to the store, so that a lost one is noticed before a stream has begun.
     ///
     /// - Parameter isForDocker: adds manifest.json, which Docker's classic image store needs and which can't hold an index.
@@ -18,8 +22,8 @@ package struct LayoutArchive: Sendable {
         async throws
     {
         (self.export, self.image, self.names, self.isForDocker) = (export, image, names, isForDocker)
-        for image in image.images {
-            for layer in image.layers { _ = try await export.blob(layer, of: image) }
+        _ = try await mapBounded(image.layers, atOnce: ImageExport.layersAtOnce) {
+            try await export.blobs.fetch($0.layer)
         }
     }
 
@@ -30,12 +34,10 @@ package struct LayoutArchive: Sendable {
             try archive.append(bytes)
         }
         var written: Set<BlobDigest> = []
-        for image in image.images {
-            for layer in image.layers where written.insert(layer.digest).inserted {
-                let blob = try await export.blob(layer, of: image)
-                try archive.begin(Self.path(layer.digest), size: layer.size)
-                try PackedBlob.copy(layer, blob) { try archive.append($0) }
-            }
+        for (blob, _) in image.layers where written.insert(blob.digest).inserted {
+            let file = try OwnedBlob(export.store.blobs.open(blob.digest))
+            try archive.begin(Self.path(blob.digest), size: blob.size)
+            try PackedBlob.copy(blob, file) { try archive.append($0) }
         }
         for document in image.documents where written.insert(document.digest).inserted {
             try add(Self.path(document.digest), document.bytes)
@@ -51,7 +53,7 @@ package struct LayoutArchive: Sendable {
         .array([
             .object([
                 "Config": .text(Self.path(config)), "RepoTags": .texts(names.map(DockerArchive.familiar)),
-                "Layers": .texts(image.images.flatMap(\.layers).map { Self.path($0.digest) }),
+                "Layers": .texts(image.layers.map { Self.path($0.blob.digest) }),
             ])
         ])
     }

@@ -8,9 +8,6 @@ import Synchronization
 
 /// The images of a local repo, as bases and for commands that use them.
 package struct LocalImages: PublishedLayers, OwnStages {
-    /// Holds the results of `weft docker build`, which are cache and nobody's images. No werf.yaml can have this name.
-    package static let dockerProject = "docker_build"
-
     private let store: Store
     private let project: String
     private let known = KnownStages()

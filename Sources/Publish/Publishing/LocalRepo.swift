@@ -13,7 +13,7 @@ package struct LocalRepo: AdoptingRepo {
     let store: Store
     let project: String
     private let locks: any PublishLock
-    private let supply: LayerSupply
+    private let fetcher: LayerFetcher
     let images: LocalImages
     private let report: @Sendable (BuildEvent) -> Void
     private let platform: Platform
@@ -22,13 +22,13 @@ package struct LocalRepo: AdoptingRepo {
     private let recentLayers = RecentLayers()
 
     package init(
-        store: Store, project: String, locks: any PublishLock, supply: LayerSupply, platform: Platform,
+        store: Store, project: String, locks: any PublishLock, fetcher: LayerFetcher, platform: Platform,
         now: @escaping @Sendable () -> Int64, report: @escaping @Sendable (BuildEvent) -> Void
     ) {
         self.store = store
         self.project = project
         self.locks = locks
-        self.supply = supply
+        self.fetcher = fetcher
         images = LocalImages(store: store, project: project)
         self.platform = platform
         self.now = now
@@ -44,7 +44,7 @@ package struct LocalRepo: AdoptingRepo {
         return try store.tags.list(project)
     }
 
-    package var broken: BrokenStages { supply.broken }
+    package var broken: BrokenStages { fetcher.broken }
 
     package func describe(_ id: StageID) async throws -> PublishedStage? {
         let summary = try images.labeledSummary(id, recent: (recentLayers, now()))
@@ -77,9 +77,9 @@ package struct LocalRepo: AdoptingRepo {
     package func publish(_ order: PublishOrder) async throws -> PublishOutcome {
         let clock = ContinuousClock()
         let start = clock.now
-        let root = try await supply.image(of: order.content)
+        let root = try await fetcher.image(of: order.content)
         // A stage that only changes the configuration needed no layer so far; whoever runs the image does.
-        let pulledFrom = try await supply.layers(of: order.content, report: report).pulledFrom
+        let pulledFrom = try await fetcher.layers(of: order.content, report: report).pulledFrom
         let (published, isAdopted) = try await locks.holding(project: project, digest: order.digest) { _ in
             try await decide(order, root)
         }
@@ -103,7 +103,7 @@ package struct LocalRepo: AdoptingRepo {
         let draft = ImageDraft(
             order, root: root, platform: platform, created: Timestamp.text(milliseconds: timestamp))
         let config = draft.config.encoded()
-        let manifest = Manifest(config: config.descriptor, layers: try draft.layers.map(descriptor))
+        let manifest = Manifest(config: config.descriptor, layers: draft.layers.map(descriptor))
         var summary = try keep(manifest, draft.config, config).summary
         summary.boot = store.layers.boot
         while true {
@@ -120,8 +120,8 @@ package struct LocalRepo: AdoptingRepo {
     }
 
     /// Local images name their layers by the tar itself.
-    private func descriptor(_ layer: ImageDraft.DraftLayer) throws -> Descriptor {
-        let size = layer.byteCount ?? store.layers.record(of: layer.diffID)?.byteCount ?? layer.inherited?.size ?? 0
+    private func descriptor(_ layer: ImageLayer) -> Descriptor {
+        let size = (layer.blob == nil ? nil : store.layers.record(of: layer.diffID)?.byteCount) ?? layer.byteCount
         return Descriptor(mediaType: .dockerLayerTar, digest: layer.diffID, size: size)
     }
 
@@ -131,14 +131,11 @@ package struct LocalRepo: AdoptingRepo {
         beside own: Set<String>
     ) async throws -> PublishedStage? {
         let image = try await other.image(of: id)
-        _ = try await supply.layers(of: StageContent(root: .base(image)), report: report)
+        _ = try await fetcher.layers(of: StageContent(root: .base(image)), report: report)
         let config = EncodedDocument(
             bytes: try store.blobs.read(image.manifest.config.digest, atMost: ImageConfig.bytesMax),
             mediaType: image.config.encoded().mediaType)
-        let layers = try zip(image.manifest.layers, image.config.diffIDs).map {
-            try descriptor(.init(diffID: $1, inherited: $0, byteCount: nil))
-        }
-        let manifest = Manifest(config: config.descriptor, layers: layers)
+        let manifest = Manifest(config: config.descriptor, layers: image.layers.map(descriptor))
         var summary = try keep(manifest, image.config, config).summary
         summary.boot = store.layers.boot
         let adoption = Adoption(id: id, summary: summary, selection: selection, isAncestor: isAncestor, listed: own)

@@ -36,7 +36,10 @@ package struct OCILayout: Sendable {
     /// Adds `entries` to the layout, which is made where there is none; an image of the same name is replaced. Whoever
     /// reads meanwhile sees the index before or after: it is written last.
     package func write(_ entries: [Entry]) async throws {
-        let images = entries.map { ImageDocuments($0.content, style: ImageStyle(isOCI: true)) }
+        var images: [ImageDocuments] = []
+        for entry in entries {
+            images.append(try await export.documents(of: entry.content, style: ImageStyle(isOCI: true)))
+        }
         try await write(images, as: zip(images, entries).map { $0.entry(annotatedWith: [Self.nameKey: $1.name]) })
     }
 
@@ -65,13 +68,11 @@ package struct OCILayout: Sendable {
     private var blobs: FilePath { directory.appending("blobs").appending("sha256") }
 
     private func writeBlobs(of content: ImageDocuments) async throws {
-        for image in content.images {
-            for layer in image.layers where !exists(layer.digest) {
-                let blob = try await export.blob(layer, of: image)
-                let output = try OutputFile(blobs.appending(layer.digest.hex))
-                try PackedBlob.copy(layer, blob) { try output.append($0) }
-                try output.finish()
-            }
+        for (blob, layer) in content.layers where !exists(blob.digest) {
+            let file = try await export.blobs.open(layer)
+            let output = try OutputFile(blobs.appending(blob.digest.hex))
+            try PackedBlob.copy(blob, file) { try output.append($0) }
+            try output.finish()
         }
         for document in content.documents where !exists(document.digest) {
             try write(document.bytes, to: blobs.appending(document.digest.hex))

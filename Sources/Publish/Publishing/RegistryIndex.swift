@@ -102,7 +102,7 @@ extension RegistryRepo {
         do {
             return try await locks.holding(project: project, digest: id.digest) { _ in try await index.write() }
         } catch let gone as RegistryIndex.StageGone {
-            supply.broken.note(gone.stage, reason: "its tag holds no manifest")
+            fetcher.broken.note(gone.stage, reason: "its tag holds no manifest")
             throw gone
         }
     }

@@ -11,7 +11,7 @@ package import Stages
 import Tasks
 
 extension RegistryRepo: AdoptingRepo {
-    package var broken: BrokenStages { supply.broken }
+    package var broken: BrokenStages { fetcher.broken }
 
     package func inspect(_ id: StageID, in repo: Int) async throws -> PublishedStage? {
         try await images.summaryIfUsable(id)?.published(id, repo: name, isRemote: true, added: nil)
@@ -38,7 +38,7 @@ extension RegistryRepo: AdoptingRepo {
         let (manifest, summary) = (image.document, try image.keep(in: store).summary)
         let adoption = Adoption(id: id, summary: summary, selection: selection, isAncestor: isAncestor, listed: own)
         guard let stage = try await agreement.adopt(adoption, manifest) else { return nil }
-        supply.caches?.note(id)
+        fetcher.caches?.note(id)
         await warnOfVariants(of: id, selection, isAncestor, title: nil)
         return stage
     }
@@ -46,10 +46,9 @@ extension RegistryRepo: AdoptingRepo {
     /// Copies the layers.
     private func copy(_ id: StageID, from other: RegistryImages) async throws -> PushedImage? {
         let image = try await other.image(of: id)
-        let layers = Array(zip(image.manifest.layers, image.config.diffIDs))
-        _ = try await mapBounded(layers, atOnce: Self.layersAtOnce) { [self] layer, diffID in
-            try await copy(layer, diffID, of: image, id.description)
-        }
+        let pusher = pusher(for: id.description)
+        let layers = image.layers.filter { $0.repository != repository }
+        _ = try await mapBounded(layers, atOnce: Self.layersAtOnce) { try await pusher.push($0) }
         return try PushedImage(image.manifest, digest: image.manifestDigest, in: store)
     }
 
@@ -57,12 +56,9 @@ extension RegistryRepo: AdoptingRepo {
     private func copy(_ id: StageID, from other: LocalImages) async throws -> PushedImage? {
         guard try other.summary(id) != nil else { return nil }
         let image = try await other.image(of: id)
-        let export = ImageExport(store: store, client: client, supply: supply, images: other, report: report)
-        let tars = Array(zip(image.manifest.layers, image.config.diffIDs))
-        let layers = try await mapBounded(tars, atOnce: Self.layersAtOnce) { [self] tar, diffID in
-            let layer = try export.packed(tar, diffID)
-            try await push(layer.digest, layer.size, subject: id.description)
-            return layer
+        let pusher = pusher(for: id.description)
+        let layers = try await mapBounded(pusher.blobs.layers(ofStage: image), atOnce: Self.layersAtOnce) {
+            try await pusher.push($0).descriptor
         }
         return PushedImage(try PushedImage.config(of: image.manifest, in: store), layers: layers)
     }

@@ -52,7 +52,7 @@ extension RegistryRepo: StageTags {
             try await client.putManifest(manifest, at: .tag(id.description), of: repository) { blob in
                 // One that the registry mounted, or had, may be nowhere else.
                 guard try await bring(blob, of: manifest.digest) else { return }
-                try await push(blob.digest, blob.size, subject: id.description, asksFirst: false)
+                try await pusher(for: id.description).send(blob, asksFirst: false)
             }
         } catch let error as RegistryError where error.existingManifest != nil { throw TagTaken() }
     }
@@ -93,8 +93,8 @@ extension RegistryRepo: StageTags {
         let places = [publication.image.diffIDs.last ?? manifest.config.digest] + publication.image.diffIDs
         for (blob, place) in zip([manifest.config] + manifest.layers, places) {
             if try await client.blobExists(blob.digest, of: repository) { continue }
-            guard try await supply.recover(blob, near: place, report: report) else { return nil }
-            try await push(blob.digest, blob.size, subject: publication.id.description)
+            guard try await fetcher.recover(blob, near: place, report: report) else { return nil }
+            try await pusher(for: publication.id.description).send(blob)
         }
         return EncodedDocument(bytes: bytes, mediaType: manifest.mediaType)
     }
@@ -105,7 +105,7 @@ extension RegistryRepo: StageTags {
         guard let image = try? StoredImage.read(manifest, from: store.blobs),
             let place = image.manifest.layers.firstIndex(where: { $0.digest == blob.digest })
         else { return false }
-        return try await supply.recover(blob, near: image.config.diffIDs[place], report: report)
+        return try await fetcher.recover(blob, near: image.config.diffIDs[place], report: report)
     }
 
     /// The record has it, or this node's store. Its bytes stay what they are: another program may have written them.

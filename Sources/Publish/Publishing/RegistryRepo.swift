@@ -29,7 +29,7 @@ package final class RegistryRepo: RejectingRepo {
     let locks: any PublishLock
     let ledger: any Ledger
     let nonce: @Sendable () -> String
-    let supply: LayerSupply
+    let fetcher: LayerFetcher
     let platform: Platform
     let markers: MarkerImages
     let protection: ImageProtection
@@ -79,7 +79,7 @@ package final class RegistryRepo: RejectingRepo {
     }
 
     package init(
-        _ place: Place, locks: any PublishLock, ledger: any Ledger, supply: LayerSupply, platform: Platform,
+        _ place: Place, locks: any PublishLock, ledger: any Ledger, fetcher: LayerFetcher, platform: Platform,
         cleanup: CleanupTags?, meta: MetaRepo, now: @escaping @Sendable () -> Int64,
         nodesClockOffsets: @escaping @Sendable () -> [String: Int64],
         nonce: @escaping @Sendable () -> String, report: @escaping @Sendable (BuildEvent) -> Void
@@ -96,7 +96,7 @@ package final class RegistryRepo: RejectingRepo {
         self.locks = locks
         self.ledger = ledger
         self.nonce = nonce
-        self.supply = supply
+        self.fetcher = fetcher
         self.platform = platform
         markers = meta.primary
         protection = ImageProtection(meta, cleanup: cleanup, nonce: nonce) { report(.warning($0)) }
@@ -165,17 +165,27 @@ package final class RegistryRepo: RejectingRepo {
     /// Layers of one image that go up at once: each may hold a connection, and compress on several threads.
     static let layersAtOnce = 4
 
+    func pusher(for subject: String) -> LayerPusher {
+        LayerPusher(
+            blobs: LayerBlobs(store: store, fetcher: fetcher, report: report), client: client, repository: repository,
+            subject: subject)
+    }
+
     package func publish(_ order: PublishOrder) async throws -> PublishOutcome {
         let clock = ContinuousClock()
         let start = clock.now
         noteUnknownBuilders()
-        let root = try await supply.image(of: order.content)
+        let root = try await fetcher.image(of: order.content)
         let created = Timestamp.text(milliseconds: now())
         var draft = ImageDraft(order, root: root, platform: platform, created: created)
         // `imageSpec` inherits the time, and would give the very manifest that the cleanup deletes.
         if markedDigests.withLock({ $0.contains(order.digest) }) { draft.config.created = created }
-        let layers = try await mapBounded(draft.layers, atOnce: Self.layersAtOnce) { [self] in
-            try await upload($0, of: root, order)
+        let layers = try await mapBounded(draft.layers, atOnce: Self.layersAtOnce) {
+            [self] layer -> LayerPusher.Pushed in
+            if let blob = layer.blob, layer.repository == repository { return (blob, false) }
+            return try await uploadedLayers.ensure(layer) {
+                try await pusher(for: order.title.description).push(layer, beside: order.content.layers.map(\.diffID))
+            }
         }
         let pulledFrom: BaseSource? = layers.contains(where: \.isPulled) ? .registry : nil
         let descriptors = layers.map(\.descriptor)
@@ -193,9 +203,9 @@ package final class RegistryRepo: RejectingRepo {
             let (published, isAdopted) = try await agreement.decide(order, manifest, image)
             await warnOfVariants(of: published.id, order.selection, order.isAncestor, title: order.title)
             let isAsMade = try await isAdopted ? summary(published.id).diffIDs == image.diffIDs : true
-            supply.note(order.content.layers, publishedIn: published.facts.id)
+            fetcher.note(order.content.layers, publishedIn: published.facts.id)
             let made = descriptors.suffix(order.content.layers.count).map(\.digest)
-            supply.caches?.note(published.facts.id, made: made)
+            fetcher.caches?.note(published.facts.id, made: made)
             return PublishOutcome(
                 published: published, isAdopted: isAdopted, layers: isAsMade ? order.content.layers : nil,
                 pulledFrom: pulledFrom, duration: start.duration(to: clock.now))
@@ -203,7 +213,7 @@ package final class RegistryRepo: RejectingRepo {
             try await noteLoss(order, root, error)
             throw error
         } catch let error as RejectedParent {
-            supply.broken.note(error.parent, reason: RejectedParent.reason)
+            fetcher.broken.note(error.parent, reason: RejectedParent.reason)
             throw error
         }
     }
@@ -212,7 +222,7 @@ package final class RegistryRepo: RejectingRepo {
     private func noteLoss(_ order: PublishOrder, _ root: BaseImage?, _ error: RegistryError) async throws {
         for layer in root?.manifest.layers ?? [] {
             guard try await !client.blobExists(layer.digest, of: repository) else { continue }
-            return supply.note(error, in: order.content)
+            return fetcher.note(error, in: order.content)
         }
     }
 }

@@ -9,19 +9,12 @@ import Stages
 package struct SourceDate: Sendable {
     /// Since 1970.
     let seconds: Int64
-    /// Whether the files of the image's own layers get the time, too.
-    let rewritesLayers: Bool
-    /// The last stages of the build's images, by tag; nil for an image that is a single stage.
-    private let built: [String: StageID]?
-
-    /// For an image that is one stage on a foreign base: labels that say otherwise came with that base.
-    package init(ofSingleStage seconds: Int64, rewritesLayers: Bool) {
-        (self.seconds, self.rewritesLayers, built) = (seconds, rewritesLayers, nil)
-    }
+    /// The last stages of the build's images, by tag.
+    private let built: [String: StageID]
 
     /// - Parameter records: of all images of the build, since one may be the base of another.
     package init(seconds: Int64, among records: [ImageRecord]) {
-        (self.seconds, rewritesLayers) = (seconds, true)
+        self.seconds = seconds
         let stages = records.flatMap { $0.platforms.isEmpty ? [$0] : $0.platforms }.map(\.facts.id)
         built = Dictionary(stages.map { ($0.description, $0) }) { first, _ in first }
     }
@@ -30,10 +23,6 @@ package struct SourceDate: Sendable {
     /// base may have moved, and `imageSpec` may have cleared the history.
     func base(of stage: StageID, in images: any PublishedLayers) async throws -> ImageConfig {
         var base = try await images.image(of: stage).config
-        guard let built else {
-            Self.removeOwnEntries(from: &base)
-            return base
-        }
         var seen: Set<StageID> = [stage]
         while Self.isByWeft(base) {
             let labels = base.config.labels
@@ -59,10 +48,7 @@ package struct SourceDate: Sendable {
 
     /// Sets the time of the image, and of the history entries that are not those of `base`.
     func apply(to config: inout ImageConfig, on base: ImageConfig) {
-        let time = Timestamp.text(milliseconds: seconds * 1_000).replacing(".000", with: "")
-        config.created = time
-        let kept = zip(config.history, base.history).prefix { $0 == $1 }.count
-        for index in config.history.indices.dropFirst(kept) { config.history[index].created = time }
+        config.setTime(seconds, keepingEntries: zip(config.history, base.history).prefix { $0 == $1 }.count)
     }
 
     /// `imageSpec` may have removed the label.
@@ -77,5 +63,14 @@ package struct SourceDate: Sendable {
             stage.history.removeLast()
             if !last.isEmptyLayer { _ = stage.diffIDs.popLast() }
         }
+    }
+}
+
+extension ImageConfig {
+    /// Dates the image, and its history except for the first `count` entries.
+    mutating func setTime(_ seconds: Int64, keepingEntries count: Int) {
+        let time = Timestamp.text(milliseconds: seconds * 1_000).replacing(".000", with: "")
+        created = time
+        for index in history.indices.dropFirst(count) { history[index].created = time }
     }
 }

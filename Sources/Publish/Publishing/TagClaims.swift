@@ -28,7 +28,7 @@ package struct TagClaims: StoreClaims {
             seen = try store.tags.look(at: tag, of: project)
         } catch StoreError.badName { return nil }
         guard let seen else { return nil }
-        let isCache = project == LocalImages.dockerProject
+        let isCache = project == ImageAssembler.legacyRepo
         if let stages = IndexedStages(stored: seen.contents)?.entries.map(\.stage.description) {
             // An index keeps all of its images, and goes before any of them. One that lacks an image is garbage.
             return StoreClaim(

@@ -5,7 +5,7 @@ import Synchronization
 import Tasks
 
 final class UploadedLayers: Sendable {
-    typealias Upload = (descriptor: Descriptor, isPulled: Bool)
+    typealias Upload = LayerPusher.Pushed
 
     private struct Key: Hashable {
         let diffID: BlobDigest
@@ -22,8 +22,8 @@ final class UploadedLayers: Sendable {
     init(now: @escaping @Sendable () -> ContinuousClock.Instant = { .now }) { self.now = now }
 
     /// Runs `upload` unless it has just succeeded for the same layer.
-    func ensure(_ layer: ImageDraft.DraftLayer, _ upload: () async throws -> Upload) async throws -> Upload {
-        let key = Key(diffID: layer.diffID, inherited: layer.inherited)
+    func ensure(_ layer: ImageLayer, _ upload: () async throws -> Upload) async throws -> Upload {
+        let key = Key(diffID: layer.diffID, inherited: layer.blob)
         return try await flights.run(key) {
             if let found = known.withLock({ $0[key] }), now() < found.time + Self.ageMax {
                 return (found.descriptor, false)

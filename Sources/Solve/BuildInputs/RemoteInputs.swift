@@ -13,14 +13,13 @@ package enum BuildMaterial: Hashable, Sendable {
 }
 
 package protocol RemoteInputs: Sendable {
-    /// The image of the caller's other build that `name` links to, once it is built. Nil when `name` is no such link.
-    func linkedImage(named name: String, for platform: Platform, target: Platform) async throws -> BaseImage?
+    /// The image of the caller's other build that `name` links to, once it is built.
+    func linkedImage(named name: String, for platform: Platform, target: Platform) async throws -> FinishedImage
     /// Has at least the files that `sources` can read. `name` is that of `ContentSource.directory`.
     func directory(_ name: String, sources: [String]) async throws -> DirectorySpec
     func secret(_ id: String) async throws -> [UInt8]?
     func hasSSHAgent(_ id: String) async throws -> Bool
     /// Throws unless this host may fetch the file or repository for the caller.
     func checkFetch(of address: String) throws
-    /// - Parameter blobs: the layers of an image.
-    func note(_ material: BuildMaterial, blobs: [BlobDigest], target: Platform)
+    func note(_ material: BuildMaterial, target: Platform)
 }

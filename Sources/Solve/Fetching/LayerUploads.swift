@@ -41,4 +41,7 @@ package protocol LayerUploads: Sendable {
     func upload(
         _ layer: LayerUpload, with client: RegistryClient, report: @escaping @Sendable (BuildEvent) -> Void
     ) async throws -> Descriptor?
+
+    /// The blob that `upload` would give for a layer without one, on the same trust. No byte of it moves.
+    func blob(of diffID: BlobDigest, compression: CompressionSetting) async throws -> Descriptor?
 }

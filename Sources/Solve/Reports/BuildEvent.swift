@@ -22,6 +22,8 @@ package enum BuildEvent: Sendable {
     case publishStarted(StageTitle, repo: String)
     /// `adopted`: somebody else published first, and their bytes are used.
     case stagePublished(StageTitle, StageFacts, duration: Duration, adopted: Bool)
+    /// An image that is returned instead of published has its config; it ends an assignment of kind `publish`.
+    case imageAssembled(StageTitle, byteCount: Int64)
     case stageFailed(StageTitle, message: String)
     case stageStopped(StageTitle)
     /// Bytes moved of one transfer so far; `total` nil when unknown.

@@ -62,6 +62,7 @@ package struct BuildTrace: Sendable {
         case .stagePublished(let title, let facts, _, let isAdopted):
             let bytes = facts.addedByteCount.map { [("bytes", TraceEvent.Value.number($0))] } ?? []
             end(title, isAdopted ? "adopted" : "done", at: time, [("publication", .text(facts.name))] + bytes)
+        case .imageAssembled(let title, _): end(title, "done", at: time)
         case .stageFailed(let title, let message): end(title, "failed", at: time, [("message", .text(message))])
         case .stageStopped(let title): end(title, "stopped", at: time)
         case .transferred(let transfer, let byteCount, let total): move(transfer, byteCount, total, at: time)

@@ -13,6 +13,7 @@ extension ConsoleLog {
 
     mutating func end(failure: String?, at time: Duration) -> [Line] {
         if failure == nil { summarise() } else { repeatFailures() }
+        if failure == nil { say(.normal, work.rows(counting: style.options.unitName)) }
         repeatWarnings()
         say(isSilent ? .verbose : .normal, ["Running time \(ReadableNumber.seconds(time)) seconds"])
         if let failure {
@@ -34,7 +35,6 @@ extension ConsoleLog {
         var rows = plan.rows(style) { endings[$0] ?? "" }
         rows += records.filter { !plan.contains($0.label) }.map { "- " + label($0.label) + (endings[$0.label] ?? "") }
         say(.normal, [""] + style.block("Build summary", rows))
-        say(.normal, work.rows)
     }
 
     /// Only what the reader does not have before their eyes: something else was printed since.

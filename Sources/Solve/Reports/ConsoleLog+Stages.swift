@@ -18,7 +18,7 @@ extension ConsoleLog {
     mutating func started(_ title: StageTitle, at time: Duration) {
         let log = StageLog(.build, at: time)
         stages[StageKey(title)] = log
-        say(.normal, [style.paint(StageLog.heading(log.activity, title) + place(of: title), .title)])
+        say(.normal, [style.paint(style.heading(log.activity, title) + place(of: title), .title)])
         let text = HarmlessText.title(title.text)
         if !text.isEmpty { say(.normal, prefixed(title, text)) }
     }
@@ -52,7 +52,7 @@ extension ConsoleLog {
         stages[StageKey(title)] = nil
         stoppedTails[StageKey(title)] = nil
         work.add(nodes[StageKey(title)] ?? "", duration)
-        let heading = StageLog.heading(.build, title) + place(of: title) + " " + LogStyle.seconds(duration)
+        let heading = style.heading(.build, title) + place(of: title) + " " + LogStyle.seconds(duration)
         say(.normal, [style.paint(heading, .title)])
         if let layerByteCount { say(.verbose, prefixed(title, "layer: " + ReadableNumber.bytes(layerByteCount))) }
     }
@@ -63,7 +63,7 @@ extension ConsoleLog {
     mutating func publishing(_ title: StageTitle, _ repo: String, at time: Duration) {
         let log = StageLog(.store(repo: repo), at: time)
         stages[StageKey(title)] = log
-        say(.normal, [style.paint(StageLog.heading(log.activity, title), .title)])
+        say(.normal, [style.paint(style.heading(log.activity, title), .title)])
     }
 
     mutating func published(_ title: StageTitle, _ facts: StageFacts, _ duration: Duration, isAdopted: Bool) {
@@ -72,14 +72,14 @@ extension ConsoleLog {
         let repo = facts.name.hasSuffix(tag) ? String(facts.name.dropLast(tag.count)) : facts.name
         var rows = style.info(facts)
         if isAdopted { rows.insert("Another build published this stage first: using its result", at: 0) }
-        let heading = StageLog.heading(.store(repo: repo), title)
+        let heading = style.heading(.store(repo: repo), title)
         say(.normal, style.block(heading, rows, ending: " " + LogStyle.seconds(duration)))
     }
 
     mutating func stopped(_ title: StageTitle, at time: Duration) {
         guard let log = stages.removeValue(forKey: StageKey(title)) else { return }
         stoppedTails[StageKey(title)] = log.tail
-        let heading = StageLog.heading(log.activity, title)
+        let heading = style.heading(log.activity, title)
         say(.normal, ["\(heading) \(LogStyle.seconds(time - log.startedAt)) STOPPED"])
     }
 
@@ -90,7 +90,7 @@ extension ConsoleLog {
         rows += (log?.tail ?? stoppedTails[StageKey(title)] ?? []).flatMap { prefixed(title, $0) }
         rows += HarmlessText.lines(message).map { style.paint($0, .failure) }
         let took = log.map { " " + LogStyle.seconds(time - $0.startedAt) } ?? ""
-        let heading = StageLog.heading(log?.activity, title) + place(of: title)
+        let heading = style.heading(log?.activity, title) + place(of: title)
         let block = style.block(heading, rows, ending: took + " FAILED", paint: .failure)
         failures.append(Failure(rows: block, entry: entryCount))
         complain(block)

@@ -106,7 +106,7 @@ package struct ConsoleLog: Sendable {
         switch event {
         case .recording(let id, let link): introduce(["Mesh build \(id): \(HarmlessText.title(link))"])
         case .shellOpened(let notice): complain(HarmlessText.lines(notice).map { style.paint($0, .warning) })
-        case .shellClosed, .stepSkipped: break
+        case .shellClosed, .stepSkipped, .imageAssembled: break
         case .stageProgress(let title, let line): stages[StageKey(title)]?.progress = HarmlessText.lines(line).last
         case .planned(let sets, let limit): planned(sets, limit)
         case .imageStarted(let image): say(.verbose, [label(image)])

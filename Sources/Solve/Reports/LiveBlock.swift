@@ -48,7 +48,7 @@ struct LiveBlock {
     }
 
     private func summary(_ progress: BuildProgress, at time: Duration) -> String {
-        var text = "Building: \(progress.doneCount) of \(progress.knownCount) stages done"
+        var text = "Building: \(progress.doneCount) of \(progress.knownCount) \(style.options.unitName)s done"
         if progress.reusedCount > 0 { text += ", \(progress.reusedCount) reused" }
         if progress.failedCount > 0 { text += ", \(progress.failedCount) failed" }
         return text + ", \(ReadableNumber.tenths(time))s"

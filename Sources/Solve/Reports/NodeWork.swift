@@ -15,10 +15,10 @@ struct NodeWork: Sendable {
     }
 
     /// A line for each node; none where the host that was asked did everything.
-    var rows: [String] {
+    func rows(counting unit: String) -> [String] {
         guard sums.keys.contains(where: { !$0.isEmpty }) else { return [] }
         return sums.sorted { $0.key < $1.key }.map { node, sum in
-            let stages = sum.count == 1 ? "1 stage" : "\(sum.count) stages"
+            let stages = sum.count == 1 ? "1 \(unit)" : "\(sum.count) \(unit)s"
             return
                 "\(node.isEmpty ? "this host" : node) built \(stages) in \(ReadableNumber.seconds(sum.duration)) seconds"
         }

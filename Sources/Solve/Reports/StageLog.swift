@@ -52,10 +52,12 @@ struct StageLog: Sendable {
         progressDue = time + Self.progressInterval
         return progress.take()
     }
+}
 
-    static func heading(_ activity: Activity?, _ title: StageTitle) -> String {
-        let name = LogStyle.name(title)
-        guard case .store(let repo) = activity else { return "Building stage \(name)" }
+extension LogStyle {
+    func heading(_ activity: StageLog.Activity?, _ title: StageTitle) -> String {
+        let name = Self.name(title)
+        guard case .store(let repo) = activity else { return "Building \(options.unitName) \(name)" }
         return "Store stage \(name) into \(HarmlessText.title(repo))"
     }
 }

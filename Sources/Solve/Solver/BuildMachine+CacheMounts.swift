@@ -35,8 +35,8 @@ extension BuildMachine {
     }
 
     /// The build stays open until the nodes have heard it.
-    mutating func announceWrites(of index: StageIndex, as stage: PublishedStage) -> [Effect] {
-        guard phase == .building, let query = carryover.caches.alias(index, as: stage.facts.imageID, cacheWriters)
+    mutating func announceWrites(of index: StageIndex, as imageID: BlobDigest) -> [Effect] {
+        guard phase == .building, let query = carryover.caches.alias(index, as: imageID, cacheWriters)
         else { return [] }
         openCount += 1
         return [.findCaches(image: nil, query)]
@@ -54,7 +54,7 @@ extension BuildMachine {
         ]
         guard carryover.caches.noteSetback(of: job, index, reports, cacheWriters) || phase != .building else {
             let again = runWritersAgain(after: job, "cannot start")
-            return effects + (again ?? fail("stage \(title(of: index)): \(message)")) + finished(job, .stopped)
+            return effects + (again ?? fail(request.failure(of: title(of: index), message))) + finished(job, .stopped)
         }
         placeByCaches(index, job.vertex)
         return effects + finished(job, .stopped)

@@ -20,7 +20,8 @@ extension BuildMachine {
             let isPublished = images[place.image].stages[place.number].publicity == .published
             let stage = isPublished ? maker(of: place) ?? place : place
             if let root = root(of: stage) {
-                content = unpublishedContent(of: stage) ?? StageContent(root: root)
+                let linked = images[stage.image].stages[stage.number].linkedImage
+                content = linked?.content ?? unpublishedContent(of: stage) ?? StageContent(root: root)
                 break
             }
             chain.append(stage)

@@ -14,7 +14,8 @@ extension BuildMachine {
     mutating func planAgain(_ reason: String) -> [Effect] {
         guard phase == .building else { return [] }
         lostForGood = reason
-        return [.report(.warning("\(reason): replanning the build after running stages finish"))] + stop(.replanned)
+        return [.report(.warning("\(reason): replanning the build after running \(request.unitName)s finish"))]
+            + stop(.replanned)
     }
 
     mutating func stop(_ reason: Scheduler.StopReason) -> [Effect] {
@@ -26,7 +27,7 @@ extension BuildMachine {
         guard case .done = outcome, failure == nil else {
             if case .cancelled(let reason) = outcome {
                 mustPlanAgain = reason == .replanned
-                let text = mustPlanAgain ? "\(lostForGood): replanning the build" : Self.text(reason)
+                let text = mustPlanAgain ? "\(lostForGood): replanning the build" : reason.message
                 failure = failure ?? text
             }
             if request.keepsGoing, case .failed(_, let count) = outcome, count > 1 {
@@ -35,7 +36,7 @@ extension BuildMachine {
             return endOrRetry()
         }
         // A check can still fail on its final repo or custom tags, so its delivery protects the images.
-        guard request.mode == .build else { return deliver() }
+        guard request.mode == .build, !request.returnsImages else { return deliver() }
         // All images are done: what werf's cleanup must know is written last. As in werf the names of all images are
         // made sure of as soon as anything was built.
         phase = .keeping
@@ -47,11 +48,14 @@ extension BuildMachine {
         switch event {
         case .kept: return deliver()
         case .delivered: return end()
+        case .layerLost(let message):
+            (failure, mustPlanAgain) = (message, true)
+            return [.report(.warning(message))] + endOrRetry()
         case .failed(let message):
             failure = message
             return endOrRetry(isAfterDelivery: phase == .delivering)
         case .cancelled(let reason):
-            failure = Self.text(reason)
+            failure = reason.message
             return end()
         default: return []
         }
@@ -60,7 +64,7 @@ extension BuildMachine {
     private mutating func deliver() -> [Effect] {
         guard !request.mode.isPlan, images.allSatisfy(\.missing.isEmpty) else { return end() }
         phase = .delivering
-        return [.deliver(records)]
+        return [request.returnsImages ? .deliverImages(images.compactMap(\.finished)) : .deliver(records)]
     }
 
     mutating func end() -> [Effect] {
@@ -68,20 +72,22 @@ extension BuildMachine {
         return [.end(outcome())]
     }
 
-    static func text(_ reason: Scheduler.StopReason) -> String {
-        switch reason {
-        case .user: "stopped by the user"
-        case .deadline: "stopped: the time limit was reached"
-        case .tooManyStages(let limit): "the build has more than \(limit) stages"
-        case .shutdown, .replanned, .failed, .overtaken, .replaced: "the build was stopped"
-        }
-    }
-
     /// What has come of the build so far.
     func outcome() -> BuildOutcome {
         BuildOutcome(
             records: records, missing: images.flatMap(\.missing), failure: failure, durations: carryover.measured,
             mustPlanAgain: mustPlanAgain, images: images.map { SolvedImage(state: $0, repos: repos) })
+    }
+}
+
+extension Scheduler.StopReason {
+    var message: String {
+        switch self {
+        case .user: "stopped by the user"
+        case .deadline: "stopped: the time limit was reached"
+        case .tooManyStages(let limit): "the build has more than \(limit) stages"
+        case .shutdown, .replanned, .failed, .overtaken, .replaced: "the build was stopped"
+        }
     }
 }
 

@@ -19,6 +19,7 @@ extension BuildMachine {
         case ancestryChecked(AncestryQuestion, isAncestor: Bool)
         case ran(Job, StageResult)
         case published(Job, PublishOutcome)
+        case assembled(Job, FinishedImage)
         /// The worker began with it; before that it waits at its node.
         case began(Job)
         /// What it is built on is on its way to its node, or is there.
@@ -38,6 +39,8 @@ extension BuildMachine {
         case cancelled(Scheduler.StopReason)
         case kept
         case delivered
+        /// Answers `deliverImages`: no host gave a layer that an output reads.
+        case layerLost(message: String)
         /// Whether there was a broken stage to reject.
         case rejected(Bool)
         case rejectionFailed(message: String)
@@ -49,11 +52,11 @@ extension BuildMachine {
             case .listed, .expanded, .expandedEarly, .remembered, .cachesFound, .described, .adopted, .verified,
                 .ancestryChecked,
                 .imageFailed,
-                .indexed, .indexFailed, .kept, .delivered,
+                .indexed, .indexFailed, .kept, .delivered, .layerLost,
                 .rejected, .rejectionFailed, .failed:
                 true
             case .ran, .published, .began, .supply, .offered, .jobFailed, .nodeJoined, .nodeLeft, .handedOver, .tick,
-                .cancelled:
+                .assembled, .cancelled:
                 false
             }
         }
@@ -79,6 +82,8 @@ extension BuildMachine {
         /// Instead of `run`: end the job with `lacksCache`.
         case relocate(Job, StageOrder)
         case publish(Job, PublishOrder)
+        /// Instead of `publish`, for a target that is only returned.
+        case assemble(Job, AssemblyOrder)
         case stop(Job)
         /// Take the job back from its node if it did not begin.
         case recall(Job)
@@ -88,18 +93,16 @@ extension BuildMachine {
         case keep([KeptImage])
         /// Hand over the images: whoever reads their layers may find a stage broken.
         case deliver([ImageRecord])
+        case deliverImages([FinishedImage])
         case rejectBroken
         case end(BuildOutcome)
 
         var isQuestion: Bool {
             switch self {
             case .list, .expand, .expandEarly, .remember, .findCaches, .describe, .inspect, .adopt, .verify,
-                .checkAncestry, .index,
-                .keep,
-                .deliver,
-                .rejectBroken:
+                .checkAncestry, .index, .keep, .deliver, .deliverImages, .rejectBroken:
                 true
-            case .run, .relocate, .publish, .stop, .recall, .report, .end: false
+            case .run, .relocate, .publish, .assemble, .stop, .recall, .report, .end: false
             }
         }
     }

@@ -106,7 +106,7 @@ extension BuildMachine {
         guard troubles[job.vertex] != nil else { return [] }
         let title = title(of: job.vertex)
         guard phase == .building else {
-            if failure == nil { failure = "stage \(title): \(message)" }
+            if failure == nil { failure = request.failure(of: title, message) }
             return [.report(.stageFailed(title, message: message))]
         }
         let place = nodeNames[job.node] ?? "a node"
@@ -130,7 +130,7 @@ extension BuildMachine {
     mutating func gaveUp(_ vertex: Scheduler.StageIndex) -> [Effect] {
         guard let message = troubles.removeValue(forKey: vertex) else { return [] }
         if !request.keepsGoing { phase = .stopping }
-        if failure == nil { failure = "stage \(title(of: vertex)): \(message)" }
+        if failure == nil { failure = request.failure(of: title(of: vertex), message) }
         return [.report(.stageFailed(title(of: vertex), message: message))]
     }
 }

@@ -65,6 +65,7 @@ extension BuildMachine {
         var expansion = expansion
         carryover.caches.renewals.prepare(&expansion, of: images[image], emptiesMounts: request.emptiesCacheMounts)
         carryover.temporaries.disableCache(in: &expansion, of: image, after: images[image].stages)
+        places.addLinkedLayers(of: expansion.stages, nodeNames: nodeNames)
         images[image].append(expansion)
         images[image].nameStages()
         grounds[image] = nil
@@ -104,14 +105,8 @@ extension BuildMachine {
 
     private mutating func done(_ image: Int, _ published: PublishedStage) -> [Effect] {
         let inner = images[image].internalRecords(in: request.repo)
-        let target = images[image].target
-        let stages = inner.isEmpty ? images[image].states.compactMap(\.record) : images[image].records(of: target.name)
         let nanoseconds = now.nanoseconds - images[image].startedAt.nanoseconds
-        let record = ImageRecord(
-            name: target.name, configType: target.configType, repo: request.repo, facts: published.facts,
-            platform: target.platform.description, isFinal: target.isFinal,
-            isRebuilt: stages.contains(where: \.isRebuilt),
-            duration: .nanoseconds(nanoseconds), stages: stages, showsPlatform: target.showsPlatform)
+        let record = images[image].record(as: published, in: request.repo, beside: inner, .nanoseconds(nanoseconds))
         (images[image].published, images[image].record) = (published, record)
         if !images[image].dependents.isEmpty {
             let named = zip(images[image].stages, images[image].states).compactMap { stage, state in
@@ -119,7 +114,7 @@ extension BuildMachine {
             }
             images[image].publishedStages = Dictionary(named) { _, last in last }
         }
-        if record.isRebuilt { carryover.measured[DurationKey.image(target.label)] = nanoseconds }
+        if record.isRebuilt { carryover.measured[DurationKey.image(images[image].name)] = nanoseconds }
         return (inner + [record]).map { .report(.imageFinished($0)) } + requestIndex(after: image) + close(image)
     }
 

@@ -10,10 +10,13 @@ extension BuildMachine {
         guard case .publish(let index) = vertices[jobs[0].vertex] else { return assignRuns(jobs) }
         return publishOrder(index).map { order in
             noteUser(jobs[0].vertex, of: [order.content])
-            return [
-                assigned(jobs[0], index, .publish, isQueued: true),
-                .report(.publishStarted(order.title, repo: request.repo)), .publish(jobs[0], order),
-            ] + publicationBegan(jobs[0], order)
+            let assigned = assigned(jobs[0], index, .publish, isQueued: true)
+            guard images[index.image].target.isPublished else {
+                let assembly = AssemblyOrder(replacing: order, of: images[index.image], nodeNames: nodeNames)
+                return [assigned, .assemble(jobs[0], assembly)]
+            }
+            return [assigned, .report(.publishStarted(order.title, repo: request.repo)), .publish(jobs[0], order)]
+                + publicationBegan(jobs[0], order)
         }
     }
 
@@ -87,16 +90,8 @@ extension BuildMachine {
         let stage = images[index.image].stages[index.number]
         guard let digest = state.digest, let below = contentBelow(stage) else { return nil }
         let content = below.adding(layer: state.result?.layer, of: stage)
-        let selection = selection(of: index).covering(content.layers)
-        var labels = stage.labels.compactMapValues { label -> String? in
-            switch label {
-            case .text(let text): text
-            case .contentDigest:
-                DigestFormat.content(of: digest, rule: stage.rule, commits: stage.commits(chosen: nil)).hex
-            case .parentID: selection.parent?.description
-            }
-        }
-        if let record = selection.record(of: digest) { labels[InputRecord.label] = record.text }
+        let selection = selection(of: index)
+        let labels = stage.resolvedLabels(digest: digest, selection)
         var order = PublishOrder(
             stage: index, title: stage.title, digest: digest, content: content, labels: labels,
             parent: selection.parent,
@@ -162,19 +157,18 @@ extension BuildMachine {
         let published = outcome.published
         notePublished(index, by: job.vertex)
         queueTimes.noteResult(of: job.vertex, in: index.image)
-        // A stage that is never looked up finds its own earlier publication here: no other build was faster.
-        let isRaced = outcome.isAdopted && !images[index.image].stages[index.number].selection.coversLayers
+        let isAdopted = outcome.isAdopted
         var effects: [Effect] = [
-            .report(.stagePublished(title(of: index), published.facts, duration: outcome.duration, adopted: isRaced))
+            .report(.stagePublished(title(of: index), published.facts, duration: outcome.duration, adopted: isAdopted))
         ]
         let record = images[index.image].record(of: index.number, outcome)
         images[index.image].underWay -= 1
-        if !outcome.isAdopted { carryover.measured[publishKey(index)] = outcome.duration.wholeNanoseconds }
+        if !isAdopted { carryover.measured[publishKey(index)] = outcome.duration.wholeNanoseconds }
         // The layer may have been made again while this one was being published. Nothing is built on collected steps
         // before they are published.
         let made = [images[index.image].states[index.number].result?.layer].compactMap { $0 }
         let isAsMade = images[index.image].stages[index.number].collectsSteps || outcome.layers == made
-        if isAsMade { effects += announceWrites(of: index, as: published) }
+        if isAsMade { effects += announceWrites(of: index, as: published.facts.imageID) }
         effects += publicationEnded(index.image, outcome)
         effects += take(index, published, record, isAsMade: isAsMade) + advance(index.image)
         for follower in followers.removeValue(forKey: index) ?? [] {
@@ -183,6 +177,15 @@ extension BuildMachine {
             effects += share(published, with: follower) + advance(follower.image)
         }
         return effects + finished(job, .done)
+    }
+
+    /// A layer that is lost from here on is missed by the delivery, which makes the build start over.
+    mutating func assembled(_ job: Job, _ image: FinishedImage) -> [Effect] {
+        guard case .publish(let index) = vertices[job.vertex], running.remove(job) != nil else { return [] }
+        images[index.image].underWay -= 1
+        images[index.image].finished = image
+        return [.report(.imageAssembled(title(of: index), byteCount: image.byteCount))]
+            + announceWrites(of: index, as: image.key) + close(index.image) + finished(job, .done)
     }
 
     mutating func began(_ job: Job) -> [Effect] {

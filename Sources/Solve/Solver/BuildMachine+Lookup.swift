@@ -110,7 +110,6 @@ extension BuildMachine {
     mutating func lookUp(_ index: StageIndex) -> Lookup {
         guard let key = images[index.image].key(of: index.number) else { return .miss }
         let selection = selection(of: index)
-        if selection.coversLayers { return .miss }
         if let parent = images[index.image].stages[index.number].parent, selection.parent == nil,
             images[parent.image].stages[parent.number].publicity == .published
         {

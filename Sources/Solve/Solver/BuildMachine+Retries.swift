@@ -22,7 +22,7 @@ extension BuildMachine {
         var retry = retry
         switch event {
         case .cancelled(let reason):
-            if retry.isDue || mustPlanAgain { (failure, mustPlanAgain) = (Self.text(reason), false) }
+            if retry.isDue || mustPlanAgain { (failure, mustPlanAgain) = (reason.message, false) }
             return end()
         case .rejectionFailed(let message):
             return [.report(.warning("cannot mark broken stages as rejected: \(message)"))] + end()
@@ -48,6 +48,7 @@ extension BuildMachine {
         abandonUnusableTemporaries()
         let nodes = carryover.beginNextRound()
         self = BuildMachine(carryover, nodes: nodes, now: now)
-        return [.report(.warning("retrying the build without the rejected or lost stages")), .list]
+        let missing = request.returnsImages ? "lost results" : "rejected or lost stages"
+        return [.report(.warning("retrying the build without the \(missing)")), .list]
     }
 }

@@ -140,6 +140,7 @@ package struct BuildMachine: Sendable {
         case (.retrying(let retry), _): return retryingStep(event, retry)
         case (_, .ran(let job, let result)): return ran(job, result)
         case (_, .published(let job, let outcome)): return published(job, outcome)
+        case (_, .assembled(let job, let image)): return assembled(job, image)
         case (_, .jobFailed(let job, let message, .failed)) where postponesFailure(of: job):
             postponedFailures.append((job, message))
             return []
@@ -179,9 +180,7 @@ package struct BuildMachine: Sendable {
         case .indexFailed(let image, let message): return indexFailed(image, message)
         case .failed(let message): return fail(message)
         case .ran, .published, .began, .supply, .offered, .jobFailed, .nodeJoined, .nodeLeft, .handedOver, .tick,
-            .cancelled,
-            .kept,
-            .delivered, .rejected, .rejectionFailed:
+            .assembled, .cancelled, .kept, .delivered, .layerLost, .rejected, .rejectionFailed:
             return []
         }
     }

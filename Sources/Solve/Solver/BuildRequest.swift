@@ -41,6 +41,13 @@ package struct BuildRequest: Sendable {
     /// For steps that fail.
     package var introspection: Introspection?
 
+    var returnsImages: Bool { targets.first?.isPublished == false }
+
+    /// What messages call a unit of work. For Docker's users a stage is what begins with FROM.
+    var unitName: String { returnsImages ? "step" : "stage" }
+
+    func failure(of title: StageTitle, _ message: String) -> String { "\(unitName) \(title): \(message)" }
+
     /// As in werf.
     package static let retriesMax = 3
 
@@ -76,6 +83,9 @@ package struct BuildTarget: Sendable {
     package var isPlatformExplicit = false
     /// The build has more than one platform: logs name this one after the image.
     package var showsPlatform = false
+    /// False: its last stage goes to no repo, and the build returns a `FinishedImage`. No other target can need it, and it
+    /// is the same for all targets of a request.
+    package var isPublished = true
 
     package init(
         name: String, platform: Platform, needs: [Int], isFinal: Bool, configType: ImageRecord.ConfigType,

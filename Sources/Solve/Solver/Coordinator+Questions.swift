@@ -27,17 +27,21 @@ extension Coordinator.World {
                 return .adopted(
                     id, try await repo.adopt(id, from: place, selection: selection, isAncestor: ancestry.isAncestor))
             case .index(let image, let request): return .indexed(image: image, try await repo.index(request))
-            case .rejectBroken: return .rejected(try await repo.rejectBroken())
+            case .rejectBroken: return .rejected(hasRepo ? try await repo.rejectBroken() : false)
             case .deliver(let records):
                 try await deliver(records)
+                return .delivered
+            case .deliverImages(let images):
+                try await receiver.deliver(images)
                 return .delivered
             case .keep(let images):
                 try await repo.keep(images)
                 return .kept
             case .list:
+                guard hasRepo else { return .listed([]) }
                 async let secondary = repo.secondaryTags()
                 return .listed(try await repo.tags(), secondary: try await secondary)
-            case .run, .relocate, .publish, .stop, .recall, .report, .end:
+            case .run, .relocate, .publish, .assemble, .stop, .recall, .report, .end:
                 preconditionFailure("only questions are answered")
             }
         } catch {
@@ -46,6 +50,9 @@ extension Coordinator.World {
                 return .imageFailed(image: request.image, message: Coordinator.message(of: error))
             case .index(let image, _): return .indexFailed(image: image, message: Coordinator.message(of: error))
             case .rejectBroken: return .rejectionFailed(message: Coordinator.message(of: error))
+            case .deliverImages where error is any MissedLayer:
+                try? await self.nodes.sleep(Coordinator.retryPause)
+                return .layerLost(message: Coordinator.message(of: error))
             default: return .failed(message: Coordinator.message(of: error))
             }
         }

@@ -1,33 +1,63 @@
-// What a coordinator is given: a frontend, a repo, nodes and a clock.
+// What a coordinator is given: a frontend, a destination, nodes and a clock.
 package import Reports
 package import Scheduling
 
 extension Coordinator {
+    /// Where the images of a build go.
+    package enum Destination: Sendable {
+        /// `deliver` uses the images once all are in the repo. It is called again if it fails on a broken stage and the
+        /// build starts over.
+        case repo(any StageRepo, deliver: @Sendable ([ImageRecord]) async throws -> Void = { _ in })
+        /// For targets that are not published.
+        case receiver(any ImageReceiver)
+    }
+
+    private struct WrongDestination: Error, CustomStringConvertible {
+        let description = "internal error: the build's targets do not fit its destination"
+    }
+
     /// What a coordinator needs of the world.
     package struct World: Sendable {
         package let frontend: any Frontend
         let ancestry: AncestryCache
-        package let repo: any StageRepo
+        let destination: Destination
         package let nodes: Nodes
         package let report: @Sendable (BuildEvent) -> Void
         package let now: @Sendable () -> Scheduler.Moment
-        /// Uses the images once all are in the repo. Called again if it fails on a broken stage and the build starts over.
-        package let deliver: @Sendable ([ImageRecord]) async throws -> Void
         /// Nil unless the user asked for a shell.
         package var terminal: (any SharedTerminal)?
 
         package init(
-            frontend: any Frontend, repo: any StageRepo, nodes: Nodes,
-            report: @escaping @Sendable (BuildEvent) -> Void, now: @escaping @Sendable () -> Scheduler.Moment,
-            deliver: @escaping @Sendable ([ImageRecord]) async throws -> Void = { _ in }
+            frontend: any Frontend, destination: Destination, nodes: Nodes,
+            report: @escaping @Sendable (BuildEvent) -> Void, now: @escaping @Sendable () -> Scheduler.Moment
         ) {
             self.frontend = frontend
             ancestry = AncestryCache(frontend)
-            self.repo = repo
+            self.destination = destination
             self.nodes = nodes
             self.report = report
             self.now = now
-            self.deliver = deliver
+        }
+
+        var hasRepo: Bool { if case .repo = destination { true } else { false } }
+
+        var repo: any StageRepo {
+            get throws {
+                guard case .repo(let repo, _) = destination else { throw WrongDestination() }
+                return repo
+            }
+        }
+
+        var receiver: any ImageReceiver {
+            get throws {
+                guard case .receiver(let receiver) = destination else { throw WrongDestination() }
+                return receiver
+            }
+        }
+
+        func deliver(_ records: [ImageRecord]) async throws {
+            guard case .repo(_, let deliver) = destination else { throw WrongDestination() }
+            try await deliver(records)
         }
     }
 

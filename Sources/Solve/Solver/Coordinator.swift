@@ -10,7 +10,7 @@ package actor Coordinator {
     /// Between two looks at what waits or takes too long.
     private static let tickInterval = Duration.milliseconds(250)
     /// Before a job is tried again: what it missed may have gone with a node of which the coordinator has yet to hear.
-    private static let retryPause = Duration.seconds(3)
+    static let retryPause = Duration.seconds(3)
 
     /// Questions to the world at once: each may hold a connection, or the files of a context, open.
     private static let questionsMax = 64
@@ -89,7 +89,7 @@ package actor Coordinator {
         let outcome = machine.outcome()
         return BuildOutcome(
             records: outcome.records, missing: outcome.missing,
-            failure: outcome.failure ?? BuildMachine.text(.shutdown), durations: outcome.durations,
+            failure: outcome.failure ?? Scheduler.StopReason.shutdown.message, durations: outcome.durations,
             mustPlanAgain: false, images: outcome.images)
     }
 
@@ -132,12 +132,11 @@ package actor Coordinator {
                 start([job], in: &group) { [world, order] end in
                     end(.published(job, try await world.repo.publish(order)))
                 }
+            case .assemble(let job, let order):
+                start([job], in: &group) { [world] in $0(.assembled(job, try await world.receiver.assemble(order))) }
             case .end(let outcome): return outcome
             case .list, .expand, .expandEarly, .remember, .findCaches, .describe, .inspect, .adopt, .verify,
-                .checkAncestry, .index,
-                .keep,
-                .deliver,
-                .rejectBroken:
+                .checkAncestry, .index, .keep, .deliver, .deliverImages, .rejectBroken:
                 questions.append(effect)
                 ask(in: &group)
             }
@@ -176,7 +175,7 @@ package actor Coordinator {
                 made[order.stage] = MadeStage(order: order, node: job.node, nodeName: name, result: result)
             }
             forget(job)
-        case .published(let job, _): forget(job)
+        case .published(let job, _), .assembled(let job, _): forget(job)
         // With it the rest of its shard has its end.
         case .jobFailed(let job, _, _):
             stoppers.keys.filter { $0.attempt == job.attempt && $0.round == job.round }.forEach(forget)

@@ -17,6 +17,18 @@ extension ImageState {
             duration: results.reduce(outcome.duration) { $0 + $1.duration })
     }
 
+    /// The image itself, without the stages of the `inner` images.
+    func record(as published: PublishedStage, in repo: String, beside inner: [ImageRecord], _ duration: Duration)
+        -> ImageRecord
+    {
+        let stages = inner.isEmpty ? states.compactMap(\.record) : records(of: target.name)
+        return ImageRecord(
+            name: target.name, configType: target.configType, repo: repo, facts: published.facts,
+            platform: target.platform.description, isFinal: target.isFinal,
+            isRebuilt: stages.contains(where: \.isRebuilt), duration: duration, stages: stages,
+            showsPlatform: target.showsPlatform)
+    }
+
     /// The images inside an image, which werf keeps and reports like any other.
     func internalRecords(in repo: String) -> [ImageRecord] {
         internalImages.filter { $0.level > 0 }.compactMap { inner in

@@ -39,6 +39,8 @@ struct ImageState: Sendable {
     var caches = WarmCaches()
     private(set) var cacheGraph = CacheGraph()
     var published: PublishedStage?
+    /// Takes the place of `published` for a target that is only returned.
+    var finished: FinishedImage?
     /// By `StageTitle.name`, once the image is done and only if another depends on it.
     var publishedStages: [String: PublishedStage] = [:]
     /// Something was published for it during this build, by whomever.

@@ -12,6 +12,13 @@ struct LayerPlaces: Sendable {
 
     mutating func add(_ layer: BlobDigest, at node: Scheduler.NodeID) { nodes[layer, default: []].insert(node) }
 
+    /// The layers of other builds' images that `stages` are built on.
+    mutating func addLinkedLayers(of stages: [Stage], nodeNames: [Scheduler.NodeID: String]) {
+        for (layer, holders) in stages.lazy.compactMap(\.linkedImage).flatMap(\.holders) {
+            for (node, name) in nodeNames where holders.contains(name) { add(layer, at: node) }
+        }
+    }
+
     /// One more has it. What the client made alone is not tracked, and is never lost.
     mutating func add(_ layer: BlobDigest, alsoAt node: Scheduler.NodeID) { nodes[layer]?.insert(node) }
 

@@ -41,3 +41,19 @@ package struct PublishOrder: Sendable {
         selection = Selection(parent: parent)
     }
 }
+
+extension Stage {
+    /// The labels of its publication, with its input record.
+    func resolvedLabels(digest: StageDigest, _ selection: Selection) -> [String: String] {
+        var labels = labels.compactMapValues { label -> String? in
+            switch label {
+            case .text(let text): text
+            case .contentDigest:
+                DigestFormat.content(of: digest, rule: rule, commits: commits(chosen: nil)).hex
+            case .parentID: selection.parent?.description
+            }
+        }
+        if let record = selection.record(of: digest) { labels[InputRecord.label] = record.text }
+        return labels
+    }
+}

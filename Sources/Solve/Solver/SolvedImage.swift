@@ -33,6 +33,8 @@ package struct SolvedImage: Sendable {
     package var stages: [Stage] { state.stages }
     /// Nil unless the whole image is in the repo.
     package var published: PublishedStage? { state.published }
+    /// The image's tag, or the key of one that is only returned; nil unless it is done.
+    package var resultName: String? { state.published?.id.description ?? state.finished?.key.hex }
 
     /// Nil for a base, and while it depends on a stage that is not built.
     package func digest(_ number: Int) -> StageDigest? { state.states[number].digest }

@@ -22,7 +22,7 @@ package struct Candidate: Sendable {
     }
 }
 
-/// A frontend sets `inputs`, `base`, `commits`, `isRevised` and `coversLayers`; the solver adds the rest.
+/// A frontend sets `inputs`, `base`, `commits` and `isRevised`; the solver adds the rest.
 package struct Selection: Hashable, Sendable {
     package enum Choice: Hashable, Sendable {
         case stage(StageID)
@@ -52,9 +52,6 @@ package struct Selection: Hashable, Sendable {
     package var isProvisional = false
     /// A weft that wrote no records may have built it wrongly (Digests.md#revised-instructions).
     package var isRevised = false
-    /// A candidate counts only if it has the layers that the steps' caches hold now. Those are known at its publication,
-    /// so nothing is chosen earlier.
-    package var coversLayers = false
 
     package init(
         inputs: BlobDigest? = nil, base: BlobDigest? = nil, commits: [String: MappingCommit] = [:],
@@ -65,16 +62,6 @@ package struct Selection: Hashable, Sendable {
         self.commits = commits
         self.parent = parent
         self.supersedes = supersedes
-    }
-
-    /// The rule for the publication of a stage with these layers on top of its base.
-    package func covering(_ layers: [LayerName]) -> Selection {
-        guard coversLayers else { return self }
-        var hasher = InputHasher("layers")
-        for digest in [inputs] + layers.map(\.diffID) { hasher.add(digest) }
-        var selection = self
-        selection.inputs = hasher.finish()
-        return selection
     }
 
     /// The record of a stage that is published under this rule.

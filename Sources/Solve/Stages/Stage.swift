@@ -51,7 +51,7 @@ package struct StageTitle: Hashable, Sendable, CustomStringConvertible {
 
 /// Whether a stage gets a name in the repo.
 package enum Publicity: Hashable, Sendable {
-    /// Published under its digest, as werf does.
+    /// Published under its digest, as werf does, unless its target is only returned (`BuildTarget.isPublished`).
     case published
     /// A step of an unstaged Dockerfile image: cached on this node, never tagged in a repo.
     case step

@@ -49,6 +49,8 @@ package struct BaseImage: Sendable {
     package let manifestDigest: BlobDigest
     package let manifest: Manifest
     package let config: ImageConfig
+    /// Set for the result of another build, such as a linked target of bake.
+    package internal(set) var linked: FinishedImage?
 
     package init(
         reference: ImageReference, manifestDigest: BlobDigest, manifest: Manifest, config: ImageConfig

@@ -72,8 +72,8 @@ struct RunCommand: AsyncParsableCommand {
         do {
             if !start.dryRun { try parts.store.requireHostForSteps() }
             let result = try await BuildSession(opened: opened, parts: parts, flags: build.options, only: platform)
-                .build([image], copyingTo: finals.finalRepo) { records, supply -> BaseImage? in
-                    start.dryRun ? nil : try await brought(record(of: image, in: records), by: supply, parts.report)
+                .build([image], copyingTo: finals.finalRepo) { records, fetcher -> BaseImage? in
+                    start.dryRun ? nil : try await brought(record(of: image, in: records), by: fetcher, parts.report)
                 }
             (built, records) = (try result.value(), result.records)
         } catch {
@@ -144,11 +144,11 @@ struct RunCommand: AsyncParsableCommand {
 
     /// The image, with its layers on this disk.
     private func brought(
-        _ record: ImageRecord, by supply: LayerSupply, _ report: @escaping @Sendable (BuildEvent) -> Void
+        _ record: ImageRecord, by fetcher: LayerFetcher, _ report: @escaping @Sendable (BuildEvent) -> Void
     ) async throws -> BaseImage {
-        guard let built = try await supply.image(of: StageContent(root: .published(record.facts.id)))
+        guard let built = try await fetcher.image(of: StageContent(root: .published(record.facts.id)))
         else { throw UsageError("the image \(record.name) was not built") }
-        _ = try await supply.layers(of: StageContent(root: .base(built)), report: report)
+        _ = try await fetcher.layers(of: StageContent(root: .base(built)), report: report)
         return built
     }
 

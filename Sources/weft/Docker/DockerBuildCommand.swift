@@ -50,7 +50,7 @@ struct DockerBuildCommand: AsyncParsableCommand {
         let request = try input.values(context: context).request(on: Self.caller(environment))
         let outputs = try OutputPlan(output.values, platforms: DockerBuild.platforms(of: request))
         for warning in outputs.warnings { Failure.note("Warning: " + warning) }
-        let console = try Console(Self.logFlags(choice.style), isResult: false, showsCacheHits: true)
+        let console = try Console(Self.logFlags(choice.style), isResult: false, showsCacheHits: true, unitName: "step")
         // Without a network, NodeParts would take that of WERF_BACKEND_NETWORK.
         let parts = try NodeParts(host.options, network: request.network ?? BackendNetwork.standard.rawValue) {
             console.show($0)

@@ -65,8 +65,8 @@ struct ExportCommand: AsyncParsableCommand {
             let session = BuildSession(opened: opened, parts: parts, flags: build.options)
             let dates = try session.sourceDates(of: names)
             let result: BuildResult<[String]> = try await session.build(names, copyingTo: finals.finalRepo) {
-                records, supply in
-                let export = try parts.export(of: opened.project, from: supply)
+                records, fetcher in
+                let export = try parts.export(of: opened.project, from: fetcher)
                 let jobs = try targets.map { target in
                     let items = try items(names, records, dates, to: target, opened.project)
                     return ExportJob(export: export, target: target, labels: labels, items: items)

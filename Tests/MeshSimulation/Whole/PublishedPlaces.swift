@@ -3,7 +3,7 @@ import Digests
 import Stages
 import Synchronization
 
-/// As `LayerSupply` remembers them.
+/// As `LayerFetcher` remembers them.
 final class PublishedPlaces: Sendable {
     private let world: SimulatedWorld
     private let stages = Mutex<[BlobDigest: StageID]>([:])

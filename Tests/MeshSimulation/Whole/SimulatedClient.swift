@@ -103,7 +103,7 @@ package final class SimulatedClient: Sendable {
         let coordinator = Coordinator(
             drawn.request(retries: BuildRequest.retriesMax),
             world: Coordinator.World(
-                frontend: project, repo: repo,
+                frontend: project, destination: .repo(repo),
                 nodes: Coordinator.Nodes([first] + arrivals, changes: nodes.changes) {
                     try await clock.sleep(for: $0)
                 },

@@ -1,4 +1,4 @@
-// One build with Docker's rules: a project of one image in the local repo, and its outputs (DockerBuild.md).
+// One build with Docker's rules: one image for each platform, and its outputs (DockerBuild.md).
 import BlobStore
 import BuildInputs
 import CommandSupport
@@ -11,14 +11,16 @@ package import Images
 import Projects
 package import Publishing
 import Registry
-package import Reports
-import Stages
+import Reports
+import Solver
+package import Stages
 import Synchronization
 import SystemPackage
 
 package struct DockerBuild {
     /// May be called again if the build starts over.
-    package typealias Delivery<Value> = @Sendable (ImageRecord, _ sourceDate: Int64?, ImageExport) async throws -> Value
+    package typealias Delivery<Value> =
+        @Sendable ([FinishedImage], _ sourceDate: Int64?, ImageExport) async throws -> Value
 
     /// Builds of one command, when files of a context change during each.
     private static let attemptsMax = 3
@@ -40,9 +42,9 @@ package struct DockerBuild {
     }
 
     package func run(writing outputs: OutputPlan) async throws -> WrittenOutputs {
-        try await run(pushingTo: outputs.pushRepositories) { [parts] record, date, export in
+        try await run(pushingTo: outputs.pushRepositories) { [parts] images, date, export in
             try await outputs.write(
-                record, sourceDate: date, export: export, store: parts.store, threads: parts.threads)
+                images, sourceDate: date, export: export, store: parts.store, threads: parts.threads)
         }
     }
 
@@ -81,10 +83,16 @@ package struct DockerBuild {
             try session.waitOutOutages(of: repository)
         }
         let date = try session.sourceDates(of: opened.project.images.map(\.name)).values.first
-        return try await session.build([], copyingTo: nil) { [parts] records, supply in
-            guard let record = records.first else { throw UsageError("the image was not built") }
-            return try await deliver(record, date, try parts.export(of: opened.project, from: supply))
-        }.value()
+        let delivered = Mutex<Value?>(nil)
+        let delivery = BuildDelivery.images { [parts] images, fetcher in
+            let value = try await deliver(images, date, parts.export(from: fetcher))
+            delivered.withLock { $0 = value }
+        }
+        let failure = try await session.build([], delivering: delivery).failure
+        guard failure == nil, let value = delivered.withLock({ $0 }) else {
+            throw UsageError(failure ?? "the image was not built")
+        }
+        return value
     }
 
     private func open(onChange: @escaping @Sendable (String) -> Void) async throws -> OpenedProject {
@@ -122,7 +130,11 @@ package struct DockerBuild {
         }
         var contexts: [String: DockerInputs.NamedContext] = [:]
         for (name, address) in request.namedContexts {
-            contexts[name] = if case .image(let reference) = address { .image(reference) } else { .directory(name) }
+            switch address {
+            case .image(let reference): contexts[name] = .image(reference)
+            case .link: contexts[name] = .link(name)
+            case .files: contexts[name] = .directory(name)
+            }
         }
         image.docker = DockerInputs(contexts: contexts, ssh: request.ssh)
         image.docker?.labels = request.labels

@@ -32,7 +32,7 @@ package struct IntrospectionOptions: Sendable {
     }
 
     func conclude(
-        _ outcome: inout BuildOutcome, _ coordinator: Coordinator, _ terminal: UserTerminal, _ supply: LayerSupply,
+        _ outcome: inout BuildOutcome, _ coordinator: Coordinator, _ terminal: UserTerminal, _ fetcher: LayerFetcher,
         _ parts: NodeParts
     ) async {
         guard !parts.signals.isStopped else { return }
@@ -45,7 +45,7 @@ package struct IntrospectionOptions: Sendable {
             let stopper = JobStopper()
             parts.signals.call { stopper.stop() }
             let result = await stopper.run { [outcome] in
-                try await Self.openShells(text, outcome.images, coordinator, supply)
+                try await Self.openShells(text, outcome.images, coordinator, fetcher)
             }
             guard case .failure(let error) = result else { continue }
             let problem = stopper.isStopped ? "stopped by the user" : "--introspect-stage=\(text): \(error)"
@@ -54,7 +54,7 @@ package struct IntrospectionOptions: Sendable {
     }
 
     private static func openShells(
-        _ text: String, _ images: [SolvedImage], _ coordinator: Coordinator, _ supply: LayerSupply
+        _ text: String, _ images: [SolvedImage], _ coordinator: Coordinator, _ fetcher: LayerFetcher
     ) async throws {
         let all = images.flatMap { image in
             image.stages.enumerated().map { (name: "\($1.title)", index: StageIndex(image: image.number, number: $0)) }
@@ -67,7 +67,7 @@ package struct IntrospectionOptions: Sendable {
         }
         for (name, index) in found {
             guard let shell = await coordinator.shell(in: index) else { throw UsageError("\(name) was not built") }
-            let root = try await supply.image(of: shell.content)?.config ?? ImageConfig(platform: NodeParts.platform)
+            let root = try await fetcher.image(of: shell.content)?.config ?? ImageConfig(platform: NodeParts.platform)
             try await shell.open(root.applying(shell.content.changes, created: nil))
         }
     }

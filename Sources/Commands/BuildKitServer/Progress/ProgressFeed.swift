@@ -9,7 +9,6 @@ struct ProgressFeed: Sendable {
     private enum Key: Hashable {
         case own(String)
         case step(StageTitle)
-        case publication(StageTitle)
         case transfers(Transfer.Direction, subject: String)
     }
 
@@ -69,21 +68,18 @@ struct ProgressFeed: Sendable {
         case .stageProgress(let title, let line): return output(title, now) { $0.log(unfinished: line, at: now) }
         case .stageRan(let title, let duration, _): return ran(index(of: title), duration, now)
         case .stageReused(let title, _), .stepRemembered(let title), .stepSkipped(let title): return cached(title, now)
-        case .publishStarted(let title, _):
-            return open(index(.publication(title), name: title.vertexName(doing: "storing the image")), now)
-        case .stagePublished(let title, _, _, _): return openIndex(.publication(title)).map { close($0, .done, now) }
-        case .stageStopped(let title):
-            return (openIndex(.publication(title)) ?? openIndex(.step(title))).map { close($0, .cancelled, now) }
+        case .stageStopped(let title): return openIndex(.step(title)).map { close($0, .cancelled, now) }
         case .stageFailed(let title, let message):
             if failedPlace == nil, !title.place.isEmpty { failedPlace = title.place }
-            return close(indexes[.publication(title)] ?? index(of: title), .failed(message), now)
+            return close(index(of: title), .failed(message), now)
         case .transferred(let transfer, let byteCount, let total): return transferred(transfer, byteCount, total, now)
         case .warning(let text): return notice("WARNING: " + text, now)
         case .verified(let title, _, let differences) where !differences.isEmpty:
             return notice(
                 "WARNING: \(title.vertexName()) is not reproducible: \(differences.joined(separator: "; "))", now)
         case .recording(_, let link): return notice("Mesh build: " + link, now)
-        case .planned, .imageStarted, .imageFinished, .verified, .detail, .missing, .shellOpened, .shellClosed:
+        case .planned, .imageStarted, .imageFinished, .verified, .detail, .missing, .shellOpened, .shellClosed,
+            .publishStarted, .stagePublished, .imageAssembled:
             return nil
         }
     }
@@ -161,14 +157,14 @@ struct ProgressFeed: Sendable {
 
 extension StageTitle {
     /// `[linux/arm64 Dockerfile:12 on NODE] RUN make`. bake puts the target's name inside the bracket.
-    fileprivate func vertexName(node: String = "", doing activity: String? = nil) -> String {
+    fileprivate func vertexName(node: String = "") -> String {
         let platform = image.firstRange(of: " [").map { String(image[$0.upperBound...].prefix { $0 != "]" }) }
         // Without its column.
         let line = place.split(separator: ":", omittingEmptySubsequences: false)
         let hasColumn = line.count > 2 && line.suffix(2).allSatisfy { Int($0) != nil }
         let place = hasColumn ? line.dropLast().joined(separator: ":") : place
         let tags = [platform ?? "", place, node.isEmpty ? "" : "on \(node)"].filter { !$0.isEmpty }
-        return (tags.isEmpty ? "" : "[\(tags.joined(separator: " "))] ") + (activity ?? (text.isEmpty ? name : text))
+        return (tags.isEmpty ? "" : "[\(tags.joined(separator: " "))] ") + (text.isEmpty ? name : text)
     }
 }
 

@@ -1,11 +1,11 @@
 // A client's side of uploads: under the layer's lock its holder uploads it, or else it streams through this host.
 import BlobStore
-import Digests
+package import Digests
 package import Fetching
 import HTTPMessages
 import HTTPTypes
 package import Images
-import Layers
+package import Layers
 import MeshProtocol
 import NodeState
 import PeerConnections
@@ -42,7 +42,10 @@ package final class MeshUploads: LayerUploads {
         for holder in holders {
             // After wrong bytes the holder checks its disk, and compresses the layer anew.
             for isDoubted in [false, true] {
-                guard let blob = try await blob(of: layer, at: holder, isDoubted: isDoubted, report) else { break }
+                let found = try await blob(
+                    of: layer.diffID, as: layer.blob, compression: layer.compression, at: holder, isDoubted: isDoubted,
+                    report)
+                guard let blob = found else { break }
                 do {
                     try await push(blob, of: layer, from: holder, client, report)
                     return blob
@@ -58,17 +61,24 @@ package final class MeshUploads: LayerUploads {
         return nil
     }
 
+    package func blob(of diffID: BlobDigest, compression: CompressionSetting) async throws -> Descriptor? {
+        for holder in layers.workers(with: [diffID]) {
+            if let blob = try await blob(of: diffID, compression: compression, at: holder) { return blob }
+        }
+        return nil
+    }
+
     /// Nil when the holder lacks the layer, or has it in another blob or compression than the one that is wanted.
     func blob(
-        of layer: LayerUpload, at holder: NodePlace, isDoubted: Bool, _ report: (BuildEvent) -> Void = { _ in }
+        of diffID: BlobDigest, as wanted: Descriptor? = nil, compression setting: CompressionSetting = .standard,
+        at holder: NodePlace, isDoubted: Bool = false, _ report: (BuildEvent) -> Void = { _ in }
     ) async throws -> Descriptor? {
-        let setting = layer.compression
         let found = try? await layers.blob(
-            of: layer.diffID, at: holder, isDoubted: isDoubted,
-            compression: setting == .standard ? nil : setting.description, preferred: layer.blob?.digest)
+            of: diffID, at: holder, isDoubted: isDoubted,
+            compression: setting == .standard ? nil : setting.description, preferred: wanted?.digest)
         try Task.checkCancellation()
         guard let found else { return nil }
-        if let blob = layer.blob { return blob.digest == found.blob && blob.size == found.byteCount ? blob : nil }
+        if let blob = wanted { return blob.digest == found.blob && blob.size == found.byteCount ? blob : nil }
         if found.compression == nil, setting == .standard {
             // An older node answers with any blob that it has of the layer, such as a zstd one that it pulled.
             guard try await format(of: found.blob, at: holder) == .gzip else { return nil }

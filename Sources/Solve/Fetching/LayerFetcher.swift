@@ -9,35 +9,6 @@ package import Stages
 import Synchronization
 package import Tasks
 
-/// Where the layers of a published stage come from.
-package protocol PublishedLayers: Sendable {
-    /// The image of a stage in the repo.
-    func image(of stage: StageID) async throws -> BaseImage
-    /// The stage that `reference` names; nil when it is no stage of the repo.
-    func stage(_ reference: ImageReference) -> StageID?
-    /// No registry has them.
-    var isLocal: Bool { get }
-}
-
-/// Layers that other nodes have.
-package protocol LayersElsewhere: Sendable {
-    /// Brings the layer to this node's store; false when nobody has it who answers.
-    func bring(_ layer: LayerName, report: @escaping @Sendable (BuildEvent) -> Void) async throws -> Bool
-    /// Brings one blob of a base image; false when nobody has it.
-    func bring(
-        blob: Descriptor, of diffID: BlobDigest, report: @escaping @Sendable (BuildEvent) -> Void
-    ) async throws -> Bool
-}
-
-/// A layer that was made in this build, or remembered, and is nowhere to be had.
-package struct LostLayer: MissedLayer, CustomStringConvertible {
-    package let layer: BlobDigest
-
-    package init(_ layer: BlobDigest) { self.layer = layer }
-
-    package var description: String { "no reachable node has the layer \(layer)" }
-}
-
 package struct SuppliedLayers: Sendable {
     /// Lowest first, all of them in the store.
     package let diffIDs: [BlobDigest]
@@ -45,35 +16,33 @@ package struct SuppliedLayers: Sendable {
     package let pulledFrom: BaseSource?
 }
 
-package struct LayerSupply: Sendable {
-    let store: Store
-    private let registry: RegistryClient
-    let published: any PublishedLayers
-    let elsewhere: (any LayersElsewhere)?
+package struct LayerFetcher: Sendable {
+    private let store: Store
+    package let blobs: BlobDownloader
+    private let published: (any PublishedLayers)?
+    private let elsewhere: (any LayersElsewhere)?
     package let caches: CacheRepos?
     /// Nil on a host without a mesh.
     package let uploads: (any LayerUploads)?
     /// Of layers that are published or exported; nil when the user chose none.
     package var compression: CompressionSetting?
-    let publishedPlaces = PublishedPlaces()
+    private let copies = RegistryCopies()
     private let syncsInBackground: Bool
     /// Builds of one process share it, so that a layer is fetched and unpacked once.
     package var gate = KeyedFlights<BlobDigest>()
     package let broken = BrokenStages()
 
-    /// Bytes of one blob that are fetched; a greater one is refused before it fills the disk.
-    private static let blobBytesMax: Int64 = 64 << 30
-
+    /// - Parameter published: nil without a repo, as on a node and in a build by Docker's rules.
     /// - Parameter elsewhere: nil on a host without a mesh.
     /// - Parameter syncsInBackground: steps begin before their base is on the disk. The caller must close the store.
     package init(
-        store: Store, registry: RegistryClient, published: any PublishedLayers,
+        store: Store, registry: RegistryClient, published: (any PublishedLayers)? = nil,
         elsewhere: (any LayersElsewhere)? = nil, caches: CacheRepos? = nil, uploads: (any LayerUploads)? = nil,
         syncsInBackground: Bool = false
     ) {
         self.syncsInBackground = syncsInBackground
         self.store = store
-        self.registry = registry
+        blobs = BlobDownloader(store: store, registry: registry, caches: caches)
         self.published = published
         self.elsewhere = elsewhere
         self.caches = caches
@@ -93,7 +62,7 @@ package struct LayerSupply: Sendable {
                 for (blob, diffID) in zip(image.manifest.layers, diffIDs) where store.layers.needsBlobForRepair(diffID)
                 {
                     // A build that has all its layers does not depend on the registry.
-                    _ = try? await fetch(blob, of: image, report: report)
+                    _ = try? await blobs.fetch(blob, of: image.reference, report: report)
                 }
             }
         }
@@ -146,12 +115,63 @@ package struct LayerSupply: Sendable {
                 return try await elsewhere.bring(layer, report: report)
             }
             if isHere { return }
-            if try await !bringPublished(layer.diffID, report: report) { lowestLost.min(index, ordering: .relaxed) }
+            if try await bringPublished(layer.diffID, report) { return }
+            if try await !bringPushed(layer.diffID, report) { lowestLost.min(index, ordering: .relaxed) }
         }
         if let lost = missing.dropFirst(lowestLost.load(ordering: .relaxed)).first { throw LostLayer(lost.diffID) }
     }
 
-    /// Makes sure that a blob is here that its registry has lost. Nodes with the layer `diffID` are asked first; false when
+    /// The repo has the layers from now on, in `stage`: they are fetched from there when no node has them.
+    package func note(_ layers: [LayerName], publishedIn stage: StageID) {
+        copies.stages.withLock { stages in for layer in layers { stages[layer.diffID] = stage } }
+    }
+
+    /// Whether `bring` is likely to succeed without any node.
+    package func hasCopy(of layer: BlobDigest) -> Bool {
+        store.layers.contains(layer)
+            || !copies.hasFailed.load(ordering: .relaxed) && !PushHistory(store).pushes(of: layer).isEmpty
+    }
+
+    /// False when the layer is in no stage of this build.
+    private func bringPublished(
+        _ layer: BlobDigest, _ report: @escaping @Sendable (BuildEvent) -> Void
+    ) async throws -> Bool {
+        guard let stage = copies.stages.withLock({ $0[layer] }) else { return false }
+        let image = try await publishedImage(stage)
+        // Another builder's stage that was adopted may have other layers.
+        guard let place = image.config.diffIDs.firstIndex(of: layer) else { return false }
+        do {
+            _ = try await unpack(image.manifest.layers[place], layer, of: image.reference, report: report)
+            return true
+        } catch {
+            note(error, in: StageContent(root: .published(stage)))
+            throw error
+        }
+    }
+
+    /// False when no repository that this host pushed the layer to gives it. The errors are not shown: on a server they
+    /// would name other callers' repositories.
+    private func bringPushed(
+        _ layer: BlobDigest, _ report: @escaping @Sendable (BuildEvent) -> Void
+    ) async throws -> Bool {
+        for push in PushHistory(store).pushes(of: layer) {
+            do {
+                _ = try await unpack(push.blob, layer, of: ImageReference(push.repository.description), report: report)
+                return true
+            } catch  where !BlobDownloader.isDiskFull(error) {
+                try Task.checkCancellation()
+                copies.hasFailed.store(true, ordering: .relaxed)
+            }
+        }
+        return false
+    }
+
+    private func publishedImage(_ stage: StageID) async throws -> BaseImage {
+        guard let published else { throw BuildingError("stage \(stage) was sent to a node without its base image") }
+        return try await published.image(of: stage)
+    }
+
+    /// Brings a blob to the store without its registry. Nodes with the layer `diffID` are asked first; false when
     /// none of those that answer has the blob.
     package func recover(
         _ blob: Descriptor, near diffID: BlobDigest, report: @escaping @Sendable (BuildEvent) -> Void
@@ -165,7 +185,7 @@ package struct LayerSupply: Sendable {
         switch content.root {
         case .scratch: nil
         case .base(let base): base
-        case .published(let id): try await published.image(of: id)
+        case .published(let id): try await publishedImage(id)
         }
     }
 
@@ -174,7 +194,7 @@ package struct LayerSupply: Sendable {
     /// Of a stage of the build's own repo. One whose documents are lost is noted as broken.
     package func image(of stage: StageID) async throws -> BaseImage {
         do {
-            return try await published.image(of: stage)
+            return try await publishedImage(stage)
         } catch {
             note(error, in: StageContent(root: .published(stage)))
             throw error
@@ -194,7 +214,7 @@ package struct LayerSupply: Sendable {
 
     /// Whether the image at `root` lies in this host's own store only.
     package func isLocal(_ root: ContentRoot) -> Bool {
-        guard published.isLocal else { return false }
+        guard published?.isLocal == true else { return false }
         return stage(at: root) != nil
     }
 
@@ -202,7 +222,7 @@ package struct LayerSupply: Sendable {
     package func stage(at root: ContentRoot) -> StageID? {
         switch root {
         case .scratch: nil
-        case .base(let image): published.stage(image.reference)
+        case .base(let image): published?.stage(image.reference)
         case .published(let stage): stage
         }
     }
@@ -222,24 +242,25 @@ package struct LayerSupply: Sendable {
         guard !missing.isEmpty else { return [] }
         do {
             let fetched = try await mapBounded(missing, atOnce: Self.layersAtOnce) { layer, diffID in
-                try await unpack(layer, diffID, of: image, report: report) ? [layer.digest] : []
+                try await unpack(layer, diffID, of: image.reference, report: report) ? [layer.digest] : []
             }
             // All of them: an earlier try may have brought some and ended.
             if syncsInBackground { store.layers.syncInBackground(diffIDs) } else { try store.layers.sync(diffIDs) }
             return Array(fetched.joined())
-        } catch  where Self.isDiskFull(error) {
+        } catch  where BlobDownloader.isDiskFull(error) {
             // The layer that met the disk's end need not be the one that filled it: the others were only stopped.
             for (layer, _) in missing { try? store.blobs.partial(layer.digest)?.discard() }
             throw error
         }
     }
 
-    func unpack(
-        _ layer: Descriptor, _ diffID: BlobDigest, of image: BaseImage, report: @escaping @Sendable (BuildEvent) -> Void
+    private func unpack(
+        _ layer: Descriptor, _ diffID: BlobDigest, of image: ImageReference,
+        report: @escaping @Sendable (BuildEvent) -> Void
     ) async throws -> Bool {
         try await gate.run(diffID) {
             guard !store.layers.contains(diffID, as: layer.digest) else { return false }
-            if image.reference.repository.registry == RepositoryName.localStore {
+            if image.repository.registry == RepositoryName.localStore {
                 let name = LayerName(diffID: diffID, byteCount: layer.size)
                 guard try await elsewhere?.bring(name, report: report) == true else { throw LostLayer(diffID) }
                 return true
@@ -249,121 +270,18 @@ package struct LayerSupply: Sendable {
             if store.blobs.size(layer.digest) != layer.size, let elsewhere {
                 _ = try await elsewhere.bring(blob: layer, of: diffID, report: report)
             }
-            return try await fetch(layer, of: image, report: report) {
+            return try await blobs.fetch(layer, of: image, report: report) {
                 try store.layers.add(layer.digest, expecting: diffID) { try Task.checkCancellation() }
             }
         }
     }
 
-    /// Fetches a blob of an image and sees that it unpacks to the layer that the image says it is; false when the store
-    /// has it.
-    package func fetch(
-        _ layer: Descriptor, unpackingTo diffID: BlobDigest, of image: BaseImage,
-        report: @escaping @Sendable (BuildEvent) -> Void
-    ) async throws -> Bool {
-        try await fetch(layer, of: image, report: report) {
-            try store.layers.verify(layer.digest, unpacksTo: diffID) { try Task.checkCancellation() }
-        }
-    }
-
-    /// A blob that rotted on this disk is removed where `use` notices it, and comes once more.
-    private func fetch(
-        _ layer: Descriptor, of image: BaseImage, report: @escaping @Sendable (BuildEvent) -> Void,
-        _ use: () throws -> Void
-    ) async throws -> Bool {
-        let isFetched = try await fetch(layer, of: image, report: report)
-        do {
-            try use()
-            return isFetched
-        } catch let error as StoreError where !isFetched && error.isMissingBlob {
-            try await fetch(layer, of: image, report: report)
-            try use()
-            return true
-        }
-    }
-
-    /// Fetches a blob of an image; false when the store has it.
-    @discardableResult
-    package func fetch(
-        _ layer: Descriptor, of image: BaseImage, report: @escaping @Sendable (BuildEvent) -> Void
-    ) async throws -> Bool {
-        if try isHere(layer) { return false }
-        guard layer.size <= Self.blobBytesMax else {
-            throw BuildingError(
-                "the layer \(layer.digest) of \(image.reference) has \(layer.size) bytes; the limit is "
-                    + "\(Self.blobBytesMax)")
-        }
-        guard let download = try await waitForPartial(layer) else { return false }
-        let isContinued = download.offset > 0
-        do {
-            try await receive(layer, of: image, into: download, report)
-        } catch StoreError.corrupt where isContinued {
-            // What came earlier may be what is wrong, from a registry that was repaired since.
-            guard let download = try await waitForPartial(layer) else { return false }
-            try await receive(layer, of: image, into: download, report)
-        }
-        return true
-    }
-
-    /// A blob of another size than the image says is looked at before it is believed; a damaged one goes.
-    private func isHere(_ layer: Descriptor) throws -> Bool {
-        guard let size = store.blobs.size(layer.digest) else { return false }
-        guard size != layer.size else { return true }
-        do {
-            try store.blobs.verify(layer.digest)
-        } catch StoreError.corrupt { return false }
-        throw StoreError.wrongSize(of: "blob \(layer.digest)", expected: layer.size, actual: size)
-    }
-
-    private func receive(
-        _ layer: Descriptor, of image: BaseImage, into download: PartialBlob,
-        _ report: @escaping @Sendable (BuildEvent) -> Void
-    ) async throws {
-        let transfer = Transfer(.pull, subject: image.reference.description, blob: layer.digest)
-        let box = PartialBox(download)
-        let restart = { try box.partial.restart() }
-        let sink = { (chunk: [UInt8]) in
-            try box.partial.append(chunk)
-            report(.transferred(transfer, byteCount: box.partial.offset, total: layer.size))
-        }
-        do {
-            let isCached =
-                try await caches?.fetch(layer, from: { box.partial.offset }, restart: restart, into: sink) ?? false
-            if !isCached {
-                try await registry.fetchBlob(
-                    layer.digest, size: layer.size, of: image.reference.repository, from: box.partial.offset,
-                    restart: restart, into: sink)
-            }
-        } catch {
-            // Wrong bytes would spoil the next try, and on a full disk the space is what is needed.
-            if Self.isWorthless(error) { try? download.discard() }
-            throw error
-        }
-        try download.finish()
-    }
-
-    private static func isWorthless(_ error: any Error) -> Bool {
-        (error as? RegistryError)?.isBroken == true || isDiskFull(error)
-    }
-
-    private static func isDiskFull(_ error: any Error) -> Bool {
-        (error as? StoreError)?.isDiskFull == true || (error as? LayerError)?.isDiskFull == true
-    }
-
-    /// Another process may fetch the same blob: whoever comes second waits and finds it there.
-    private func waitForPartial(_ layer: Descriptor) async throws -> PartialBlob? {
-        while true {
-            if try isHere(layer) { return nil }
-            if let partial = try store.blobs.partial(layer.digest, size: layer.size) { return partial }
-            try await Task.sleep(for: .milliseconds(200))
-        }
-    }
 }
 
-/// Hands a download to the closure that feeds it.
-// Safety: the registry calls its sink one chunk after the other, and nobody else touches the value until it returns.
-private final class PartialBox: @unchecked Sendable {
-    let partial: PartialBlob
-
-    init(_ partial: PartialBlob) { self.partial = partial }
+/// What one build has learned about copies of its layers in registries.
+private final class RegistryCopies: Sendable {
+    /// By diff ID, a stage of the repo that has the layer.
+    let stages = Mutex<[BlobDigest: StageID]>([:])
+    /// A pushed layer could not be downloaded. The build then counts on no other one, as each failure costs it a retry.
+    let hasFailed = Atomic(false)
 }

@@ -1,0 +1,133 @@
+// Gets the blob of a layer into this host's store when something reads it: fetched, compressed or rewritten.
+import BlobStore
+import Digests
+import Fetching
+import Images
+import Layers
+import Reports
+import Stages
+import SystemPackage
+import Tasks
+
+struct LayerBlobs: Sendable {
+    let store: Store
+    var fetcher: LayerFetcher
+    let report: @Sendable (BuildEvent) -> Void
+
+    /// By the store's root and the diff ID. The store itself lets every caller compress a layer that has no blob yet.
+    private static let packing = KeyedFlights<[String]>()
+
+    var compression: CompressionSetting { fetcher.compression ?? .standard }
+
+    /// Afterwards the store has the blob. `isPulled`: it was downloaded from its registry for this call.
+    @discardableResult
+    func fetch(_ layer: ImageLayer) async throws -> (blob: Descriptor, isPulled: Bool) {
+        switch layer.source {
+        case .stored(let blob): return (blob, false)
+        case .built(let byteCount):
+            try await fetcher.bring([LayerName(diffID: layer.diffID, byteCount: byteCount)], report: report)
+            return (try await compress(layer.diffID, as: compression), false)
+        case .image(let blob, let image):
+            do { return (blob, try await download(blob, layer.diffID, of: image)) } catch {
+                fetcher.note(error, in: StageContent(root: .base(image)))
+                throw error
+            }
+        }
+    }
+
+    func open(_ layer: ImageLayer) async throws -> OwnedBlob {
+        try await OwnedBlob(store.blobs.open(fetch(layer).blob.digest))
+    }
+
+    /// The layer with a blob that `open` can read. Only a built layer is fetched for that.
+    func packed(_ layer: ImageLayer) async throws -> ImageLayer {
+        layer.blob != nil ? layer : ImageLayer(diffID: layer.diffID, source: .stored(try await fetch(layer).blob))
+    }
+
+    /// The blob that a push would name. A node that has the layer is asked for it.
+    func descriptor(of layer: ImageLayer) async throws -> Descriptor {
+        if let blob = layer.blob { return blob }
+        if let blob = try await fetcher.uploads?.blob(of: layer.diffID, compression: compression) { return blob }
+        return try await fetch(layer).blob
+    }
+
+    /// The layers of a repo's stage. A local one names them by their tars, and here each gets a blob: unless the user chose
+    /// a compression, that of a base is the one it came in.
+    func layers(ofStage image: BaseImage) async throws -> [ImageLayer] {
+        guard image.reference.repository.registry == RepositoryName.localStore else { return image.layers }
+        var layers: [ImageLayer] = []
+        for (tar, diffID) in zip(image.manifest.layers, image.config.diffIDs) {
+            let blob = store.blobs.contains(diffID) ? tar : try await compress(diffID, as: fetcher.compression)
+            layers.append(ImageLayer(diffID: diffID, source: .stored(blob)))
+        }
+        return layers
+    }
+
+    /// The layer in the format that the user chose. A blob of that format stays as it is, whatever its level.
+    func converted(_ layer: ImageLayer) async throws -> ImageLayer {
+        guard let setting = fetcher.compression, let blob = layer.blob,
+            blob.mediaType.compression != setting.format.mediaType.compression
+        else { return layer }
+        return try await recompressed(layer)
+    }
+
+    /// The layer with the format and level that the user chose.
+    func recompressed(_ layer: ImageLayer) async throws -> ImageLayer {
+        guard let old = layer.blob else { return layer }
+        if compression == .standard, old.mediaType.compression == .gzip { return layer }
+        let blob = try await reading(layer) { source in
+            // The record of a layer that the store has remembers its blobs, so the next build finds this one.
+            if store.layers.contains(layer.diffID, as: source) {
+                return try await compress(layer.diffID, as: compression)
+            }
+            return try store.layers.recompress(
+                source, holding: layer.diffID, as: compression, cores: compression.threads
+            ) {
+                try Task.checkCancellation()
+            }.descriptor(in: store)
+        }
+        return ImageLayer(diffID: layer.diffID, source: .stored(blob))
+    }
+
+    /// Another layer with the same entries, all modified at `seconds`.
+    func dated(_ layer: ImageLayer, at seconds: Int64) async throws -> ImageLayer {
+        let copy = try await reading(layer) {
+            try store.layers.copy(
+                $0, holding: layer.diffID, dated: seconds, as: compression, cores: compression.threads
+            ) {
+                try Task.checkCancellation()
+            }
+        }
+        return ImageLayer(diffID: copy.diffID, source: .stored(try copy.blob.descriptor(in: store)))
+    }
+
+    /// Calls `read` with the layer's blob in the store.
+    func reading<Value>(_ layer: ImageLayer, _ read: (BlobDigest) async throws -> Value) async throws -> Value {
+        do {
+            return try await read(fetch(layer).blob.digest)
+        } catch StoreError.corrupt {
+            // The damaged blob was removed from the store, and is fetched or made again.
+            return try await read(fetch(layer).blob.digest)
+        }
+    }
+
+    /// A foreign blob is checked against its diff ID before it goes into another image.
+    private func download(_ blob: Descriptor, _ diffID: BlobDigest, of image: BaseImage) async throws -> Bool {
+        try store.pins.leaseBlobs([blob.digest])
+        guard fetcher.stage(at: .base(image)) == nil else {
+            return try await fetcher.blobs.fetch(blob, of: image.reference, report: report)
+        }
+        _ = try await fetcher.recover(blob, near: diffID, report: report)
+        return try await fetcher.blobs.fetch(blob, unpackingTo: diffID, of: image.reference, report: report)
+    }
+
+    /// Of the tasks of this process that share a layer, one compresses it and the others find its blob.
+    private func compress(_ diffID: BlobDigest, as setting: CompressionSetting?) async throws -> Descriptor {
+        try await Self.packing.run([store.root.string, diffID.hex]) {
+            try store.layers.compressed(diffID, as: setting, cores: compression.threads) {
+                try Task.checkCancellation()
+            }
+            .descriptor(in: store)
+        }
+    }
+}

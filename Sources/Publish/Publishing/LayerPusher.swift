@@ -1,0 +1,83 @@
+// Gets layers into one repository by the cheapest way: found there, mounted, uploaded by a node, or sent from this host.
+import BlobStore
+import Digests
+import Fetching
+import Images
+import Registry
+import Reports
+
+struct LayerPusher: Sendable {
+    /// The blob in which the repository has the layer. `isPulled`: this host had to download it from another registry.
+    typealias Pushed = (descriptor: Descriptor, isPulled: Bool)
+
+    let blobs: LayerBlobs
+    let client: RegistryClient
+    let repository: RepositoryName
+    /// The stage or image, for progress reports.
+    let subject: String
+
+    /// - Parameters:
+    ///   - others: layers of the same image. A node that built one of them has the layers below it, too.
+    ///   - earlier: a repository that may have the layer. It counts unless the layer's own is in the same registry.
+    func push(_ layer: ImageLayer, beside others: [BlobDigest] = [], pushedTo earlier: RepositoryName? = nil)
+        async throws -> Pushed
+    {
+        let source = layer.repository?.registry == repository.registry ? layer.repository : earlier
+        // Nodes may have a built layer in different blobs: the manifest names the one that was uploaded.
+        let upload =
+            layer.blob == nil
+            ? LayerUpload(
+                layer.diffID, compression: blobs.compression, to: repository, mountFrom: source, subject: subject)
+            : LayerUpload(
+                layer.diffID, as: layer.blob, above: others, to: repository, mountFrom: source, subject: subject)
+        if let blob = try await blobs.fetcher.uploads?.upload(upload, with: client, report: blobs.report) {
+            return (blob, false)
+        }
+        do {
+            return try await send(layer, mountFrom: source)
+        } catch StoreError.corrupt {
+            // The damaged blob was removed from the store, and is fetched or made again.
+            return try await send(layer, mountFrom: source)
+        }
+    }
+
+    /// Sends a blob of the store.
+    func send(_ blob: Descriptor, asksFirst: Bool = true) async throws {
+        let file = LazyBlob { (try OwnedBlob(blobs.store.blobs.open(blob.digest)), false) }
+        try await send(blob, from: file, mountFrom: nil, asksFirst: asksFirst)
+    }
+
+    /// For a blob that `push` gave, and that the registry then missed in a manifest.
+    func sendAgain(_ blob: Descriptor, of layer: ImageLayer) async throws {
+        if try await !blobs.fetcher.recover(blob, near: layer.diffID, report: blobs.report) {
+            try await blobs.fetch(layer)
+        }
+        try await send(blob, asksFirst: false)
+    }
+
+    private func send(_ layer: ImageLayer, mountFrom source: RepositoryName?) async throws -> Pushed {
+        let blob = if let known = layer.blob { known } else { try await blobs.fetch(layer).blob }
+        let file = LazyBlob {
+            let isPulled = layer.blob == nil ? false : try await blobs.fetch(layer).isPulled
+            return (try OwnedBlob(blobs.store.blobs.open(blob.digest)), isPulled)
+        }
+        try await send(blob, from: file, mountFrom: source, asksFirst: true)
+        return (blob, await file.isFetched)
+    }
+
+    private func send(_ blob: Descriptor, from file: LazyBlob, mountFrom source: RepositoryName?, asksFirst: Bool)
+        async throws
+    {
+        let transfer = Transfer(.push, subject: subject, blob: blob.digest)
+        do {
+            try await client.pushBlob(
+                blob.digest, size: blob.size, to: repository, mountFrom: source, asksFirst: asksFirst,
+                progress: { blobs.report(.transferred(transfer, byteCount: $0, total: blob.size)) },
+                source: { offset, count in try await file.file().read(offset, count) })
+        } catch let error as RegistryError where error.isBroken {
+            // The registry got other bytes than the digest says: the store's copy may be damaged.
+            if blobs.store.blobs.contains(blob.digest) { try blobs.store.blobs.verify(blob.digest) }
+            throw error
+        }
+    }
+}

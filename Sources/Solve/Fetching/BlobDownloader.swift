@@ -1,0 +1,134 @@
+// Downloads blobs of registries into the store, from cache repos where they have them.
+import BlobStore
+package import Digests
+package import Images
+import Layers
+import Registry
+package import Reports
+
+package struct BlobDownloader: Sendable {
+    private let store: Store
+    private let registry: RegistryClient
+    private let caches: CacheRepos?
+
+    /// Bytes of one blob that are fetched; a greater one is refused before it fills the disk.
+    private static let blobBytesMax: Int64 = 64 << 30
+
+    init(store: Store, registry: RegistryClient, caches: CacheRepos?) {
+        self.store = store
+        self.registry = registry
+        self.caches = caches
+    }
+
+    /// Fetches a blob of an image and sees that it unpacks to the layer that the image says it is; false when the store
+    /// has it.
+    package func fetch(
+        _ layer: Descriptor, unpackingTo diffID: BlobDigest, of image: ImageReference,
+        report: @escaping @Sendable (BuildEvent) -> Void
+    ) async throws -> Bool {
+        try await fetch(layer, of: image, report: report) {
+            try store.layers.verify(layer.digest, unpacksTo: diffID) { try Task.checkCancellation() }
+        }
+    }
+
+    /// A stored blob that `use` finds damaged is removed, and downloaded again.
+    func fetch(
+        _ layer: Descriptor, of image: ImageReference, report: @escaping @Sendable (BuildEvent) -> Void,
+        _ use: () throws -> Void
+    ) async throws -> Bool {
+        let isFetched = try await fetch(layer, of: image, report: report)
+        do {
+            try use()
+            return isFetched
+        } catch let error as StoreError where !isFetched && error.isMissingBlob {
+            try await fetch(layer, of: image, report: report)
+            try use()
+            return true
+        }
+    }
+
+    /// Fetches a blob of an image; false when the store has it.
+    @discardableResult
+    package func fetch(
+        _ layer: Descriptor, of image: ImageReference, report: @escaping @Sendable (BuildEvent) -> Void
+    ) async throws -> Bool {
+        if try isHere(layer) { return false }
+        guard layer.size <= Self.blobBytesMax else {
+            throw BuildingError(
+                "the layer \(layer.digest) of \(image) has \(layer.size) bytes; the limit is "
+                    + "\(Self.blobBytesMax)")
+        }
+        guard let download = try await waitForPartial(layer) else { return false }
+        let isContinued = download.offset > 0
+        do {
+            try await receive(layer, of: image, into: download, report)
+        } catch StoreError.corrupt where isContinued {
+            // What came earlier may be what is wrong, from a registry that was repaired since.
+            guard let download = try await waitForPartial(layer) else { return false }
+            try await receive(layer, of: image, into: download, report)
+        }
+        return true
+    }
+
+    /// A stored blob of another size than the manifest says is verified, which removes it if it is damaged.
+    private func isHere(_ layer: Descriptor) throws -> Bool {
+        guard let size = store.blobs.size(layer.digest) else { return false }
+        guard size != layer.size else { return true }
+        do {
+            try store.blobs.verify(layer.digest)
+        } catch StoreError.corrupt { return false }
+        throw StoreError.wrongSize(of: "blob \(layer.digest)", expected: layer.size, actual: size)
+    }
+
+    private func receive(
+        _ layer: Descriptor, of image: ImageReference, into download: PartialBlob,
+        _ report: @escaping @Sendable (BuildEvent) -> Void
+    ) async throws {
+        let transfer = Transfer(.pull, subject: image.description, blob: layer.digest)
+        let box = PartialBox(download)
+        let restart = { try box.partial.restart() }
+        let sink = { (chunk: [UInt8]) in
+            try box.partial.append(chunk)
+            report(.transferred(transfer, byteCount: box.partial.offset, total: layer.size))
+        }
+        do {
+            let isCached =
+                try await caches?.fetch(layer, from: { box.partial.offset }, restart: restart, into: sink) ?? false
+            if !isCached {
+                try await registry.fetchBlob(
+                    layer.digest, size: layer.size, of: image.repository, from: box.partial.offset,
+                    restart: restart, into: sink)
+            }
+        } catch {
+            // Wrong bytes would spoil the next try, and on a full disk the space is what is needed.
+            if Self.isWorthless(error) { try? download.discard() }
+            throw error
+        }
+        try download.finish()
+    }
+
+    private static func isWorthless(_ error: any Error) -> Bool {
+        (error as? RegistryError)?.isBroken == true || isDiskFull(error)
+    }
+
+    static func isDiskFull(_ error: any Error) -> Bool {
+        (error as? StoreError)?.isDiskFull == true || (error as? LayerError)?.isDiskFull == true
+    }
+
+    /// Another process may fetch the same blob: whoever comes second waits and finds it there.
+    private func waitForPartial(_ layer: Descriptor) async throws -> PartialBlob? {
+        while true {
+            if try isHere(layer) { return nil }
+            if let partial = try store.blobs.partial(layer.digest, size: layer.size) { return partial }
+            try await Task.sleep(for: .milliseconds(200))
+        }
+    }
+}
+
+/// Hands a download to the closure that feeds it.
+// Safety: the registry calls its sink one chunk after the other, and nobody else touches the value until it returns.
+private final class PartialBox: @unchecked Sendable {
+    let partial: PartialBlob
+
+    init(_ partial: PartialBlob) { self.partial = partial }
+}

@@ -1,0 +1,34 @@
+// Where a host can get layers that its store lacks: the stages of a repo, and other nodes.
+package import Digests
+package import Images
+package import Reports
+package import Stages
+
+/// Where the layers of a published stage come from.
+package protocol PublishedLayers: Sendable {
+    /// The image of a stage in the repo.
+    func image(of stage: StageID) async throws -> BaseImage
+    /// The stage that `reference` names; nil when it is no stage of the repo.
+    func stage(_ reference: ImageReference) -> StageID?
+    /// No registry has them.
+    var isLocal: Bool { get }
+}
+
+/// Layers that other nodes have.
+package protocol LayersElsewhere: Sendable {
+    /// Brings the layer to this node's store; false when nobody has it who answers.
+    func bring(_ layer: LayerName, report: @escaping @Sendable (BuildEvent) -> Void) async throws -> Bool
+    /// Brings one blob of a base image; false when nobody has it.
+    func bring(
+        blob: Descriptor, of diffID: BlobDigest, report: @escaping @Sendable (BuildEvent) -> Void
+    ) async throws -> Bool
+}
+
+/// A layer that was made in this build, or remembered, and is nowhere to be had.
+package struct LostLayer: MissedLayer, CustomStringConvertible {
+    package let layer: BlobDigest
+
+    package init(_ layer: BlobDigest) { self.layer = layer }
+
+    package var description: String { "no reachable node has the layer \(layer)" }
+}
