@@ -105,6 +105,11 @@ def build_at_once(jobs):
     return [(run, builder.read(tag)) for run, (builder, _), tag in zip(runs, jobs, tags, strict=True)]
 
 
+def pulling_from(registry):
+    """The `registry` settings of a node that pulls bases from a plain HTTP registry itself, so that no client sends them."""
+    return {'listen': '127.0.0.1:5080', 'upstreams': [{'name': 'bases', 'url': f'http://{registry.host}', 'allow': ['**']}]}
+
+
 def assert_error(run, *texts):
     assert run.code == 1 and 'Error:' in run.errors and not run.output, f'expected an error: {run}'
     for text in texts:
