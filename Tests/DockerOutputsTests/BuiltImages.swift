@@ -22,7 +22,6 @@ final class BuiltImages {
     let store: Store
     let registry = RegistryClient(RegistryConfiguration(now: { 0 }, jitter: { 0 }, logger: Logger(label: "test")))
 
-    static let created = "2030-01-02T03:04:05.678Z"
     static let baseCreated = "2020-01-01T00:00:00Z"
     private static let threads = BlockingThreads(count: 2)
 

@@ -64,9 +64,10 @@ package struct ImageExport: Sendable {
     }
 
     package func addLayers(of image: FinishedImage, to files: FlatFileSystem) async throws {
-        _ = try await mapBounded(image.layers, atOnce: Self.layersAtOnce) { try await blobs.fetch($0) }
-        for layer in image.layers {
-            try await blobs.reading(layer) {
+        let layers = image.layers
+        let fetched = try await mapBounded(layers, atOnce: Self.layersAtOnce) { try await blobs.fetch($0).blob }
+        for (layer, blob) in zip(layers, fetched) {
+            try await blobs.reading(layer, fetched: blob) {
                 try store.layers.reading($0) { try files.add($0, expecting: layer.diffID) }
             }
         }
@@ -75,8 +76,8 @@ package struct ImageExport: Sendable {
     /// For a file. Built layers are fetched and compressed, since the manifests name their blobs.
     package func documents(of content: ExportedContent, style: ImageStyle) async throws -> ImageDocuments {
         try await ImageDocuments(content, style: style) {
-            let layer = try await blobs.packed($0)
-            return (try await blobs.descriptor(of: layer), layer)
+            let blob = try await blobs.localDescriptor(of: $0)
+            return (blob, $0.blob == nil ? ImageLayer(diffID: $0.diffID, source: .stored(blob)) : $0)
         }
     }
 

@@ -39,9 +39,10 @@ struct LayerBlobs: Sendable {
         try await OwnedBlob(store.blobs.open(fetch(layer).blob.digest))
     }
 
-    /// The layer with a blob that `open` can read. Only a built layer is fetched for that.
-    func packed(_ layer: ImageLayer) async throws -> ImageLayer {
-        layer.blob != nil ? layer : ImageLayer(diffID: layer.diffID, source: .stored(try await fetch(layer).blob))
+    /// The blob that `open` reads. Only a built layer is fetched for that.
+    func localDescriptor(of layer: ImageLayer) async throws -> Descriptor {
+        if let blob = layer.blob { return blob }
+        return try await fetch(layer).blob
     }
 
     /// The blob that a push would name. A node that has the layer is asked for it.
@@ -55,12 +56,11 @@ struct LayerBlobs: Sendable {
     /// a compression, that of a base is the one it came in.
     func layers(ofStage image: BaseImage) async throws -> [ImageLayer] {
         guard image.reference.repository.registry == RepositoryName.localStore else { return image.layers }
-        var layers: [ImageLayer] = []
-        for (tar, diffID) in zip(image.manifest.layers, image.config.diffIDs) {
+        let tars = Array(zip(image.manifest.layers, image.config.diffIDs))
+        return try await mapBounded(tars, atOnce: ImageExport.layersAtOnce) { tar, diffID in
             let blob = store.blobs.contains(diffID) ? tar : try await compress(diffID, as: fetcher.compression)
-            layers.append(ImageLayer(diffID: diffID, source: .stored(blob)))
+            return ImageLayer(diffID: diffID, source: .stored(blob))
         }
-        return layers
     }
 
     /// The layer in the format that the user chose. A blob of that format stays as it is, whatever its level.
@@ -101,9 +101,12 @@ struct LayerBlobs: Sendable {
         return ImageLayer(diffID: copy.diffID, source: .stored(try copy.blob.descriptor(in: store)))
     }
 
-    /// Calls `read` with the layer's blob in the store.
-    func reading<Value>(_ layer: ImageLayer, _ read: (BlobDigest) async throws -> Value) async throws -> Value {
+    /// Calls `read` with the layer's blob in the store. `fetched` is what `fetch` gave, if it was called already.
+    func reading<Value>(_ layer: ImageLayer, fetched: Descriptor? = nil, _ read: (BlobDigest) async throws -> Value)
+        async throws -> Value
+    {
         do {
+            if let fetched { return try await read(fetched.digest) }
             return try await read(fetch(layer).blob.digest)
         } catch StoreError.corrupt {
             // The damaged blob was removed from the store, and is fetched or made again.

@@ -56,7 +56,7 @@ struct LayerPusher: Sendable {
     }
 
     private func send(_ layer: ImageLayer, mountFrom source: RepositoryName?) async throws -> Pushed {
-        let blob = if let known = layer.blob { known } else { try await blobs.fetch(layer).blob }
+        let blob = try await blobs.localDescriptor(of: layer)
         let file = LazyBlob {
             let isPulled = layer.blob == nil ? false : try await blobs.fetch(layer).isPulled
             return (try OwnedBlob(blobs.store.blobs.open(blob.digest)), isPulled)
