@@ -144,7 +144,7 @@ struct `Three members` {
     @Test(.tags(.slow)) func `become four, and three again`() async throws {
         try await RealCluster.run(3) { cluster in
             let client = try cluster.client()
-            // etcd takes none before all have been connected for some seconds.
+            // etcd adds no member until all have been connected for some seconds.
             var added: EtcdPeer?
             try await waitUntil("the learner is added", timeout: .seconds(120), interval: .milliseconds(200)) {
                 added = try? await client.addMember(
@@ -154,8 +154,11 @@ struct `Three members` {
             let learner = try #require(added)
             #expect(learner.isLearner && learner.peerURLs == ["http://127.0.0.1:\(ClosedPort.number)"])
             #expect(try await client.members().count == 4)
-            // It has no data.
-            await #expect(throws: EtcdError.self) { try await client.promoteMember(learner.id) }
+            // A follower may answer before the leader has applied the addition, and etcd 3.4 then promotes unchecked.
+            // A linearizable read on every member waits for that.
+            try await cluster.waitUntilReady()
+            let refusal = await #expect(throws: EtcdError.self) { try await client.promoteMember(learner.id) }
+            #expect(refusal?.description.contains("in sync with leader") == true)
             #expect(try await client.removeMember(learner.id))
             #expect(try await client.members().count == 3)
             #expect(try await !client.removeMember(learner.id))

@@ -48,7 +48,9 @@ extension EtcdClient {
         try await perform(EtcdCall("member update", "Cluster/MemberUpdate", body, isWrite: true))
     }
 
-    /// Gives a learner a vote; refused until it has nearly all data.
+    /// Makes a learner a voter; etcd refuses until the learner has nearly all data.
+    ///
+    /// Take `id` from the leader's member list: etcd 3.4 skips that check while the leader has not applied the addition.
     package func promoteMember(_ id: UInt64) async throws {
         try await perform(EtcdCall("member promote", "Cluster/MemberPromote", Self.naming(id), isWrite: true))
     }
