@@ -14,7 +14,7 @@ let modules: [Target] = [
     .target(name: "CCurl", path: "Sources/Base/CCurl"),
     .target(name: "CArchive", path: "Sources/Base/CArchive"),
     .target(name: "CAnsible", path: "Sources/Base/CAnsible", exclude: ["runner"]),
-    .plugin(name: "CommitPlugin", capability: .buildTool(), path: "cluster-config/commit-plugin"),
+    .plugin(name: "CommitPlugin", capability: .buildTool(), path: "cluster-config/dev/commit-plugin"),
     .target(name: "Commit", path: "Sources/Base/Commit", swiftSettings: .house, plugins: [.commit]),
     module("GoCompat", in: .base),
     module("Digests", in: .base, uses: ["CKeccak", "COpenSSL"]),

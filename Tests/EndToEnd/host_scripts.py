@@ -71,7 +71,7 @@ def test_installed_packages_start_and_enable_no_service(world):
     said = run('chroot', plain, 'apt-get', 'install', '-y', '/probe.deb')
     assert len(start_links(plain)) == 2 and (plain / 'started').exists(), (start_links(plain), said)
 
-    shutil.copy(f'{REPOSITORY}/cluster-config/install-packages', ours)
+    shutil.copy(f'{REPOSITORY}/cluster-config/dev/install-packages', ours)
     run('chroot', ours, '/install-packages', '/probe.deb')
     assert (ours / 'etc/init.d/probe').exists() and not (ours / 'started').exists()
     assert not start_links(ours) and not (ours / 'usr/sbin/policy-rc.d').exists()

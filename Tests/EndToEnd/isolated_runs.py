@@ -1,4 +1,4 @@
-"""cluster-config/isolate, and the runners that use it: nothing outlives a run, and each limit stops it with its reason."""
+"""cluster-config/dev/isolate, and the runners that use it: nothing outlives a run, and each limit stops it with its reason."""
 import os
 import pty
 import shutil
@@ -15,7 +15,7 @@ from tiers import quick
 from traces import mounts, processes
 from world import RUN_SECONDS_MAX, SHELL, busybox, finish, image, werf
 
-ISOLATE = f'{REPOSITORY}/cluster-config/isolate'
+ISOLATE = f'{REPOSITORY}/cluster-config/dev/isolate'
 # The end-to-end runner with `build_for_ever` as its only test.
 RUNNER = f'''import runpy
 runner = runpy.run_path({REPOSITORY + '/Tests/EndToEnd/run'!r})
@@ -150,7 +150,7 @@ def test_each_limit_stops_a_run_and_is_named(world):
 
 def test_a_user_other_than_root_is_isolated_too(world):
     os.chmod(world.folder, 0o755)
-    copy = shutil.copytree(f'{REPOSITORY}/cluster-config', world.path('copy'), ignore=shutil.ignore_patterns('example'))
+    copy = shutil.copytree(f'{REPOSITORY}/cluster-config/dev', world.path('copy'))
     run = finish(start(world, 'setpriv', '--reuid=65534', '--regid=65534', '--clear-groups', f'{copy}/isolate', '--own-network',
                        'sh', '-c', 'echo $PPID $(id -u)', PATH='/usr/bin:/bin'))
     assert (run.code, run.output) == (0, '1 65534\n'), run

@@ -21,14 +21,14 @@ APPLETS = ('sh awk cat chmod chown cp date dd echo env false find grep head id l
 
 def fetch():
     """Downloads what `busybox_for` gives. Runners call it, as tests have no network; if it fails, tests say what is missing."""
-    subprocess.run([f'{REPOSITORY}/cluster-config/fetch-busybox'], stdout=subprocess.DEVNULL)
+    subprocess.run([f'{REPOSITORY}/cluster-config/dev/fetch-busybox'], stdout=subprocess.DEVNULL)
 
 
 def busybox_for(platform):
     """The bytes of Debian's static busybox for amd64, arm64, arm or 386."""
     path = f'{BUSYBOXES}/busybox-{platform.split("/")[1]}'
     if not os.path.exists(path):
-        raise Missing(f'{path} is missing: run cluster-config/fetch-busybox')
+        raise Missing(f'{path} is missing: run cluster-config/dev/fetch-busybox')
     with open(path, 'rb') as file:
         return file.read()
 

@@ -154,12 +154,12 @@ def test_the_binary_needs_no_symbol_that_ubuntu_22_04_lacks(world):
 
 @quick
 def test_the_copyright_file_names_every_swift_dependency(world):
-    with open(f'{REPOSITORY}/Package.swift') as manifest, open(f'{REPOSITORY}/cluster-config/package-copyright') as notices:
+    with open(f'{REPOSITORY}/Package.swift') as manifest, open(f'{REPOSITORY}/cluster-config/dev/package-copyright') as notices:
         names, text = set(re.findall(r'\.package\(url: "[^"]*/([^"/]+)"', manifest.read())), notices.read()
     assert names, 'no dependency was found in Package.swift'
     # Only benchmarks link that one.
     missing = sorted(names - {'benchmark'} - set(text.split()))
-    assert not missing, f'cluster-config/package-copyright lacks {missing}'
+    assert not missing, f'cluster-config/dev/package-copyright lacks {missing}'
 
 
 def test_bad_arguments_are_refused(world):

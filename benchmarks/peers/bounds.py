@@ -1,4 +1,4 @@
-"""Runs benchmarks and the conformance references in cluster-config/isolation.py, and gives them the flag --large.
+"""Runs benchmarks and the conformance references in cluster-config/dev/isolation.py, and gives them the flag --large.
 
     parser.add_argument('--images', type=int, default=bounds.Sized(30, 300))
     options = bounds.parse(parser)
@@ -14,7 +14,7 @@ import sys
 import tempfile
 from dataclasses import dataclass
 
-sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / 'cluster-config'))
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / 'cluster-config/dev'))
 import isolation  # noqa: E402
 
 MINUTES = 10

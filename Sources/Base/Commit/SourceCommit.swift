@@ -1,4 +1,4 @@
-// The commit that the program was built from; cluster-config/commit-plugin generates `generatedCommit`.
+// The commit of the sources; cluster-config/dev/commit-plugin generates `generatedCommit`.
 
 package enum SourceCommit {
     /// Abbreviated; nil when the sources are no git checkout.

@@ -63,7 +63,7 @@ class Limits:
         self._disk_reserve = _setting('WEFT_TEST_FREE_DISK_MB')
         self._total = _sum('/proc/meminfo', 'MemTotal') * 1024
         self._cgroups = {group: limit for group, limit in _cgroup_limits().items() if limit < self._total}
-        self._disks = (tempfile.gettempdir(), str(Path(__file__).resolve().parents[1]))
+        self._disks = (tempfile.gettempdir(), str(Path(__file__).resolve().parents[2]))
         self._started = self._sampled = time.monotonic()
         self._peak = 0
 
