@@ -1,4 +1,4 @@
-"""Clients of werf's lock API that behave as werf's do (Locks.md#leases): a thread each, events as JSON lines on standard output.
+"""Clients of werf's lock API that behave as werf's do (Publishing.md#leases): a thread each, events as JSON lines on standard output.
 
 lock_clients.py CLIENT-ID HOST:PORT[,HOST:PORT…] LOCK=SECONDS…
 

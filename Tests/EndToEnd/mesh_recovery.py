@@ -1,4 +1,4 @@
-"""Each procedure of Recovery.md, with the commands of that page; afterwards rights, revocations and voters are intact."""
+"""Each procedure of Operating.md, with the commands of that page; afterwards rights, revocations and voters are intact."""
 import json
 import os
 import re
@@ -20,7 +20,7 @@ SCP = 'scp() { cp "${@#*:}"; }\n'
 
 def procedures():
     """Heading → the shell blocks below it."""
-    sections = [text.partition('\n') for text in (MANUAL / 'Recovery.md').read_text().split('\n## ')[1:]]
+    sections = [text.partition('\n') for text in (MANUAL / 'Operating.md').read_text().split('\n## ')[1:]]
     return {heading: [body for _, body in FENCE.findall(text)] for heading, _, text in sections}
 
 

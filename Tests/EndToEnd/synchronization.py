@@ -58,7 +58,7 @@ def ended(builds):
 
 def with_client_id(world):
     """A registry, a lock server, and a project that was built once: two who find no client id in a repo at the same time
-    agree on one only where both write theirs within 2 s (Locks.md#client-id)."""
+    agree on one only where both write theirs within 2 s (Publishing.md#client-id)."""
     registry, locks = world.registry(), LockServer(world).start()
     ours = project(world, push_shell(registry, busybox()))
     world.build(ours, 'plain', f'--repo={registry.host}/shop', locks.flag)

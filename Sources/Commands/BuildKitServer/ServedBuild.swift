@@ -1,4 +1,4 @@
-// One `Control.Solve`, from the gateway call that says what to build to the outputs (Buildx.md#protocol).
+// One `Control.Solve`, from the gateway call that says what to build to the outputs (DockerBuild.md#protocol).
 import BuildDriver
 import BuildKitSession
 import CommandSupport

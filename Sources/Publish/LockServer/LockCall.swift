@@ -1,4 +1,4 @@
-// What a request to werf's lock API asks for: path and body → a call, or why it is none (Locks.md#http-api).
+// What a request to werf's lock API asks for: path and body → a call, or why it is none (Publishing.md#http-api).
 import FoundationEssentials
 import Locks
 

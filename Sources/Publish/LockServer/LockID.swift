@@ -1,7 +1,7 @@
 // What callers name, checked before anything is kept under it: client ids, locks, acquirers.
 import Digests
 
-/// A lock of one fleet: all that publish to one repo have the same client id (Locks.md#client-id).
+/// A lock of one fleet: all that publish to one repo have the same client id (Publishing.md#client-id).
 package struct LockID: Hashable, Sendable {
     /// Any word: a repo's tag may bear an id that another server gave out, and whoever asks here for a new one gets it. So
     /// what one host may take is bounded (MeshLeases), and not by whose name.

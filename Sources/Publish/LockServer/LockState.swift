@@ -1,4 +1,4 @@
-// One lock and the rules by which it changes hands, whoever keeps it (Locks.md#servers).
+// One lock and the rules by which it changes hands, whoever keeps it (Publishing.md#servers).
 import Locks
 
 /// Who has a lock, or had it last: stays when the lease has run out, so that a holder whom nobody followed can go on.

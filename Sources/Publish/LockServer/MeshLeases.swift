@@ -1,4 +1,4 @@
-// Leases of a mesh, in the etcd of its voters: they outlive any node, and any leader (Locks.md#servers).
+// Leases of a mesh, in the etcd of its voters: they outlive any node, and any leader (Publishing.md#servers).
 package import Etcd
 package import Locks
 import Synchronization

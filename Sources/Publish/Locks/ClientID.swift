@@ -1,4 +1,4 @@
-// The name of a repo's space of locks at a synchronization server: it stands in the repo's tags (Locks.md#client-id).
+// The name of a repo's space of locks at a synchronization server: it stands in the repo's tags (Publishing.md#client-id).
 
 package struct ClientID: Hashable, Sendable {
     package let name: String

@@ -1,4 +1,4 @@
-// Finds the client id that everybody uses for a repo, or is the first to write one there (Locks.md#client-id).
+// Finds the client id that everybody uses for a repo, or is the first to write one there (Publishing.md#client-id).
 
 /// The small tags of a repo.
 package protocol ClientIDTags: Sendable {

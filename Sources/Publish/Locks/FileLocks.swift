@@ -3,12 +3,12 @@ package import Digests
 import Linux
 package import SystemPackage
 
-/// werf's own lock files (Locks.md): `HOME/service/locks/MURMUR(project.digest)`, flock(2). werf on the same host
+/// werf's own lock files (Publishing.md#lock-protocol): `HOME/service/locks/MURMUR(project.digest)`, flock(2). werf on the same host
 /// waits for us, and we for it.
 package struct FileLocks: PublishLock {
     private let directory: FilePath
 
-    /// How long to wait between two tries, as werf does (Locks.md#file-locks).
+    /// How long to wait between two tries, as werf does (Publishing.md#file-locks).
     private static let pollInterval = Duration.milliseconds(500)
     /// The first tries come sooner: another weft holds the lock for a moment only.
     private static let firstInterval = Duration.milliseconds(5)

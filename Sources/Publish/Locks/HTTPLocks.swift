@@ -31,7 +31,7 @@ package struct HTTPLocks: PublishLock, LeasedLocks {
     var keeper: String { server.name }
     var isMesh: Bool { server.isMesh }
 
-    /// As in werf (Locks.md#lock-names).
+    /// As in werf (Publishing.md#lock-names).
     func lockName(project: String, digest: StageDigest) -> String { project + "." + digest.hex }
 
     func acquire(_ name: String) async throws -> LockHandle? {

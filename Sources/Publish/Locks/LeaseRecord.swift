@@ -1,4 +1,4 @@
-// One lock's record as werf's servers and its ConfigMaps keep it, and the rules by which it changes (Locks.md#leases).
+// One lock's record as werf's servers and its ConfigMaps keep it, and the rules by which it changes (Publishing.md#leases).
 
 /// Times are seconds since 1970, by the clock of whoever keeps the record.
 package struct LeaseRecord: Hashable, Codable, Sendable {

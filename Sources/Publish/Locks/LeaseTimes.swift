@@ -1,6 +1,6 @@
 // How often leases are asked for and renewed, and how long their holders believe in them.
 
-/// werf's times where others feel them (Locks.md#leases); the rest is this side's patience.
+/// werf's times where others feel them (Publishing.md#leases); the rest is this side's patience.
 package struct LeaseTimes: Sendable {
     /// Between tries for a lock that somebody holds. weft holds one for a moment only, so the first pause is short, and
     /// each is twice the last one, up to werf's.
@@ -16,7 +16,7 @@ package struct LeaseTimes: Sendable {
     package var patience = Duration.seconds(60)
     /// For the answer to a question that was asked before the build was stopped.
     package var patienceWhenStopped = Duration.seconds(4)
-    /// Between the own client id and the look at which one is the oldest (Locks.md#client-id).
+    /// Between the own client id and the look at which one is the oldest (Publishing.md#client-id).
     package var clientIDPause = Duration.seconds(2)
     /// The clock that `patience` is measured by.
     var now: @Sendable () -> ContinuousClock.Instant = { .now }

@@ -1,4 +1,4 @@
-// What clients and servers of werf's lock API tell each other: JSON bodies (Locks.md#http-api).
+// What clients and servers of werf's lock API tell each other: JSON bodies (Publishing.md#http-api).
 
 /// A lock that somebody holds: the uuid is his proof.
 package struct LockHandle: Hashable, Codable, Sendable {

@@ -1,4 +1,4 @@
-// A client of werf's lock API (Locks.md#http-api): of `werf synchronization`, of weft's own, or of a mesh's voters.
+// A client of werf's lock API (Publishing.md#http-api): of `werf synchronization`, of weft's own, or of a mesh's voters.
 import FoundationEssentials
 import HTTPClient
 import HTTPTypes

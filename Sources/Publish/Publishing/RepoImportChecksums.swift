@@ -6,7 +6,7 @@ package import Stages
 import Synchronization
 import Tasks
 
-/// One for each build (StapelImports.md#checksums).
+/// One for each build (StapelFiles.md#checksums).
 package final class RepoImportChecksums: ImportChecksums {
     package typealias Compute = @Sendable (ImportSource) async throws -> ImportChecksum
 

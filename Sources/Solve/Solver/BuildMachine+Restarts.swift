@@ -1,4 +1,4 @@
-// Starts an image again when its `tmp_dir` is out of reach or half-written (StapelMounts.md#tmp_dir).
+// Starts an image again when its `tmp_dir` is out of reach or half-written (Stapel.md#tmp_dir).
 import Digests
 import Scheduling
 import Stages

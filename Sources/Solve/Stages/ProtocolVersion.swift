@@ -1,7 +1,7 @@
 // The versions of the mesh protocol, and the oldest of them that a node needs for a piece of work.
 
 /// A node skips fields that it does not know, so work that it would misread must never reach it
-/// (Compatibility.md#protocol-versions).
+/// (Upgrading.md#protocol-versions).
 package enum ProtocolVersion {
     package static let oldest: UInt32 = 1
     package static let current: UInt32 = 7

@@ -1,4 +1,4 @@
-// `weft synchronization`: a lock server for werf on one host, with werf's flags (Locks.md#servers).
+// `weft synchronization`: a lock server for werf on one host, with werf's flags (Publishing.md#servers).
 import ArgumentParser
 import BuildDriver
 import CommandSupport

@@ -1,4 +1,4 @@
-// The two checksums of an import's files (StapelImports.md#checksums).
+// The two checksums of an import's files (StapelFiles.md#checksums).
 package import Digests
 import Glibc
 import GoCompat

@@ -1,4 +1,4 @@
-// The variables `WEFT_NODE_…`, checked (NodeEnvironment.md).
+// The variables `WEFT_NODE_…`, checked (Nodes.md#a-node-from-its-environment).
 import CommandSupport
 import MeshAdmin
 import NodeState

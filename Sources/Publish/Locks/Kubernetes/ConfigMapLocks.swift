@@ -1,4 +1,4 @@
-// Locks in the annotations of a ConfigMap, as werf keeps them in Kubernetes (Locks.md#kubernetes).
+// Locks in the annotations of a ConfigMap, as werf keeps them in Kubernetes (Publishing.md#kubernetes).
 package import Digests
 import FoundationEssentials
 package import Kubernetes

@@ -1,4 +1,4 @@
-// Every flag of werf 2.77's commands that weft has too, hidden ones included (cmd/werf; WerfFlags.md).
+// Every flag of werf 2.77's commands that weft has too, hidden ones included (cmd/werf; Werf.md#werfs-flags-and-variables).
 import BuildDriver
 
 enum WerfFlagTable {
