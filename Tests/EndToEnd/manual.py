@@ -1,17 +1,11 @@
-"""The README and the manual: links resolve, generated and quoted text is current, and the commands work as written."""
+"""The README and the manual: links resolve, and generated and quoted text is current."""
 import os
 import re
-import shutil
-import subprocess
 from pathlib import Path
 
-from multiarch import FOREIGN, busybox_for
-from services import Deadline
+from guide_runner import MANUAL, ROOT
 from tiers import quick
-from world import BUSYBOX, RUN_SECONDS_MAX, busybox, need
 
-ROOT = Path(__file__).resolve().parents[2]
-MANUAL = ROOT / 'Sources/weft/Documentation.docc'
 GENERATED = '<!-- Generated from here on. -->\n'
 FENCE = re.compile(r'^ *```(\w*)\n(.*?)^ *```$', re.M | re.S)
 
@@ -29,14 +23,18 @@ def links(page):
     return [target for target in re.findall(r'\]\(([^)]+)\)', prose(page)) if '://' not in target]
 
 
+def anchors(page):
+    """The anchors that GitHub derives from the page's headings."""
+    return [re.sub(r'[^\w -]', '', heading.lower()).replace(' ', '-') for heading in re.findall(r'^#+ (.*)', prose(page), re.M)]
+
+
 def resolves(directory, target):
-    """Whether `FILE` or `FILE#anchor` exists, with anchors derived from headings as GitHub does."""
+    """Whether `FILE` or `FILE#anchor` exists."""
     name, _, anchor = target.partition('#')
     file = directory / name
     if not anchor or not file.exists():
         return file.exists()
-    headings = re.findall(r'^#+ (.*)', prose(file), re.M)
-    return anchor in [re.sub(r'[^\w -]', '', heading.lower()).replace(' ', '-') for heading in headings]
+    return anchor in anchors(file)
 
 
 def swift_text(directory):
@@ -68,12 +66,15 @@ def test_readme_leads_to_an_index_of_every_page(world):
 
 
 @quick
-def test_werf_page_links_every_section_of_differences(world):
-    sections = {f'{page.name}#differences-from-werf' for page in MANUAL.glob('*.md')
-                if '# Differences from werf\n' in prose(page)}
-    assert sections, 'the sections were not found'
-    missing = sections - set(links(MANUAL / 'Werf.md'))
-    assert not missing, f'Werf.md lacks {sorted(missing)}'
+def test_no_page_repeats_a_heading(world):
+    """A link to the second one would resolve, and lead to the first."""
+    repeated = {f'{page.name}#{anchor}' for page in pages() for anchor in anchors(page) if anchors(page).count(anchor) > 1}
+    assert not repeated, sorted(repeated)
+
+
+@quick
+def test_differences_from_werf_are_on_one_page(world):
+    assert [page.name for page in pages() if 'differences-from-werf' in anchors(page)] == ['Werf.md']
 
 
 @quick
@@ -126,65 +127,3 @@ def test_metrics_reference_is_current(world):
     if os.environ.get('WEFT_WRITE_EXAMPLES'):
         page.write_text(expected)
     assert page.read_text() == expected, 'Metrics.md is out of date: run this test with WEFT_WRITE_EXAMPLES=1'
-
-
-def run_sections(world, page, headings, directory):
-    """Runs the shell blocks of these sections as one script, with the test's own registry and store. Returns its output."""
-    need('git')
-    busybox()
-    text = page.read_text()
-    script = ''
-    for heading in headings:
-        section = text.split(f'\n## {heading}\n')[1].split('\n## ')[0]
-        script += ''.join(body for language, body in FENCE.findall(section) if language == 'sh')
-    tools = Path(world.path('bin'))
-    tools.mkdir()
-    os.makedirs(world.path('user'), exist_ok=True)
-    (tools / 'weft').symlink_to(world.program)
-    identity = {f'GIT_{role}_{field}': value for role in ('AUTHOR', 'COMMITTER')
-                for field, value in (('NAME', 'test'), ('EMAIL', 'test@localhost'))}
-    environment = world.environment(PATH=f'{tools}:{os.environ["PATH"]}', WERF_BACKEND_STORAGE_PATH=world.path('store'),
-                                    **identity)
-    script = script.replace('localhost:5000', f'127.0.0.1:{world.registry().port}')
-    try:
-        done = subprocess.run(['bash', '-exc', script], cwd=directory, env=environment, stdin=subprocess.DEVNULL,
-                              capture_output=True, text=True, timeout=RUN_SECONDS_MAX * len(headings))
-    except subprocess.TimeoutExpired as error:
-        raise Deadline(f'the commands of {page.name} did not end') from error
-    assert done.returncode == 0, done.stdout + done.stderr
-    return done.stdout.splitlines()
-
-
-@quick
-def test_getting_started_works_as_written(world):
-    directory = Path(world.path('work'))
-    directory.mkdir()
-    lines = run_sections(world, MANUAL / 'GettingStarted.md', ['Build an image', 'Change it', 'Push it'], directory)
-    assert 'Hello' in lines and 'Hello again' in lines, lines
-    assert any(re.fullmatch(r'127\.0\.0\.1:\d+/hello:[0-9a-f]{56}-\d{13}', line) for line in lines), lines
-    assert (directory / 'app-oci/index.json').exists() and (directory / 'app.tar').exists()
-
-
-@quick
-def test_readme_project_prints_what_is_shown(world):
-    def without_times(text):
-        return re.sub(r'[\d.]+ seconds', 'seconds', text)
-    readme = ROOT / 'README.md'
-    lines = run_sections(world, readme, ['A project'], world.folder)
-    [shown] = [body for language, body in FENCE.findall(readme.read_text()) if language == 'text']
-    assert without_times(shown) in without_times('\n'.join(lines)) and lines[-1] == 'Hello', lines
-
-
-def test_commands_for_the_example_work_as_written(world):
-    busybox()
-    example = Path(world.path('weft-example'))
-    shutil.copytree(ROOT / 'cluster-config/example', example)
-    for arguments in (['init', '-q'], ['add', '-A'], ['commit', '-qm', 'Add the example']):
-        subprocess.run(['git', '-c', 'user.name=test', '-c', 'user.email=test@localhost', *arguments], cwd=example,
-                       env=world.environment(), check=True)
-    shutil.copy(BUSYBOX, example / 'base/busybox')
-    foreign = example / 'base/foreign' / FOREIGN.removeprefix('linux/')
-    foreign.mkdir()
-    (foreign / 'busybox').write_bytes(busybox_for(FOREIGN))
-    run_sections(world, MANUAL / 'GettingStarted.md', ['Build many images'], example)
-    assert (example.parent / 'backend/index.json').exists()
