@@ -16,12 +16,16 @@ from world import image, need, werf
 SECONDS_MAX = 90
 # All hosts share one file system.
 SCP = 'scp() { cp "${@#*:}"; }\n'
+RECOVERY = '\n## Recovering from failures\n'
 
 
 def procedures():
-    """Heading → the shell blocks below it."""
-    sections = [text.partition('\n') for text in (MANUAL / 'Operating.md').read_text().split('\n## ')[1:]]
-    return {heading: [body for _, body in FENCE.findall(text)] for heading, _, text in sections}
+    """Heading → the shell blocks below it, for the backups and all of recovery. guides_mesh.py runs what stands before that."""
+    everyday, recovery = (MANUAL / 'Operating.md').read_text().split(RECOVERY)
+    overview, *texts = re.split(r'\n###? ', recovery)
+    assert not FENCE.search(overview), 'commands outside a procedure'
+    sections = [text.partition('\n') for text in (everyday.rpartition('\n## ')[2], *texts)]
+    return {heading: [body for kind, body in FENCE.findall(text) if kind != 'text'] for heading, _, text in sections}
 
 
 class Team(Hosts):
@@ -148,7 +152,7 @@ def test_every_procedure_has_a_test(world):
 
 def test_a_revoked_voter_leaves_and_a_restored_ledger_regains_the_others(world):
     team = Team(world, nodes='d')
-    team.follow('Restoring the ledger')
+    team.follow('Backing up')
     wait_until(lambda: team.has_record('c', 'try/first'), 'c has the records')
     assert team.is_admitted_by_etcd('c', 'a')
     team.follow('Revoking a voter')
@@ -161,19 +165,19 @@ def test_a_revoked_voter_leaves_and_a_restored_ledger_regains_the_others(world):
         team.down(host, loses_store=host != 'd')
     shutil.rmtree(world.path('nodes/d/ledger/etcd'))
     team.up(*'abd')
-    assert 'starting a new ledger on a, d, b' in team.follow('Restoring the ledger', 1)
+    assert 'starting a new ledger on a, d, b' in team.follow('Restoring the ledger')
     team.check('abd')
 
 
 @long
 def test_a_restore_says_how_to_regain_voters_that_were_down(world):
     team = Team(world)
-    team.follow('Restoring the ledger')
+    team.follow('Backing up')
     for host in 'bc':
         team.down(host, loses_store=True)
     team.up('b')
     wait_until(lambda: team.voters().get('a') == 'no quorum', 'a has lost the quorum', SECONDS_MAX)
-    printed = team.follow('Restoring the ledger', 2)
+    printed = team.follow('Restoring the ledger', 1)
     team.up('c')
     for command in re.findall(r'`(weft mesh voter add \w+)`', printed):
         team.shell('a', command.replace('NODE', 'c'))
@@ -245,14 +249,14 @@ def test_the_first_node_is_restored(world):
     team = Team(world)
     leaked, pardoned = team.token('client'), team.revoked.pop()
     team.revoked.append(team.identity('bob'))
-    team.follow('Restoring the first node')
+    team.follow('Backing up', 1)
     team.ok('me', *leaked, '--print-identity')
     team.deny('bob')
     team.deny('ann', '--undo')
     team.down('a', loses_store=True)
     shutil.rmtree(team.directory('a'))
     wait_until(lambda: {'leader', 'voter'} <= set(team.voters(via='b').values()), 'a leader', SECONDS_MAX)
-    team.follow('Restoring the first node', 1)
+    team.follow('Restoring the first node')
     team.check('abc')
     assert 'token is unknown' in team.run('me', *leaked, '--print-identity').errors
     team.ok('me', 'mesh', 'members', **pardoned)
