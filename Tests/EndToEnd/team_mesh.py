@@ -90,9 +90,9 @@ def test_four_commands_form_a_mesh_in_which_user_65534_builds_the_example(world)
     assert registry.askers == {hosts.client_address}
 
 
-def gitlab_script():
-    """The commands of the manual's job."""
-    job = next(text for _, text in FENCE.findall((MANUAL / 'CI.md').read_text()) if 'ci-env gitlab' in text)
+def gitlab_script(command):
+    """The commands of the manual's job that builds with `command`."""
+    [job] = [text for _, text in FENCE.findall((MANUAL / 'CI.md').read_text()) if 'ci-env gitlab' in text and command in text]
     return '\n'.join(re.findall(r'^    - (.+)$', job, re.MULTILINE))
 
 
@@ -107,11 +107,21 @@ def test_the_gitlab_job_of_the_manual(world):
     identity = user.weft(ours, *join, '--print-identity').output.strip()
     variables = user.environment(
         WEFT_MESH_IDENTITY=identity, CI_PROJECT_DIR=ours.folder, CI_REGISTRY_IMAGE=f'{hosts.repos.host}/shop',
-        CI_JOB_TOKEN=PASSWORD, TMPDIR=user.folder)
-    run = finish(subprocess.Popen(
-        [*user.prefix, 'sh', '-ec', gitlab_script()], cwd=ours.folder, env=variables, stdin=subprocess.DEVNULL,
-        stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True))
+        CI_JOB_TOKEN=PASSWORD, CI_COMMIT_SHA='c0ffee', TMPDIR=user.folder)
+
+    def run_job(command):
+        return finish(subprocess.Popen(
+            [*user.prefix, 'sh', '-ec', gitlab_script(command)], cwd=ours.folder, env=variables, stdin=subprocess.DEVNULL,
+            stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True))
+
+    run = run_job('weft build')
     assert run.code == 0 and set(built_by(run)) == {'a'} and identity not in run.all, run
     tag = json.loads(Path(ours.folder, '.werf-build-report.json').read_text())['Images']['app']['DockerTag']
     assert 'sha256:' + files(hosts.repos, 'shop', tag)['word'][-1] == sha256(b'built\n')
+    # The job for a Dockerfile alone needs neither werf.yaml nor git's trust in the checkout.
+    Path(ours.folder, 'werf.yaml').unlink()
+    Path(user.home, '.gitconfig').unlink()
+    run = run_job('weft docker build')
+    assert run.code == 0 and identity not in run.all, run
+    assert 'sha256:' + files(hosts.repos, 'shop', 'c0ffee')['word'][-1] == sha256(b'built\n')
     assert not Path(user.home, '.weft').exists()
