@@ -1,4 +1,4 @@
-// What the two streams of a record hold (Builds.md#format). The dashboard's records.js reads them too.
+// What the two streams of a record hold (MeshInternals.md#build-records). The dashboard's records.js reads them too.
 package import RPC
 
 /// The last entry with a name replaces the earlier ones.

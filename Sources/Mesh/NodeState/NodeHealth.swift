@@ -1,4 +1,4 @@
-// Whether a node's host can run steps, as trial steps show (Mesh.md#unhealthy-nodes).
+// Whether a node's host can run steps, as trial steps show (Nodes.md#unhealthy-nodes).
 package import RPC
 import Synchronization
 import Tasks

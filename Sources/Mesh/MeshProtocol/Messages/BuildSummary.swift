@@ -1,4 +1,4 @@
-// The head of a build's record: on the wire, and as nodes store it (Builds.md#format).
+// The head of a build's record: on the wire, and as nodes store it (MeshInternals.md#build-records).
 import Digests
 package import RPC
 
