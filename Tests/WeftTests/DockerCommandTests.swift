@@ -40,11 +40,19 @@ import Testing
             "WEFT_REQUIRE_MESH": "1", "WERF_INSECURE_REGISTRY": "1",
         ]
         let command = try parse("docker build --insecure-registry=false .", environment)
-        let options = command.host.options
+        let options = command.hostOptions
         #expect(options.repo == ":local" && options.synchronization == nil)
         #expect(command.input.platform == [] && command.output.tag == [] && !command.quiet)
         #expect(options.dockerConfig == "/c" && options.backendStoragePath == "/s" && options.requireMesh)
         #expect(!options.insecureRegistry)
+    }
+
+    @Test func `has a docker config, which the server neither offers nor takes`() throws {
+        #expect(!DockerServeCommand.helpMessage(columns: 1_000).contains("--docker-config"))
+        let error = try #require(throws: (any Error).self) {
+            try DockerServeCommand.parse(["--listen", "unix:///s", "--docker-config", "/c"])
+        }
+        #expect(DockerServeCommand.message(for: error).contains("credentials come from each caller"))
     }
 
     @Test func `has a log for each progress mode`() throws {

@@ -34,6 +34,9 @@ struct DockerBuildCommand: AsyncParsableCommand {
     @OptionGroup(title: "Building") var input: DockerInputFlags
     @OptionGroup(title: "Result") var output: DockerResultFlags
     @OptionGroup(title: "Mesh, store and registries") var host: DockerHostFlags
+    @OptionGroup(title: "Mesh, store and registries") var credentials: DockerConfigFlags
+
+    var hostOptions: RepoOptions { host.options(dockerConfig: credentials.dockerConfig) }
 
     @Option(
         help: ArgumentHelp(
@@ -52,7 +55,7 @@ struct DockerBuildCommand: AsyncParsableCommand {
         for warning in outputs.warnings { Failure.note("Warning: " + warning) }
         let console = try Console(Self.logFlags(choice.style), isResult: false, showsCacheHits: true, unitName: "step")
         // Without a network, NodeParts would take that of WERF_BACKEND_NETWORK.
-        let parts = try NodeParts(host.options, network: request.network ?? BackendNetwork.standard.rawValue) {
+        let parts = try NodeParts(hostOptions, network: request.network ?? BackendNetwork.standard.rawValue) {
             console.show($0)
         }
         let written: WrittenOutputs

@@ -24,18 +24,17 @@ struct DockerHostFlags: ParsableArguments {
     @Option(help: ArgumentHelp("Mirror of docker.io (https only); may be repeated.", valueName: "address"))
     var containerRegistryMirror: [String] = []
 
-    @OptionGroup var credentials: DockerConfigFlags
     @OptionGroup var tls: RegistryTLSFlags
 
     static let environment = RepoFlags.environment.filter { variable in
         DockerFlagTable.rows.contains { $0.name == variable.flag }
     }
 
-    var options: RepoOptions {
+    func options(dockerConfig: String?) -> RepoOptions {
         var options = RepoOptions(
             repo: ":local", secondaryRepo: [], cacheRepo: [], insecureRegistry: tls.insecureRegistry,
             skipTlsVerifyRegistry: tls.skipTlsVerifyRegistry, containerRegistryMirror: containerRegistryMirror,
-            dockerConfig: credentials.dockerConfig, homeDir: homeDir, backendStoragePath: backendStoragePath,
+            dockerConfig: dockerConfig, homeDir: homeDir, backendStoragePath: backendStoragePath,
             synchronization: nil, kubeConfig: [], kubeConfigBase64: [], kubeContext: nil, mesh: mesh)
         options.requireMesh = requireMesh
         return options

@@ -38,8 +38,11 @@ struct DockerServeCommand: AsyncParsableCommand {
 
     @OptionGroup(title: "Mesh, store and registries") var host: DockerHostFlags
 
+    /// The flag is declared only so that its refusal can say why.
+    @Option(help: .hidden) var dockerConfig: String?
+
     func validate() throws {
-        guard host.credentials.dockerConfig == nil else {
+        guard dockerConfig == nil else {
             throw ValidationError("--docker-config has no effect here: registry credentials come from each caller")
         }
     }
@@ -48,7 +51,7 @@ struct DockerServeCommand: AsyncParsableCommand {
         let options = try ServerOptions(
             listen: listen, certificate: tlsCert, key: tlsKey, fetchHosts: allowFetch,
             in: FileManager.default.currentDirectoryPath)
-        let parts = try NodeParts(host.options) { event in
+        let parts = try NodeParts(host.options(dockerConfig: nil)) { event in
             if case .warning(let text) = event { Failure.note("Warning: " + text) }
         }
         do {
