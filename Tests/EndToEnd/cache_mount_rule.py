@@ -18,7 +18,7 @@ from released_world import older_binary, running
 from stapel_images import stapel
 from stapel_mesh import ALLOWED, served
 from stapel_mounts import KEPT
-from tiers import long, quick
+from tiers import long, quick, slow
 from world import Skipped, busybox, image, werf
 
 RUN = 'RUN --mount=type=cache,target=/kept'
@@ -66,6 +66,7 @@ def test_a_reader_runs_again_after_a_writer_that_leaves_no_layer(world):
         assert (found['/program'].data.decode(), states(run)) == (text, wanted), run
 
 
+@slow
 def test_lost_data_is_written_again_once_or_done_without(world):
     builder = Builder(world)
     directory = builder.directory(RESTORE + COPY_OUT, {'lock': 'ours', 'source': '1'})
@@ -127,6 +128,7 @@ def python_layer():
     return data.getvalue()
 
 
+@slow
 def test_pip_installs_offline_after_the_writers_node_is_drained(world):
     mesh = Mesh(world, 'ab')
     builder = on_nodes(world, mesh, mesh.registry())

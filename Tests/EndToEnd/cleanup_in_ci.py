@@ -5,6 +5,7 @@ from types import SimpleNamespace
 
 from cleanups import age
 from repo_cleanup_world import FILES, Shop, built_tag, config, items
+from tiers import slow
 from vendor_apis import old_stage, project_without_history
 
 
@@ -31,6 +32,7 @@ def test_dry_run_variable_of_cleanup_and_purge(world):
         assert 'Would delete' in run.output and registry.tags('shop') == [stage], run
 
 
+@slow
 def test_shallow_commit_that_origin_has_dropped(world):
     shop = Shop(world)
     kept = {built_tag(shop.build()), shop.release()}

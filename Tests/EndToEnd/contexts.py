@@ -1,6 +1,6 @@
 """Odd build contexts: links that lead out, pipes, strange names."""
 import os, stat, subprocess
-from tiers import quick
+from tiers import quick, slow
 from world import SHELL, busybox, image, need, werf
 
 CANARY = 'only on this host'
@@ -242,6 +242,7 @@ def test_a_name_that_would_be_a_whiteout_is_refused(world):
     world.fails(ours, 'build', says='.wh.x')
 
 
+@slow
 def test_many_files(world):
     files = {f'many/{n // 100}/{n}': str(n) for n in range(5000)}
     ours = project(world, SHELL + 'COPY many /many\nRUN find /many -type f | wc -l > /count\n', **files)

@@ -14,6 +14,7 @@ from mesh_example import EXAMPLE
 from mesh_operations import node_of, release, sleepers
 from mesh_world import CLIENT, Mesh, within
 from services import wait_until
+from tiers import slow
 from world import SHELL, busybox, finish, image, need, werf
 
 LOOPBACK = 'http://127.0.0.1:5075'
@@ -56,6 +57,7 @@ def assert_only_text(page):
     assert page.errors() == []
 
 
+@slow
 def test_the_example_is_followed_through_a_killed_node_to_a_failed_stage(world):
     mesh = Mesh(world)
     ours = world.project({}, name='harbour')
@@ -173,6 +175,7 @@ def test_a_node_shows_each_token_what_its_client_may_see(world):
     assert re.match(r'http://127\.0\.0\.1:(?!5075/)', serve(mesh))
 
 
+@slow
 def test_a_queued_build_links_to_a_node_with_tls(world):
     mesh = Mesh(world, 'ab', start=False, capacity={'slots': 0, 'reserve': '1MiB'})
     files = {'certificate': world.path('page.pem'), 'key': world.path('page.key')}
@@ -245,6 +248,7 @@ def store_large_record(node):
         (folder / f'{build}.{suffix}').write_bytes(b''.join(parts))
 
 
+@slow
 def test_a_large_record_is_read_by_keyboard_with_few_elements(world):
     mesh = Mesh(world, 'a', records={'size': '1GiB'})
     mesh['a'].kill()

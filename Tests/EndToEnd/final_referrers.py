@@ -7,6 +7,7 @@ from registry_access import small
 from registry_proxy import error, respond, start_proxy
 from registry_pushes import oci_only
 from repo_cleanup_world import check_whole
+from tiers import slow
 
 BUNDLE = 'application/vnd.dev.sigstore.bundle+json;version=0.3'
 SIGNATURE = 'dev.cosignproject.cosign/signature'
@@ -83,6 +84,7 @@ def build(world, project, source, final=None, *flags):
     return run
 
 
+@slow
 def test_referrers_of_an_index_and_its_platforms(world):
     project, platforms = small(world), '--platform=linux/amd64,linux/arm64'
     registries = world.registry(), world.registry()

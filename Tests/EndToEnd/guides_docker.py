@@ -6,7 +6,7 @@ from pathlib import Path
 
 from guide_runner import MANUAL, ROOT, run_guide
 from multiarch import FOREIGN, busybox_for
-from tiers import quick
+from tiers import quick, slow
 from world import BUSYBOX, busybox
 
 
@@ -34,6 +34,7 @@ def test_getting_started(world):
         assert Path(world.path('user', name)).exists(), name
 
 
+@slow
 def test_commands_for_the_example(world):
     busybox()
     example = Path(world.path('weft-example'))

@@ -6,6 +6,7 @@ import subprocess
 from pathlib import Path
 
 from multiarch import REPOSITORY
+from tiers import slow
 from world import RUN_SECONDS_MAX, need
 
 # The calls that debhelper generates for a service.
@@ -111,6 +112,7 @@ def test_the_release_build_is_tested_until_a_source_changes(world):
     assert chosen(manual) == 'debug'
 
 
+@slow
 def test_the_seed_is_the_committed_one_except_with_long(world):
     def seed(*flags, **variables):
         said = run(f'{REPOSITORY}/cluster-config/test', '--no-install', *flags, 'unit', 'NoSuchModule', code=1, **variables)

@@ -9,7 +9,7 @@ from urllib.parse import parse_qs
 
 from kubernetes_locks import Cluster
 from repo_cleanup_kubernetes import FaultyCluster, page, pod, workload
-from tiers import long
+from tiers import long, slow
 from tunnels import LOGIN, ConnectProxy, SocksProxy
 from vendor_apis import Server, old_stage, project_without_history, reply
 
@@ -71,6 +71,7 @@ def sent(cluster, header='authorization'):
     return {request[2].get(header) for request in cluster.requests}
 
 
+@slow
 def test_the_forms_of_a_kubeconfig_against_a_real_cluster(world):
     cluster, scans = Cluster(world), Scans(world)
     cluster.change('POST', '/api/v1/namespaces', {'metadata': {'name': 'shop'}})

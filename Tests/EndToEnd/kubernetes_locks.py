@@ -3,6 +3,7 @@ import base64, hashlib, json, os, shutil, ssl, subprocess, time, urllib.error, u
 from images import push_shell
 from services import free_port, wait_until
 from synchronization import ended, start
+from tiers import slow
 from two_builds import assert_equal, assert_once, project
 from world import Skipped, busybox, finish, need
 
@@ -83,6 +84,7 @@ class Cluster:
         return f'--synchronization=kubernetes://{NAMESPACE}:{context}@{place}'
 
 
+@slow
 def test_two_hosts_publish_each_stage_once(world):
     """One is known by its certificate, the other by a token; neither finds the namespace or the ConfigMap."""
     cluster, registry = Cluster(world), world.registry()
@@ -97,6 +99,7 @@ def test_two_hosts_publish_each_stage_once(world):
     assert cluster.annotations() == {}, 'a lock was not given back'
 
 
+@slow
 def test_a_lock_that_werf_holds(world):
     """The build has no more rights than werf's needs, and without them it says what it lacks."""
     cluster, registry = Cluster(world), world.registry()

@@ -3,7 +3,7 @@ import hashlib, json, os, signal, subprocess, sys, time, urllib.error, urllib.re
 import lock_clients
 from mesh_ledger import leader, with_ledger
 from mesh_world import CLIENT
-from tiers import quick
+from tiers import quick, slow
 from services import free_port, wait_until
 
 FLEET = '7f2a9c1e-0b1d-4c55-9a51-6f1f7d0c9e11'
@@ -132,6 +132,7 @@ class Server:
         self.process.wait()
 
 
+@slow
 def test_the_server_of_one_host(world):
     """It is killed while builds hold locks."""
     server = Server(world)
@@ -168,6 +169,7 @@ def test_answers_as_werf_expects_them(world):
     assert [server.request(path, '{')[0] for path in ('//locker/acquire', f'/{client}/locker/acquire', f'/{client}/locker/steal')] == [400, 400, 404]
 
 
+@slow
 def test_locks_of_a_mesh(world):
     """A node and the leader of etcd are killed, one after the other, while builds hold locks."""
     mesh = with_ledger(world, locks={'listen': f'0.0.0.0:{PORT}'})

@@ -1,6 +1,6 @@
 """Images far longer than anybody writes: more layers than the kernel stacks, thousands of instructions."""
 from images import HandMade, entry, folder, shell_layer, tar
-from tiers import long
+from tiers import long, slow
 from world import SHELL, busybox, image, werf
 
 LAYERS = 520  # the kernel stacks 500
@@ -28,6 +28,7 @@ def check_layers(world, below, steps):
         assert said == [str(lines), str(steps - 2), str(below - 1)], (said, lines)
 
 
+@slow
 def test_more_layers_than_the_kernel_stacks(world):
     check_layers(world, LAYERS - STEPS, STEPS)
 
@@ -52,6 +53,7 @@ def variables(world, count, **more):
     assert said.strip() == str((count - 1) // 100 * 100), said
 
 
+@slow
 def test_many_variables(world):
     variables(world, VARIABLES)
 

@@ -3,7 +3,7 @@ import base64, collections, glob, importlib, json, os, re, shutil, signal, subpr
 from images import HandMade, entry, push_shell, tar
 from mesh_world import Mesh, built_by, holders
 from services import wait_until
-from tiers import long, quick
+from tiers import long, quick, slow
 from world import SHELL, busybox, finish, image, werf
 
 SECRET = 'tell-no-node-4711'
@@ -121,6 +121,7 @@ def test_a_build_is_spread_and_the_same(world):
     assert_same_images(over_mesh, described(world, ours, *mesh.flags(), store=world.path('store-new')))
 
 
+@slow
 def test_nothing_is_sent_twice(world):
     """The client sends a file once; other nodes get it, and layers, from each other."""
     mesh = Mesh(world)
@@ -148,6 +149,7 @@ def test_nothing_is_sent_twice(world):
     assert end - start < CHATTER_BYTES_MAX, f'the client sent {end - start} bytes of what nodes have'
 
 
+@slow
 def test_a_second_node_gets_files_from_the_first(world):
     mesh = Mesh(world)
     big = os.urandom(20_000_000)
@@ -168,6 +170,7 @@ def test_a_second_node_gets_files_from_the_first(world):
     assert gave > len(big), f'node {first} gave {gave} bytes'
 
 
+@slow
 def test_nodes_hear_what_others_hold(world):
     """By gossip: what was made, what was there before a node began anew, and what was taken away."""
     mesh = Mesh(world)
@@ -257,6 +260,7 @@ def test_two_clients_at_once(world):
     assert not twice and {'stages/RUN1', 'stages/RUN1.2'} <= set(titles), f'made more than once: {twice}'
 
 
+@slow
 def test_short_stages_go_together(world):
     """A node is given a chain of stages at once, and says of each when it is made."""
     mesh = Mesh(world, 'ab')
@@ -318,6 +322,7 @@ def test_two_builds_with_one_certificate(world):
     assert 'left says' not in run.all and 'right says' not in stopped.all, f'lines of another build: {run}'
 
 
+@slow
 def test_many_lines(world):
     """A stage that says a lot is heard, or waits; nothing is lost."""
     mesh = Mesh(world, 'ab')
@@ -330,6 +335,7 @@ def test_many_lines(world):
     assert len(heard) >= 100_000, f'{len(heard)} of 100000 lines are heard'
 
 
+@slow
 def test_a_base_that_only_the_client_can_pull(world):
     """Its registry wants a password, which stays with the client; its layers travel."""
     mesh = Mesh(world)
@@ -390,6 +396,7 @@ def test_two_bases_that_only_the_client_can_pull(world):
     assert world.weft(ours, 'run', 'app', *flags, '--', 'cat', '/both').output == 'one\nother\n'
 
 
+@slow
 def test_a_stage_of_the_repo_that_only_the_client_can_pull(world):
     """The node that made it is gone, and the other may not speak to the repo without TLS."""
     mesh = Mesh(world, 'ab')

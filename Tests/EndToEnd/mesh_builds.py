@@ -8,7 +8,7 @@ from mesh_nodes import METRICS, fetched, numbers
 from mesh_operations import release, sleepers
 from mesh_world import CLIENT, Mesh
 from services import wait_until
-from tiers import long
+from tiers import long, slow
 from world import SHELL, busybox, finish, image, need, werf
 
 NEVER = {'here': 'never'}
@@ -100,6 +100,7 @@ def test_a_class_sees_its_builds_and_only_the_owner_or_an_administrator_cancels(
         wait_until(lambda: not mesh.stages(), 'the step has ended')
 
 
+@slow
 def test_records_explain_stages_and_feed_the_metrics(world):
     mesh = Mesh(world, 'ab', metrics=OPEN)
     ours, flags = project(world, BLOCKING), mesh.flags(work=NEVER)

@@ -10,7 +10,7 @@ from mesh_operations import sleepers
 from mesh_world import Mesh
 from run_limits import CGROUPS, cgroups_of
 from services import wait_until
-from tiers import long
+from tiers import long, slow
 from virtual_machine import VirtualMachine
 from world import SHELL, Skipped, busybox, finish, image, werf
 
@@ -61,6 +61,7 @@ def wait_blocked(mesh, count):
     wait_until(lambda: len(sleepers(mesh, BLOCKED)) == count, f'{count} blocked steps', SECONDS_MAX)
 
 
+@slow
 def test_steps_that_fit_alone_all_finish(world):
     mesh = Mesh(world, 'a', capacity=capacity(2, '150MiB'), metrics=OPEN)
     step = holding(90, f'sleep {BLOCKED}; sleep 1')
@@ -90,6 +91,7 @@ def test_the_page_cache_is_no_need(world):
     release_until_done(mesh, build)
 
 
+@slow
 def test_a_step_too_large_for_its_node_fails_or_moves(world):
     mesh = Mesh(world, 'a', capacity=capacity(2, '100MiB'))
     hog = 'dd if=/dev/zero bs=150M count=1 of=/dev/null'
@@ -104,6 +106,7 @@ def test_a_step_too_large_for_its_node_fails_or_moves(world):
     assert 'ran out of memory on a: retrying on a larger node' in release_until_done(mesh, build).all
 
 
+@slow
 def test_a_small_build_keeps_its_slot_and_the_backlog_is_exported(world):
     mesh = Mesh(world, 'ab', capacity=capacity(2), metrics=OPEN)
     large = start(mesh, project(world, 'large', f'RUN sleep {BLOCKED}; true', 41))

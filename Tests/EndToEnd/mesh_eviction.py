@@ -7,7 +7,7 @@ from full_disk import disk
 from mesh_nodes import fetched, listening
 from mesh_world import SLOTS, Mesh
 from services import wait_until
-from tiers import long
+from tiers import long, slow
 from world import SHELL, busybox, finish, image, werf
 
 MIB = 1 << 20
@@ -61,6 +61,7 @@ def test_layers_contexts_and_cache_mounts_are_evicted(world):
     assert not small.is_full()
 
 
+@slow
 def test_a_running_build_keeps_its_layers_and_cache_mount(world):
     """They are the oldest data of the store. The layer with /early is not mounted while the others build."""
     small = SmallNode(world, 120, reserve='60MiB')
@@ -109,6 +110,7 @@ def test_a_build_may_be_larger_than_the_disk(world):
     assert small.output(project, 'cat /log').split() == list('012345')
 
 
+@slow
 def test_a_node_is_full_only_while_eviction_cannot_help(world):
     small = SmallNode(world, 64, reserve='32MiB')
     small.build('RUN echo one > /one\n')

@@ -3,7 +3,7 @@ import os, re, signal, subprocess, time
 from mesh import echoes, project, steps_run
 from mesh_world import SLOTS, Mesh, built_by
 from services import wait_until
-from tiers import long
+from tiers import long, slow
 from world import SHELL, Skipped, busybox, finish, image, werf
 
 # What a node that does not answer may cost: it is noticed within 10 s.
@@ -69,6 +69,7 @@ def test_a_node_is_killed(world):
     assert set(built_by(mesh.build(more))) == set('abc')
 
 
+@slow
 def test_a_node_is_paused(world):
     mesh, ours, run = disturbed(world, lambda mesh: mesh['b'].pause())
     assert set(built_by(run)) >= {'a', 'c'}, built_by(run)
@@ -91,6 +92,7 @@ def test_a_node_is_paused_for_a_moment(world):
     assert 'lost' not in run.all, run
 
 
+@slow
 def test_a_node_is_cut_off(world):
     mesh, ours, run = disturbed(world, lambda mesh: mesh['b'].cut())
     mesh.wait_for_members({'a': 'alive', 'b': 'dead', 'c': 'alive'}, via='a')
@@ -287,6 +289,7 @@ def small_disk(world, node, mib):
     world.mounts.add(node.store)
 
 
+@slow
 def test_a_full_disk(world):
     """A node without space refuses, or fails a stage: the others take it."""
     mesh = Mesh(world, start=False)

@@ -11,7 +11,7 @@ from services import wait_until
 from stapel_images import sha, stapel, tag
 from stapel_mesh import served
 from stapel_mounts import TEMPORARY, temporary_directories
-from tiers import long
+from tiers import long, slow
 from world import SHELL, busybox, finish, image, need, werf
 
 SECONDS_MAX = 60
@@ -54,6 +54,7 @@ def assert_unhealthy(node, component):
     assert f'{node.name} is unhealthy: {component}: ' in run.errors, run
 
 
+@slow
 def test_a_runtime_that_breaks_costs_no_build(world):
     mesh, runtime = Mesh(world, 'ab', start=False), need('crun')
     mesh['b'].start(WEFT_OCI_RUNTIME=runtime)
@@ -185,6 +186,7 @@ def build_with_tmp_dir(world, names, disturb):
     return node
 
 
+@slow
 def test_an_image_with_a_tmp_dir_leaves_a_drained_node(world):
     def disturb(node, sleep):
         drain(node.mesh, node.name)

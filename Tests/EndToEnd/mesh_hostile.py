@@ -5,7 +5,7 @@ from mesh_faults import waits
 from mesh_nodes import REGISTRY
 from mesh_world import CLIENT, PORT, Mesh, built_by, within
 from services import wait_until
-from tiers import long, quick
+from tiers import long, quick, slow
 from world import SHELL, Skipped, busybox, image, werf
 
 # The deny list is read again every 15 s.
@@ -581,6 +581,7 @@ def test_a_host_that_can_give_stages_no_users(world):
         assert run.returncode == code and words in run.stdout + run.stderr, f'{users}: {run}'
 
 
+@slow
 def test_limits_of_a_class(world):
     limits = {'default': {}, 'time': {'time': '4s'}, 'processes': {'processes': 60}, 'memory': {'memory': '64MiB'}}
     mesh = Mesh(world, 'ab', classes=[{'name': name, 'publish': ['**'], **limit} for name, limit in limits.items()])
@@ -694,6 +695,7 @@ def test_a_client_renews_its_certificate(world):
     assert again.code == 0 and not again.errors, again
 
 
+@slow
 def test_certificates_renew_themselves(world):
     """Node b's is due; a has the authority's key and gives it the next one, with a key of its own, while b goes on."""
     mesh = Mesh(world, start=False)

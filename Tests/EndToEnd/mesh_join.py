@@ -15,7 +15,7 @@ from pathlib import Path
 
 from mesh_world import CRASH, Mesh, built_by, within
 from services import wait_until
-from tiers import long
+from tiers import long, slow
 from world import SHELL, busybox, finish, image, need, werf
 
 NOBODY = 65534
@@ -153,6 +153,7 @@ def post_anonymously(address, path, body):
     return ''
 
 
+@slow
 def test_four_commands_make_three_voters_and_a_client(world):
     hosts = Hosts(world)
     nobody, home = as_nobody(world)

@@ -4,7 +4,7 @@ from images import push_shell
 from mesh_world import CLIENT, Mesh, built_by
 from services import wait_until
 from two_builds import assert_equal, assert_once
-from tiers import long, quick
+from tiers import long, quick, slow
 from world import busybox, finish, image, need, werf
 
 OTHER = 'other'
@@ -163,6 +163,7 @@ def test_without_a_majority_publishing_waits(world):
     assert_once(registry.tags('shop'))
 
 
+@slow
 def test_without_a_majority_locks_of_the_mesh_are_not_waited_for_longer(world):
     """The voter that is left tells whoever asks for a lock to wait."""
     mesh = with_ledger(world, locks={'listen': '0.0.0.0:55581'})
@@ -215,6 +216,7 @@ def refuse_stages(method, path):
     return (403, False) if method == 'PUT' and STAGE_TAG.search(path) else None
 
 
+@slow
 def test_what_a_registry_lost_comes_from_a_node(world):
     """A publication is recorded and has no tag, and the registry forgets what no tag names: a node still has it."""
     mesh = with_ledger(world)
@@ -234,6 +236,7 @@ def test_what_a_registry_lost_comes_from_a_node(world):
         registry.blob('shop', blob['digest'])
 
 
+@slow
 def test_a_record_whose_manifest_the_registry_does_not_take(world):
     """It keeps nobody from publishing other bytes."""
     mesh = with_ledger(world, 'a', 'a')
@@ -281,6 +284,7 @@ def test_a_repo_has_one_ledger(world):
     world.fails(ours, 'build', *repo, says=['belongs to a mesh', '--mesh'], store=world.path('store-alone'))
 
 
+@slow
 def test_what_was_cleaned_away_counts_no_more_until_it_is_back(world):
     mesh = with_ledger(world)
     registry = mesh.registry()
@@ -311,6 +315,7 @@ def test_what_was_cleaned_away_counts_no_more_until_it_is_back(world):
     registry.manifest('shop', gone)
 
 
+@slow
 def test_two_names_of_a_repo_are_one(world):
     """Each client calls the registry by another name; most voters' configs list both, and one was forgotten."""
     mesh = Mesh(world, 'abc', voters='abc', start=False, **CLASSES)
@@ -374,6 +379,7 @@ def test_the_ledger_is_in_an_etcd_of_the_user(world):
     assert late in rows and set(rows.values()) == {'tagged'}, (late, rows)
 
 
+@slow
 def test_a_ledger_that_was_not_made(world):
     mesh = Mesh(world, voters='abc')
     registry = mesh.registry()

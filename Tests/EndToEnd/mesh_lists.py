@@ -3,6 +3,7 @@ import json, re, subprocess
 from images import HandMade, entry, push_shell, sha256, tar
 from mesh_world import Mesh
 from services import wait_until
+from tiers import slow
 from world import SHELL, busybox, image, need, werf
 
 LISTEN = '127.0.0.1:5080'
@@ -70,6 +71,7 @@ class Listed:
         return found
 
 
+@slow
 def test_all_nodes_list_the_same(world):
     """One was pushed to, another one built, the third neither."""
     listed = Listed(world)
@@ -130,6 +132,7 @@ def test_referrers_are_those_of_all_nodes(world):
             assert {each['digest']: each['artifactType'] for each in sum(pages, [])} == pushed, (name, pages)
 
 
+@slow
 def test_a_dead_node_holds_no_list_up(world):
     listed = Listed(world)
     listed.push('a', 'open/app:v1')
@@ -158,6 +161,7 @@ def test_a_strangers_repo_at_docker_hub_is_not_the_meshs_own(world):
     listed.skopeo('b', 'inspect', '--tls-verify=false', f'docker://{LISTEN}/open/theirs:v1')
 
 
+@slow
 def test_tags_of_an_upstream_are_its_own(world):
     listed = Listed(world, upstream='base.example')
     for tag in ('1', '2', '3'):

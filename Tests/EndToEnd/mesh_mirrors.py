@@ -4,7 +4,7 @@ from images import HandMade, entry, push_shell, tar
 from mesh_world import NOWHERE, Mesh, ip
 from other_tools import Docker
 from services import wait_until
-from tiers import quick
+from tiers import quick, slow
 from world import busybox, need
 
 LISTEN = '127.0.0.1:5080'
@@ -63,6 +63,7 @@ def test_a_tag_that_moves_is_seen(world):
     assert got(mesh, 'a', 'base.example/team/base:1', 'third') == second, 'the last that was known is served'
 
 
+@slow
 def test_a_silent_registry_holds_nobody_up(world):
     """What is known is served; only the first question waits."""
     mesh, registry = mirror(world, 'a')
@@ -102,6 +103,7 @@ def test_repos_of_docker_hub_need_no_name_before_them(world):
         assert answer.stdout == bytes_there, answer
 
 
+@slow
 def test_dockerd_pulls_through_a_node(world):
     """An image of Docker Hub, for all that docker knows."""
     mesh, registry = mirror(world, 'a', ['library/**'], upstream='docker.io')

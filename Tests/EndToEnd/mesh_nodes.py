@@ -4,6 +4,7 @@ from mesh_faults import wait_for_stage, waits
 from mesh_ledger import INIT_SECONDS
 from mesh_world import CLIENT, NET, PORT, Mesh, built_by, holders, ip, within
 from services import wait_until
+from tiers import slow
 from world import SHELL, busybox, finish, image, werf
 
 REGISTRY = 5443
@@ -67,6 +68,7 @@ def start_as_written(node):
     node.wait_up()
 
 
+@slow
 def test_a_mesh_as_weft_ca_writes_it(world):
     """Configs of nodes and clients are used as they are: builds are published, and one node more takes work."""
     mesh = Mesh(world, start=False, voters='abc', clients={CLIENT: 'default', 'ci': 'default'})
@@ -220,6 +222,7 @@ def test_stages_find_their_networks_ready(world):
     wait_until(are_others, 'the stages took all that were ready, and as many others are')
 
 
+@slow
 def test_a_silent_node_holds_nobody_up(world):
     """A build goes to who answers, whatever order the config has."""
     mesh = Mesh(world, 'abc')
@@ -240,6 +243,7 @@ def test_a_silent_node_holds_nobody_up(world):
             mesh[name].resume()
 
 
+@slow
 def test_a_node_comes_back_at_another_address(world):
     """During a build: it is given work there, and its layers are fetched from there."""
     mesh = Mesh(world, 'a')
@@ -263,6 +267,7 @@ def test_a_node_comes_back_at_another_address(world):
     assert run.code == 0 and set(built_by(run)) == {'moved'}, run
 
 
+@slow
 def test_a_node_waits_for_who_takes_its_layers(world):
     """Asked to end, it goes when what it gives was given."""
     mesh = Mesh(world, 'a', drainTimeout='60s')

@@ -10,7 +10,7 @@ from manual import FENCE, MANUAL
 from mesh_join import CLASSES, Hosts
 from mesh_world import NET, ip
 from services import wait_until
-from tiers import long, quick
+from tiers import long, quick, slow
 from world import image, need, werf
 
 SECONDS_MAX = 90
@@ -150,6 +150,7 @@ def test_every_procedure_has_a_test(world):
     assert blocks == {(heading, int(number or 0)) for _, heading, number in followed}
 
 
+@slow
 def test_a_revoked_voter_leaves_and_a_restored_ledger_regains_the_others(world):
     team = Team(world, nodes='d')
     team.follow('Backing up')
@@ -262,6 +263,7 @@ def test_the_first_node_is_restored(world):
     team.ok('me', 'mesh', 'members', **pardoned)
 
 
+@slow
 def test_a_restored_ca_that_reaches_no_node_lifts_nothing(world):
     team = Team(world, voters='a')
     file = team.directory('a') / 'ca/denied'
@@ -308,6 +310,7 @@ def wait_for_addresses(team, voters):
                f'voters at {expected}', SECONDS_MAX, pause=0.3)
 
 
+@slow
 def test_a_node_with_a_new_address_prints_what_to_run(world):
     team = Team(world, voters='a', nodes='b')
     follow_the_node(team, 'a', f'{NET}.101')
@@ -332,6 +335,7 @@ def test_a_voter_with_a_new_address_keeps_its_vote(world):
     team.publish('try/with-the-vote-of-b')
 
 
+@slow
 def test_a_join_behind_a_closed_port_fails_and_can_be_repeated(world):
     hosts, nft = Hosts(world), need('nft')
     hosts.init()

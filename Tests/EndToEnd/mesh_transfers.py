@@ -3,7 +3,7 @@ import os, signal, subprocess
 from mesh_faults import small_disk
 from mesh_world import Mesh, built_by, holders
 from services import wait_until
-from tiers import long
+from tiers import long, slow
 from world import SHELL, busybox, finish, image, werf
 
 FILES = 2000
@@ -121,6 +121,7 @@ def test_a_node_is_killed_while_it_takes(world):
     assert world.weft(ours, 'run', 'app-3', '--', 'cat', '/number').output.strip() == '3'
 
 
+@slow
 def test_a_big_layer_comes_from_several_nodes(world):
     """The third node gets it from both that have it, as much from each as it can give."""
     mesh = Mesh(world)
@@ -175,6 +176,7 @@ def test_nodes_that_fetch_a_big_layer_give_it_to_each_other(world):
     assert len(sums) == 1 and '-' in sums.pop(), sums
 
 
+@slow
 def test_what_the_repo_has_does_not_come_to_the_client(world):
     """A client without a store publishes on top of layers that were made for another one. Who needs their bytes gets them."""
     mesh = Mesh(world, 'a')

@@ -12,7 +12,7 @@ from registries import docker_config
 from registry_proxy import RegistryProxy, error, respond
 from released_world import first_release_binary
 from services import wait_until
-from tiers import long
+from tiers import long, slow
 from world import RUN_SECONDS_MAX, SHELL, busybox, finish, image, need, werf
 
 BIG_BYTES = 3_000_000
@@ -173,6 +173,7 @@ def test_a_layer_streams_through_one_of_many_clients(world):
     assert not any(site.mesh[name].refused()['rights'] for name in 'ab')
 
 
+@slow
 def test_a_node_uploads_once_with_its_own_credentials(world):
     site = Site(world, handle=Tokens())
     docker_config(world, 'node-login', site.host, 'node', PASSWORDS['node'])
@@ -200,6 +201,7 @@ def test_a_node_uploads_once_with_its_own_credentials(world):
     assert {request.user for request in site.sent_by('a') if request.status in (201, 202)} == {'node'}
 
 
+@slow
 def test_a_node_uploads_with_a_token_of_the_client(world):
     tokens = Tokens()
     site = Site(world, handle=tokens)

@@ -6,7 +6,7 @@ from mesh_ledger import CLASSES, OTHER, leader, project, votes, with_ledger
 from mesh_nodes import METRICS, numbers
 from mesh_world import Mesh, within
 from services import wait_until
-from tiers import long
+from tiers import long, slow
 from world import busybox, finish
 
 CHANGE_SECONDS = 60
@@ -54,6 +54,7 @@ def published(mesh, repo):
     return {row['stage'] for row in json.loads(run.output)}
 
 
+@slow
 def test_one_is_added_and_another_removed(world):
     mesh = with_ledger(world, names='abcd')
     registry = mesh.registry()
@@ -108,6 +109,7 @@ def test_one_whose_data_is_gone_is_replaced(world):
     assert before and published(mesh, repo) == before
 
 
+@slow
 def test_another_node_takes_the_place_of_one_whose_host_is_gone(world):
     mesh = with_ledger(world, names='abcd')
     registry = mesh.registry()
@@ -129,6 +131,7 @@ def test_who_is_no_administrator_changes_no_voters(world):
     assert set(voters(mesh)) == set('abc')
 
 
+@slow
 def test_all_lose_their_data_and_a_copy_brings_it_back(world):
     mesh = with_ledger(world)
     registry = mesh.registry()
@@ -169,6 +172,7 @@ def test_all_lose_their_data_and_a_copy_brings_it_back(world):
     assert refused.code == 1 and 'the ledger still exists' in refused.all, refused
 
 
+@slow
 def test_one_has_data_and_no_majority_and_all_begin_anew(world):
     mesh = with_ledger(world)
     registry = mesh.registry()
@@ -195,6 +199,7 @@ def test_one_has_data_and_no_majority_and_all_begin_anew(world):
     assert before < published(mesh, repo)
 
 
+@slow
 def test_a_full_disk_stops_no_voter_for_good(world):
     mesh = with_ledger(world)
     node, place = mesh['a'], f'{mesh["a"].store}/ledger'
@@ -327,6 +332,7 @@ def test_three_full_voters_make_room(world):
     filled_up(world, 'abc')
 
 
+@slow
 def test_a_ledger_that_is_made_anew_takes_over_no_repo(world):
     mesh = with_ledger(world)
     registry = mesh.registry()

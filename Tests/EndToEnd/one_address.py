@@ -11,7 +11,7 @@ from platform_placement import shop, started
 from services import wait_until
 from stapel_images import stapel
 from thin_world import ThinClient
-from tiers import long
+from tiers import long, slow
 from world import busybox, finish, need, werf
 
 FRONT, FRONT_PORT = f'{NET}.200', 443
@@ -41,6 +41,7 @@ def fronted(world, fronts, workers, **options):
     return mesh
 
 
+@slow
 def test_a_build_uses_all_nodes_publishes_and_survives_its_relay(world):
     mesh = fronted(world, 'ab', 'cd', voters='c')
     mesh.start()
@@ -109,6 +110,7 @@ def scale_up(mesh, build, backlog):
     assert run.code == 0 and 'waiting up to 5m for a node' in run.errors and set(built_by(run)) == {'b'}, run
 
 
+@slow
 def test_a_client_without_workers_waits_and_counts_in_the_backlog(world):
     mesh, user = waiting_client(world)
     ours = user.checkout(project(world, 'app', 'RUN true'))

@@ -4,7 +4,7 @@ from images import push_shell
 from mesh_world import Mesh
 from registries import docker_config, said, small
 from services import free_port, wait_until
-from tiers import quick
+from tiers import quick, slow
 from world import busybox, image, need, werf
 
 # The deny list is read again every 15 s.
@@ -92,6 +92,7 @@ def test_a_node_is_a_cache_repo(world):
     check_node_as_cache(world, registry, project, [*flags, '--skip-tls-verify-registry', login])
 
 
+@slow
 def test_a_node_of_the_client_s_mesh_is_a_cache_repo(world):
     """Its certificate is believed, and the client's lets it push: nothing else is needed."""
     mesh, registry, project, flags, _ = node_as_cache(world)

@@ -4,7 +4,7 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from hostile_bases import Server
 from images import HandMade, entry, folder, push_shell, sha256, shell_layer, tar
 from services import Registry, Relay, wait_until
-from tiers import quick
+from tiers import quick, slow
 from two_builds import assert_once
 from world import Missing, RUN_SECONDS_MAX, SHELL, busybox, finish, image, need, werf
 
@@ -60,6 +60,7 @@ def test_no_registry_there(world):
     world.fails(project, 'build', f'--repo={registry.host}/shop', says=registry.host, timeout=60)
 
 
+@slow
 def test_a_registry_that_dies_while_it_is_pushed_to(world):
     registry = world.registry()
     base = push_shell(registry, busybox())

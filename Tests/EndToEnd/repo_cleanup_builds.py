@@ -7,7 +7,7 @@ from images import HandMade, tar
 from locks import Server
 from mesh_ledger import with_ledger
 from services import Relay, wait_until
-from tiers import long, quick
+from tiers import long, quick, slow
 from world import RUN_SECONDS_MAX, finish, image, werf
 
 RUN_TAG = '0-weft-cleanup-'
@@ -315,6 +315,7 @@ def service_tags(tags):
     return {tag for tag in tags if tag.startswith(('meta-', 'managed-image-', 'custom-tag-meta-')) or tag == 'cleanup'}
 
 
+@slow
 def test_a_meta_repo_holds_the_service_tags(world):
     shop = Shop(world)
     meta = f'--meta-repo={shop.host}/meta'

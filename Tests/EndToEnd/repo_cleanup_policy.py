@@ -9,7 +9,7 @@ from images import HandMade, entry, push_shell, tar
 from registry_proxy import error, respond, start_proxy
 from repo_cleanup_world import FILES, NO_RECENT, Shop, built_tag, check_whole, config, items
 from stapel_imports import document, take
-from tiers import long, quick
+from tiers import long, quick, slow
 from world import busybox, finish, image
 
 STAGED = 'FROM scratch AS builder\nCOPY base /base\nCOPY version /version\nFROM scratch\nCOPY --from=builder / /\nENV READY=yes\n'
@@ -319,6 +319,7 @@ def test_bad_input_stops_before_the_first_request(world):
     assert proxy.requests == []
 
 
+@slow
 def test_doubts_about_the_repo_and_rejected_deletions(world):
     proxy = start_proxy(world)
     shop = Shop(world, {'Dockerfile': STAGED, 'base': '1', 'werf.yaml': config(image('app', staged=True))},
@@ -443,6 +444,7 @@ def check_kills(world, rounds):
     shop.check_builds_nothing('main', arguments=[final])
 
 
+@slow
 def test_kills_at_random_points(world):
     check_kills(world, rounds=1)
 

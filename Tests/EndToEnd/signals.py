@@ -2,7 +2,7 @@
 import contextlib, re, signal, subprocess
 from images import push_shell
 from kills import project
-from tiers import quick
+from tiers import quick, slow
 from traces import areas, assert_clean
 from world import busybox, finish, image, werf
 
@@ -47,10 +47,12 @@ def test_interrupted(world):
     check(world, signal.SIGINT)
 
 
+@slow
 def test_terminated(world):
     check(world, signal.SIGTERM)
 
 
+@slow
 def test_hung_up(world):
     # Whoever runs the tests may have been told to ignore it, and so would weft.
     before = signal.signal(signal.SIGHUP, signal.SIG_DFL)

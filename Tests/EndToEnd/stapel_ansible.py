@@ -14,7 +14,7 @@ from doctor import cover, doctor
 from images import HandMade, entry, files, folder, link, tar
 from mesh_world import Mesh, built_by
 from packaging import bootstrap, output
-from tiers import host_network, long
+from tiers import host_network, long, slow
 from workers import leave_host_network
 from world import Missing, busybox, need, werf
 
@@ -218,6 +218,7 @@ def test_what_is_missing_is_named(world):
     fails(base, 'debug: {msg: x}', 'ansible-core')
 
 
+@slow
 def test_only_a_node_with_ansible_runs_tasks(world):
     need_ansible()
     mesh = Mesh(world, 'ab', start=False)

@@ -8,7 +8,7 @@ from mesh_world import Mesh
 from services import wait_until
 from stapel_images import allowing, edit, rebuilt, sha, stapel, tag
 from stapel_mounts import KEPT, TEMPORARY, hide_bash, temporary_directories
-from tiers import long
+from tiers import long, slow
 from world import SHELL, busybox, finish, image, need, werf
 
 SECRET = 'a-long-token'
@@ -45,6 +45,7 @@ def relay(name, base, *mounts, setup='cp /scratch/word /word'):
     return stapel(name, base, mount=[TEMPORARY, *mounts], shell={'install': f'echo {name} > /scratch/word', 'setup': setup})
 
 
+@slow
 def test_stages_run_where_their_mounts_and_interpreters_are(world):
     mesh = Mesh(world, start=False)
     start_without_bash(world, mesh['a'])

@@ -5,7 +5,7 @@ import re
 from images import push_shell
 from mesh_world import Mesh, built_by, holders
 from services import wait_until
-from tiers import quick
+from tiers import quick, slow
 from world import SHELL, busybox, image, werf
 
 KINDS = {'plain': False, 'staged': True}
@@ -121,6 +121,7 @@ def test_steps_after_a_copy_of_unchanged_files_are_cache_hits(world):
     check_copies(world, lambda _: [])
 
 
+@slow
 def test_steps_after_a_copy_of_unchanged_files_are_cache_hits_on_another_node(world):
     mesh = Mesh(world, 'ab')
     check_copies(world, lambda number: only_on(mesh, 'ab'[number % 2]))

@@ -3,7 +3,7 @@ import os, threading
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from full_disk import disk
 from mesh_world import CLIENT, Mesh, built_by, within
-from tiers import quick
+from tiers import quick, slow
 from world import SHELL, busybox, image, need, werf
 
 HANG_SECONDS_MAX = 30
@@ -71,6 +71,7 @@ def test_a_changed_address_is_added_again(world):
     world.fails(made, 'build', says=['Dockerfile:4:1', '404'])
 
 
+@slow
 def test_nodes_get_an_address_from_the_client(world):
     """Only the client reaches the server, and only the node its own metrics; each build gets what the address holds then."""
     mesh = Mesh(world, 'a')
@@ -249,6 +250,7 @@ def test_steps_at_once_may_listen_on_one_port(world):
     expect(world.build(made, timeout=60), 'one 42', 'other 42')
 
 
+@slow
 def test_a_step_that_fills_a_node_s_disk_is_ended(world):
     """Before the disk is full. It is tried four times, as another node may have more room; a step beside it goes on."""
     mesh = Mesh(world, 'a', start=False, capacity={'slots': 2, 'memory': '1GiB', 'reserve': '100MiB'},

@@ -4,7 +4,7 @@ from images import push_shell
 from mesh_ledger import project as random_project, reports_of, start_both, with_ledger
 from mesh_world import Mesh
 from services import free_port, wait_until
-from tiers import quick
+from tiers import quick, slow
 from two_builds import assert_equal, assert_once, project
 from world import RUN_SECONDS_MAX, busybox, finish
 
@@ -80,6 +80,7 @@ def test_two_hosts_publish_each_stage_once(world):
     assert ids, 'no client id in the repo'
 
 
+@slow
 def test_a_lock_server_that_dies_and_comes_back(world):
     registry, locks, ours = with_client_id(world)
     for number in range(3):
@@ -134,6 +135,7 @@ def ask(locks, space, verb, body):
         return json.load(answer)
 
 
+@slow
 def test_with_a_mesh_the_lock_is_taken_besides(world):
     """Each client makes other bytes, and the ledger has them agree."""
     mesh = with_ledger(world, 'a', 'a')
@@ -153,6 +155,7 @@ def test_with_a_mesh_the_lock_is_taken_besides(world):
     world.fails(ours, 'build', f'--repo={registry.host}/other', *wrong, says=['`locks`', 'http://HOST:PORT'])
 
 
+@slow
 def test_locks_of_the_mesh_are_had_without_a_voter(world):
     """Clients name the mesh, and no address that could be down."""
     mesh = with_ledger(world, locks={'listen': '0.0.0.0:55581'})

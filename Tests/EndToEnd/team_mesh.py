@@ -12,6 +12,7 @@ from mesh_world import Mesh, built_by
 from services import wait_until
 from thin_clients import small
 from thin_world import ThinClient
+from tiers import slow
 from token_registry import TokenRegistry
 from world import RUN_SECONDS_MAX, busybox, finish, need
 
@@ -51,6 +52,7 @@ def join_commands(output):
     return [line.split() for line in re.findall(r'weft (mesh join \S+ \S+)$', output, re.MULTILINE)]
 
 
+@slow
 def test_four_commands_form_a_mesh_in_which_user_65534_builds_the_example(world):
     hosts = Hosts(world, 'abc')
     user, registry = hosts.user, hosts.repos

@@ -14,7 +14,7 @@ from multiarch import FOREIGN, HOST, index_entries, push_base
 from services import Relay
 from stapel_images import allowing, edit, stapel
 from thin_world import ThinClient, give
-from tiers import long, quick
+from tiers import long, quick, slow
 from verification import UNSTEADY
 from world import SHELL, busybox, image, werf
 
@@ -77,6 +77,7 @@ def assert_nothing_unpacked(client):
     assert os.path.isdir(client.store + '/layers') and not glob.glob(client.store + '/layers/*/fs')
 
 
+@slow
 def test_every_kind_of_stage_with_and_without_a_repo(world):
     mesh, client = thin(world)
     registry = mesh.registry()

@@ -3,14 +3,20 @@ import glob
 import importlib
 import os
 
-TIERS = ('quick', 'standard', 'long')
-# CI runs one share of the long tests, chosen by its seed.
-LONG_SHARES = 16
+TIERS = ('quick', 'standard', 'slow', 'long')
+# CI runs one share of each of these tiers, chosen by its seed.
+SHARES = {'slow': 4, 'long': 16}
 
 
 def quick(test):
     """Runs in `cluster-config/test` without flags."""
     test.tier = 'quick'
+    return test
+
+
+def slow(test):
+    """Runs when it or its file is named, and with `--long`; CI runs a share of these (Testing.md#tiers)."""
+    test.tier = 'slow'
     return test
 
 
@@ -48,10 +54,10 @@ def discover():
     return found
 
 
-def long_share(tests, seed):
-    """Titles of the long tests that a run with this seed takes. Any LONG_SHARES consecutive seeds cover all but `very_long`."""
-    titles = [title for title, test in tests.items() if tier_of(test) == 'long' and getattr(test, 'is_in_shares', True)]
-    return titles[seed % LONG_SHARES::LONG_SHARES]
+def share(tests, tier, seed):
+    """Titles of the tier's tests for this seed. Any SHARES[tier] consecutive seeds cover all but `very_long`."""
+    titles = [title for title, test in tests.items() if tier_of(test) == tier and getattr(test, 'is_in_shares', True)]
+    return titles[seed % SHARES[tier]::SHARES[tier]]
 
 
 def named(tests, name):

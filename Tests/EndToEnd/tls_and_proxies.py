@@ -6,7 +6,7 @@ from pathlib import Path
 
 from repo_cleanup_kubernetes import FaultyCluster, kubeconfig, page
 from synchronization import LockServer
-from tiers import long
+from tiers import long, slow
 from tunnels import LOGIN, ConnectProxy, Front, SocksProxy, certificate
 from vendor_apis import project_without_history
 
@@ -41,6 +41,7 @@ class Services:
         return run.report['Images']['app']['DockerImageName']
 
 
+@slow
 def test_the_places_of_cas(world):
     services, other = Services(world), certificate(world, 'other')
     ca, folder, empty = Path(services.ca).read_text(), Path(world.path('cas')), world.path('empty')

@@ -6,6 +6,7 @@ from images import push_shell
 from mesh_uploads import PASSWORDS, Site
 from registries import docker_config
 from registry_proxy import error, respond, start_proxy
+from tiers import slow
 from world import busybox, image, werf
 
 JOB, READER = 'client', 'reader'
@@ -42,6 +43,7 @@ def copying(world, base, folder=None):
     return world.project({'Dockerfile': f'FROM {base}\nCOPY f /f\n', 'f': 'f', 'werf.yaml': werf(image('app'))}, folder=folder)
 
 
+@slow
 def test_the_job_pushes_and_deletes_and_the_reader_pulls_the_base(world):
     registry = world.registry()
     base = push_shell(registry, busybox())
