@@ -1,5 +1,7 @@
 """The README and the guides: their commands work as written, and print what the pages show."""
-from guide_runner import ROOT, is_printed, run_guide
+import re
+
+from guide_runner import ROOT, commands_of, is_printed, run_guide
 from tiers import quick
 
 
@@ -29,4 +31,10 @@ def test_a_wrong_page_fails(world):
 
 @quick
 def test_readme(world):
-    assert run_guide(world, (ROOT / 'README.md').read_text())[-1].endswith('Hello\n')
+    def without_times(text):
+        return re.sub(r'[\d.]+ seconds', 'seconds', text)
+    readme = (ROOT / 'README.md').read_text()
+    [output] = run_guide(world, readme)
+    [shown] = [text for block in commands_of(readme) for text in block.shown]
+    # The README's output must also match in its spaces, which run_guide ignores.
+    assert without_times(shown) in without_times(output) and output.splitlines()[-1] == 'Hello', output
