@@ -11,7 +11,7 @@ from docker_world import STAMP, Builder, pulling_from
 from mesh_operations import sleepers
 from mesh_uploads import BIG_BYTES, Site, assert_not_stored
 from mesh_world import Mesh
-from registry_proxy import RegistryProxy, error
+from registry_proxy import error, start_proxy
 from services import wait_until
 from tiers import long, quick
 
@@ -25,11 +25,6 @@ def assert_no_layer_in(store):
 
 def blobs(registry, repository, tag):
     return [layer['digest'] for layer in registry.manifest(repository, tag)[0]['layers']]
-
-
-def proxy_of(world, registry, handle=lambda request: None):
-    world.services.append(proxy := RegistryProxy(registry, handle))
-    return proxy
 
 
 def uploads(proxy, digest):
@@ -86,8 +81,8 @@ def test_jobs_with_empty_stores_and_a_server_receive_no_layer(world):
 
 def test_a_shared_layer_is_uploaded_once_unless_the_registry_denies_the_mount(world):
     _, buildx = served(world)
-    proxy = proxy_of(world, buildx.registry, lambda request: error(403, 'DENIED', 'no access')
-                     if request.repository == 'stranger' and 'mount' in request.query else None)
+    proxy = start_proxy(world, lambda request: error(403, 'DENIED', 'no access')
+                        if request.repository == 'stranger' and 'mount' in request.query else None, buildx.registry)
     directory = buildx.bake_directory({name: (f'{BIG}LABEL name={name}\n', None) for name in 'abc'})
     run = buildx.start(directory, 'bake', '--push', '--provenance=false',
                        *(f'--set={name}.tags={proxy.host}/{name}' for name in 'abc')).finish()

@@ -72,21 +72,27 @@ def script_of(blocks):
     return '\n'.join(parts)
 
 
+def path_with_weft(world):
+    """A PATH on which `weft` is the program under test."""
+    tools = Path(world.path('tools'))
+    if not tools.exists():
+        tools.mkdir()
+        (tools / 'weft').symlink_to(world.program)
+    return f'{tools}:{os.environ["PATH"]}'
+
+
 def run_guide(world, text, directory=None, registry=None, **variables):
-    """Runs in an empty home directory, with a store of its own. `registry` stands for localhost:5000, and programs in
-    `world.path('bin')` come first on the PATH. Returns the output of each block."""
+    """Runs in an empty home directory, with a store of its own. `registry` stands for localhost:5000.
+    Returns the output of each block."""
     need('git')
     busybox()
     blocks = commands_of(text)
     assert blocks, 'the page has no commands to run'
-    tools, home, log = (Path(world.path(name)) for name in ('bin', 'user', 'guide.log'))
-    tools.mkdir(exist_ok=True)
+    home, log = Path(world.path('user')), Path(world.path('guide.log'))
     home.mkdir(exist_ok=True)
-    if not (tools / 'weft').exists():
-        (tools / 'weft').symlink_to(world.program)
     identity = {f'GIT_{role}_{key}': value for role in ('AUTHOR', 'COMMITTER')
                 for key, value in (('NAME', 'test'), ('EMAIL', 'test@localhost'))}
-    environment = world.environment(PATH=f'{tools}:{os.environ["PATH"]}', WERF_BACKEND_STORAGE_PATH=world.store, **identity)
+    environment = world.environment(PATH=path_with_weft(world), WERF_BACKEND_STORAGE_PATH=world.store, **identity)
     address = f'localhost:{(registry or world.registry()).port}'
     # A pipe would stay open for as long as a daemon that a command has started.
     with log.open('w') as file:

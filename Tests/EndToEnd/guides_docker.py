@@ -1,13 +1,12 @@
 """The guides that build on one host: their commands work as written, and print what the pages show."""
 import re
-import shutil
 import subprocess
 from pathlib import Path
 
 from guide_runner import MANUAL, ROOT, run_guide
 from multiarch import FOREIGN, busybox_for
 from tiers import quick, slow
-from world import BUSYBOX, busybox
+from world import busybox
 
 
 def split_at(page, heading):
@@ -38,11 +37,7 @@ def test_getting_started(world):
 def test_commands_for_the_example(world):
     busybox()
     example = Path(world.path('weft-example'))
-    shutil.copytree(ROOT / 'cluster-config/example', example)
-    for arguments in (['init', '-q'], ['add', '-A'], ['commit', '-qm', 'Add the example']):
-        subprocess.run(['git', '-c', 'user.name=test', '-c', 'user.email=test@localhost', *arguments], cwd=example,
-                       env=world.environment(), check=True)
-    shutil.copy(BUSYBOX, example / 'base/busybox')
+    subprocess.run([ROOT / 'cluster-config/copy-example', example], env=world.environment(), check=True)
     foreign = example / 'base/foreign' / FOREIGN.removeprefix('linux/')
     foreign.mkdir()
     (foreign / 'busybox').write_bytes(busybox_for(FOREIGN))

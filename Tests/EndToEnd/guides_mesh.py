@@ -1,10 +1,9 @@
 """Mesh.md and the everyday tasks of Operating.md, on real nodes: the commands work, and print what the pages show."""
-import os
 import re
 import shlex
 from pathlib import Path
 
-from guide_runner import MANUAL, commands_of, is_printed
+from guide_runner import MANUAL, commands_of, is_printed, path_with_weft
 from mesh_join import GROWTH_SECONDS_MAX, Hosts
 from mesh_recovery import RECOVERY
 from services import Deadline, wait_until
@@ -32,9 +31,6 @@ class Reader(Hosts):
         self.examples = {f'10.0.0.{number}:': f'{self.addresses[host]}:' for number, host in enumerate(NODES, 1)}
         self.examples['registry.example.com'] = self.network.registry().host
         self.tokens = {}
-        self.tools = Path(world.path('tools'))
-        self.tools.mkdir()
-        (self.tools / 'weft').symlink_to(world.program)
 
     def shell(self, host, script):
         home = Path(self.world.path('homes', host))
@@ -45,7 +41,7 @@ class Reader(Hosts):
         if host in NODES:
             script = re.sub(r'weft mesh (init|join)', lambda hit: f'{hit[0]} {shlex.join(map(str, self.flags(host)))}', script)
         run = self.run(host, '-ec', f'exec 2>&1; cd; {SCP}{script}', program='bash', HOME=str(home), WEFT_MESH='',
-                       PATH=f'{self.tools}:{os.environ["PATH"]}', WEFT_NODE_DIR=str(self.directory(host)),
+                       PATH=path_with_weft(self.world), WEFT_NODE_DIR=str(self.directory(host)),
                        WERF_BACKEND_STORAGE_PATH=str(home / 'store'), WERF_INSECURE_REGISTRY='1')
         assert run.code == 0 or QUERY.fullmatch(script), f'on {host}:\n{script}{run}'
         printed = run.output

@@ -1,6 +1,7 @@
 """The README and the manual: links resolve, and generated and quoted text is current."""
 import os
 import re
+from collections import Counter
 from pathlib import Path
 
 from guide_runner import MANUAL, ROOT
@@ -68,7 +69,7 @@ def test_readme_leads_to_an_index_of_every_page(world):
 @quick
 def test_no_page_repeats_a_heading(world):
     """A link to the second one would resolve, and lead to the first."""
-    repeated = {f'{page.name}#{anchor}' for page in pages() for anchor in anchors(page) if anchors(page).count(anchor) > 1}
+    repeated = {f'{page.name}#{anchor}' for page in pages() for anchor, count in Counter(anchors(page)).items() if count > 1}
     assert not repeated, sorted(repeated)
 
 

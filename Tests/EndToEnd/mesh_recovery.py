@@ -1,11 +1,11 @@
 """Each procedure of Operating.md, with the commands of that page; afterwards rights, revocations and voters are intact."""
 import json
-import os
 import re
 import shutil
 import signal
 from pathlib import Path
 
+from guide_runner import path_with_weft
 from manual import FENCE, MANUAL
 from mesh_join import CLASSES, Hosts
 from mesh_world import NET, ip
@@ -39,9 +39,6 @@ class Team(Hosts):
         for host in nodes:
             self.join(host, self.token('node', '--class', 'trial'))
         self.running = set(voters + nodes)
-        self.tools = Path(world.path('tools'))
-        self.tools.mkdir()
-        (self.tools / 'weft').symlink_to(world.program)
         self.forks = self.identity('forks', '--class', 'trial')
         self.revoked = [self.identity('ann')]
         self.deny('ann')
@@ -97,7 +94,7 @@ class Team(Hosts):
 
     def shell(self, host, line):
         line = line.replace('/etc/weft/ca', f'{self.directory("a")}/ca').replace('/etc/weft', str(self.directory(host)))
-        return self.ok(host, '-ec', SCP + line, program='bash', PATH=f'{self.tools}:{os.environ["PATH"]}',
+        return self.ok(host, '-ec', SCP + line, program='bash', PATH=path_with_weft(self.world),
                        WEFT_MESH=str(self.directory(host) / 'mesh.yaml')).all
 
     def follow(self, heading, block=0, examples=()):
