@@ -131,7 +131,6 @@ def test_who_is_no_administrator_changes_no_voters(world):
     assert set(voters(mesh)) == set('abc')
 
 
-@slow
 def test_all_lose_their_data_and_a_copy_brings_it_back(world):
     mesh = with_ledger(world)
     registry = mesh.registry()

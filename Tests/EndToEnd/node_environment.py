@@ -8,7 +8,7 @@ from pathlib import Path
 from mesh_join import SMALL, Hosts, shop
 from mesh_world import NET, built_by, ip
 from services import wait_until
-from tiers import long, slow
+from tiers import long
 
 SECONDS_MAX = 90
 
@@ -71,7 +71,6 @@ class Containers(Hosts):
         return dict(zip(('JOIN', 'TOKEN'), self.token(*words)[2:], strict=True))
 
 
-@slow
 def test_a_worker_joins_once_and_keeps_its_name_at_a_new_address(world):
     hosts = Containers(world)
     hosts.refuses('a', 'needs exactly one of')

@@ -41,7 +41,6 @@ def fronted(world, fronts, workers, **options):
     return mesh
 
 
-@slow
 def test_a_build_uses_all_nodes_publishes_and_survives_its_relay(world):
     mesh = fronted(world, 'ab', 'cd', voters='c')
     mesh.start()

@@ -9,7 +9,6 @@ from kubernetes_locks import Cluster
 from repo_cleanup_world import Shop, built_tag, check_whole, config, items
 from services import free_port, wait_until
 from stapel_imports import document, take
-from tiers import slow
 from vendor_apis import Server, old_stage, project_without_history, reply
 from world import busybox
 
@@ -133,7 +132,6 @@ def test_what_a_cluster_uses_stays(world):
         assert registry.config('shop', tags[name])['config']['Labels']['name'] == name
 
 
-@slow
 def test_a_deployed_image_keeps_its_stages_and_import_sources(world):
     cluster, registry = Cluster(world), world.registry()
     base = push_shell(registry, busybox())
@@ -191,7 +189,6 @@ def page(kind='Pod', items=(), **metadata):
     return reply(200, {'kind': kind + 'List', 'metadata': metadata, 'items': list(items)})
 
 
-@slow
 def test_a_list_that_is_not_whole_stops_the_run(world):
     registry, project = world.registry(), project_without_history(world)
     used, unused = (old_stage(registry, 'shop', name) for name in ('used', 'unused'))

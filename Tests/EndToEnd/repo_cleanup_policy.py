@@ -319,7 +319,6 @@ def test_bad_input_stops_before_the_first_request(world):
     assert proxy.requests == []
 
 
-@slow
 def test_doubts_about_the_repo_and_rejected_deletions(world):
     proxy = start_proxy(world)
     shop = Shop(world, {'Dockerfile': STAGED, 'base': '1', 'werf.yaml': config(image('app', staged=True))},
