@@ -6,7 +6,7 @@ package import Solver
 import Stages
 import Synchronization
 
-/// Numbers for nodes, ways to their workers, and news of who came and went.
+/// Numbers the nodes, makes their workers, and tells the coordinator which join and leave.
 package final class MeshNodes: Sendable {
     private struct State {
         var nodes: [String: KnownNode] = [:]
@@ -14,14 +14,6 @@ package final class MeshNodes: Sendable {
         var next: UInt32 = 1
         var makeWorker: (@Sendable (PeerAddress) -> any WorkerLink)?
         var own: (alone: NodeArrival, withOthers: NodeArrival)?
-        /// By address, why the node there does not answer.
-        var troubles: [PeerAddress: any Error] = [:]
-        /// Where nodes are, as one of them said last.
-        var told: Set<PeerAddress> = []
-        /// Who is asked at this moment: one that has fallen silent holds up nobody else.
-        var asked: Set<PeerAddress> = []
-        /// The address, as text, up to which it was everybody's turn.
-        var lastAsked = ""
         /// Nil where nodes get no reports.
         var demand: DemandShares?
 
@@ -37,25 +29,13 @@ package final class MeshNodes: Sendable {
         func ownArrival(after before: MeshCoverage) -> NodeArrival? { before == coverage ? nil : ownArrival }
     }
 
-    /// What a node said of itself, and, if it was asked, where others are.
-    private struct Answer {
-        let name: String
-        let address: PeerAddress
-        let desk: NodeDesk
-        let card: NodeCard
-        let version: UInt32
-        let others: [PeerAddress]
-    }
+    private typealias Answer = NodeDiscovery.Answer
 
-    /// Between two looks at who is there.
+    /// The time between two polls.
     private static let lookInterval = Duration.seconds(1)
-    /// A build begins without nodes that say nothing for so long after another one did; they join when they answer.
-    private static let patience = Duration.seconds(1)
-    /// Nodes that are asked at the same time: each costs a handshake.
-    private static let asksMax = 32
 
     private let links: any NodeLinks
-    private let join: [PeerAddress]
+    private let discovery: NodeDiscovery
     private let buildClass: String
     private let allowsEmulation: Bool
     private let sleep: @Sendable (Duration) async throws -> Void
@@ -68,7 +48,7 @@ package final class MeshNodes: Sendable {
         sleep: @escaping @Sendable (Duration) async throws -> Void
     ) {
         self.links = links
-        self.join = join
+        discovery = NodeDiscovery(links, join: join, sleep: sleep)
         self.buildClass = buildClass
         self.allowsEmulation = allowsEmulation
         self.sleep = sleep
@@ -86,19 +66,18 @@ package final class MeshNodes: Sendable {
             let nodes = state.nodes.filter(\.value.isPresent).map {
                 MeshOutage.Node(name: $0.key, refusal: $0.value.refusal, classes: $0.value.classes)
             }
-            let failures = join.compactMap { address in state.troubles[address].map { (address, $0) } }
-            return MeshOutage(nodes: nodes, failures: failures, buildClass: buildClass)
+            return MeshOutage(nodes: nodes, failures: discovery.joinFailures, buildClass: buildClass)
         }
     }
 
-    /// Those that are there, in the order of their names.
+    /// The present nodes, in the order of their names.
     package var holders: [NodePlace] {
         state.withLock { state in
             state.nodes.filter(\.value.isPresent).map { NodePlace(name: $0.key, address: $0.value.address) }
         }.sorted { $0.name < $1.name }
     }
 
-    /// Those that may keep the build's record. A node that does not build its class must not see its log.
+    /// The nodes that may keep the build's record. A node that does not build its class must not see its log.
     package var recordKeepers: [NodePlace] {
         state.withLock { state in
             state.nodes.filter { $1.isPresent && $1.version >= RecordQuery.version && $1.classes.contains(buildClass) }
@@ -146,7 +125,7 @@ package final class MeshNodes: Sendable {
         links.hear { [weak self] in self?.lose($0.name, $0.reason) }
         state.withLock { $0.makeWorker = makeWorker }
         // One that is reached at two addresses has answered twice.
-        let answers = Dictionary(await firstAnswers().map { ($0.name, $0) }) { $1 }
+        let answers = Dictionary(await discovery.firstAnswers(ask).map { ($0.name, $0) }) { $1 }
         return answers.sorted { $0.key < $1.key }.compactMap { meet($0.value) }
     }
 
@@ -174,10 +153,10 @@ package final class MeshNodes: Sendable {
     package func run() async {
         await withDiscardingTaskGroup { group in
             while (try? await sleep(Self.lookInterval)) != nil {
-                for (address, isTeller) in nextAsked() {
+                for (address, listsMembers) in discovery.beginPolls(present: holders.map(\.address)) {
                     group.addTask {
-                        let answer = await self.ask(address, isTeller: isTeller)
-                        self.state.withLock { _ = $0.asked.remove(address) }
+                        let answer = await self.ask(address, listsMembers: listsMembers)
+                        self.discovery.endPoll(of: address)
                         guard let answer else { return }
                         self.tell(answer)
                         await self.report(to: answer)
@@ -202,7 +181,7 @@ package final class MeshNodes: Sendable {
         }
     }
 
-    // MARK: Who is there
+    // MARK: Joining and leaving
 
     private func lose(_ name: String, _ reason: String) {
         let changes = state.withLock { state -> [NodeChange] in
@@ -217,103 +196,20 @@ package final class MeshNodes: Sendable {
         for change in changes { sender.yield(change) }
     }
 
-    /// Those whose turn it is, of all that a node told of, and of them one that is there to tell again. Where they are too
-    /// many for one look, the next one goes on with the others.
-    private func nextAsked() -> [(PeerAddress, isTeller: Bool)] {
-        state.withLock { state in
-            let present = state.nodes.values.filter(\.isPresent).map(\.address)
-            let free = state.told.union(present.isEmpty ? join : []).subtracting(state.asked)
-                .sorted { "\($0)" < "\($1)" }
-            let start = free.firstIndex { "\($0)" > state.lastAsked } ?? 0
-            let next = (free[start...] + free[..<start]).prefix(max(Self.asksMax - state.asked.count, 0))
-            if let last = next.last { state.lastAsked = "\(last)" }
-            state.asked.formUnion(next)
-            let teller = next.first(where: present.contains)
-            return next.map { ($0, isTeller: teller == nil || $0 == teller) }
-        }
-    }
-
-    private enum News {
-        case answer(Answer?)
-        /// Nothing came since there were so many answers.
-        case silence(since: Int)
-    }
-
-    /// Whether everybody of whom the nodes tell has answered: who else is in the config is not there.
-    private static func isWhole(_ answers: [Answer]) -> Bool {
-        let found = Set(answers.compactMap { PeerAddress($0.card.peerAddress) })
-        let told = Set(answers.flatMap(\.others))
-        return !told.isEmpty && told.isSubset(of: found)
-    }
-
-    /// Asks everybody side by side: those of the config, then those of whom they tell. A node that says nothing is waited
-    /// for only while none with slots has answered, and a little longer when others say that it is there.
-    private func firstAnswers() async -> [Answer] {
-        await withTaskGroup(of: News.self) { group in
-            var (answers, waiting, met, open) = ([Answer](), join, Set(join), 0)
-            func askNext() {
-                while open < Self.asksMax, !waiting.isEmpty {
-                    let address = waiting.removeFirst()
-                    open += 1
-                    group.addTask { .answer(await self.ask(address, isTeller: self.join.contains(address))) }
-                }
-            }
-            askNext()
-            while open > 0, !Self.isWhole(answers), let news = await group.next() {
-                switch news {
-                case .silence(let count):
-                    if count == answers.count, answers.contains(where: { $0.card.slots > 0 }) { open = 0 }
-                case .answer(let answer):
-                    open -= 1
-                    if let answer {
-                        answers.append(answer)
-                        waiting += answer.others.filter { met.insert($0).inserted }
-                        let count = answers.count
-                        group.addTask { [sleep] in
-                            try? await sleep(Self.patience)
-                            return .silence(since: count)
-                        }
-                    }
-                    askNext()
-                }
-            }
-            group.cancelAll()
-            return answers
-        }
-    }
-
-    /// Nil when nobody answers there.
-    private func ask(_ address: PeerAddress, isTeller: Bool) async -> Answer? {
-        do {
-            let own = try await links.resolve(address)
-            let (name, desk) = try await links.node(at: own)
-            let rows = isTeller ? try await desk.members().rows : []
-            // Last: what it says of the node's work is soon out of date.
-            let card = try await desk.card()
-            let others = rows.filter { $0.state == .alive || $0.state == .suspect }
-                .compactMap { PeerAddress($0.peerAddress) }
-            state.withLock { state in
-                state.troubles[address] = nil
-                if !others.isEmpty { state.told = Set(others) }
-            }
-            // Without a link it is lost in `meet`.
-            let version = links.system.protocolVersion(of: name) ?? ProtocolVersion.oldest
-            return Answer(name: name, address: own, desk: desk, card: card, version: version, others: others)
-        } catch {
-            let lost = state.withLock { state in
-                if !Task.isCancelled { state.troubles[address] = error }
-                return error is NodeTrouble ? state.nodes.first { $1.isPresent && $1.address == address }?.key : nil
-            }
-            if let lost { lose(lost, "\(error)") }
+    /// Nil when no node answers there.
+    @Sendable private func ask(_ address: PeerAddress, listsMembers: Bool) async -> Answer? {
+        do { return try await discovery.ask(address, listsMembers: listsMembers) } catch {
+            let lost = state.withLock { $0.nodes.first { $1.isPresent && $1.address == address }?.key }
+            if let lost, error is NodeTrouble { lose(lost, "\(error)") }
             return nil
         }
     }
 
-    /// A node that is there, and its arrival if it takes work; told again and again, as a coordinator may have given one up
-    /// for a while. One that takes none is told of once: it remembers what it made.
+    /// Gives the arrival of a node that takes work at every poll, since the coordinator may have dropped it meanwhile. A node
+    /// that takes none arrives once, for its step cache.
     private func meet(_ answer: Answer, tellsOwn: Bool = false) -> NodeArrival? {
         let met = note(answer, tellsOwn: tellsOwn)
-        // Whoever hears of links that end may have heard of this one before the node was noted.
+        // The link may have closed before the node was noted, and `lose` then ignored it.
         guard links.system.linkedNodes.contains(answer.name) else {
             lose(answer.name, "its connection closed during setup")
             return nil
