@@ -80,6 +80,22 @@ import Testing
         #expect(Self.places(of: ["actor ", "Mutex<", "Mutex(", "NSLock", "DispatchQueue"], in: Self.pure) == [])
     }
 
+    /// Otherwise a server's variables would reach its callers' builds.
+    @Test func `of builds takes variables from the build's environment`() {
+        let modules: Set = [
+            "BuildDriver", "BuildInputs", "BuildKitServer", "BuildKitSession", "DockerFlags", "DockerOutputs",
+            "DockerfileFrontend", "Executor", "Fetching", "Publishing", "RemoteExecution",
+        ]
+        let readers = Self.files(of: modules).filter {
+            !Self.places(of: ["processInfo.environment", "getenv(", "inheritedEnvironment("], in: [$0]).isEmpty
+        }
+        let ofHost = ["BuildEnvironment", "DefaultStore", "RegistryConfiguration+Host"]
+        let neverServed = [
+            "CleanupSession", "ManagedImages+Project", "ProjectIncludes", "ProjectRepository", "UserTerminal",
+        ]
+        #expect(Set(readers.map(\.name)) == Set((ofHost + neverServed).map { $0 + ".swift" }))
+    }
+
     @Test func `says how many events a stream keeps`() {
         for file in SourceTree.sources where file.isSwift {
             for (number, text) in file.code where text.contains("AsyncStream.makeStream(") {

@@ -1,56 +1,38 @@
-// The parts of this node that commands join: store, registry client, repo, runner, coordinator.
-import BlobExchange
+// What belongs to one build: its flags, variables, registry access, repos, log and stop signal.
 package import BlobStore
 package import CommandSupport
-import Digests
-package import Executor
 package import Fetching
 import FoundationEssentials
-import Images
 import Layers
-import Ledgers
-package import Linux
-package import Logging
+import Linux
+package import MeshAccess
 package import Projects
 package import Publishing
-package import Registry
+import Registry
 package import Reports
-import Sandbox
-import Scheduling
-import Settings
-import Stages
-import SystemPackage
-import Tasks
 
-/// Everything that a build on this node needs beside the project.
-package struct NodeParts {
-    package let store: Store
-    package private(set) var client: RegistryClient
-    private(set) var remotes: RemoteFiles
-    package private(set) var flags: RepoOptions
-    package let threads: BlockingThreads
-    package private(set) var signals: StopSignals
-    package let logger: Logger
-    /// Why this host cannot run steps; nil when it can.
-    private(set) var obstacle: String?
-    let others: OtherRepos
-    let lockPlace: LockPlace
-    private let networks: BuildNetworks
-    private let watchdog: StepWatchdog
-    package let runtimes: RuntimeChoice
-    /// Nil: each image's own.
-    private(set) var backendNetwork: BackendNetwork?
-    private let compression: CompressionSetting?
-    private(set) var recordTap = RecordTap()
+/// No field has a default, so each initializer must decide it: a served build inherits nothing from its server by omission.
+package struct BuildEnvironment: Sendable {
+    package let host: BuildHost
+    package let repos: BuildRepos
+    package let signals: StopSignals
+    package let report: @Sendable (BuildEvent) -> Void
+    /// The variables that secrets and werf's switches are read from. A served build has none.
+    let variables: [String: String]
+    /// The variables with which git and ssh run.
+    let toolVariables: [String: String]
+    let remotes: RemoteFiles
+    /// Why this build runs no step on this host; nil when it may.
+    let obstacle: String?
+    /// Nil where each image's own network counts.
+    let backendNetwork: BackendNetwork?
+    let recordTap: RecordTap
     /// Nil in a command's own build.
-    private(set) var server: BuildServer?
-    private let runners: NodeRunner.Shared
-    private let layerGate = KeyedFlights<BlobDigest>()
-    /// Shared by everything that reports.
-    package private(set) var report: @Sendable (BuildEvent) -> Void
+    let siblings: BuildServer.Shared?
+    private let compression: CompressionSetting?
 
-    static let platform = OpenedProject.hostPlatform
-
+    /// The environment of a command, on a host of its own. It must be closed.
+    ///
     /// - Parameters:
     ///   - network: --backend-network.
     ///   - isReadOnly: the command pushes nothing, so it never asks for the permission to.
@@ -58,23 +40,18 @@ package struct NodeParts {
         _ flags: RepoOptions, network: String? = nil, compression: CompressionOptions = CompressionOptions(),
         isReadOnly: Bool = false, report: @escaping @Sendable (BuildEvent) -> Void
     ) throws {
+        variables = ProcessInfo.processInfo.environment
+        toolVariables = variables
+        recordTap = RecordTap()
         let report = recordTap.passing(to: report)
-        self.compression = try compression.setting()
-        lockPlace = try LockPlace(flags)
-        backendNetwork = BackendNetwork(network, ProcessInfo.processInfo.environment)
-        networks = BuildNetworks { report(.warning($0)) }
-        self.flags = flags
         self.report = report
+        self.compression = try compression.setting()
+        let lockPlace = try LockPlace(flags, variables)
+        backendNetwork = BackendNetwork(network, variables)
         signals = StopSignals()
-        var logger = Logger(label: "mesh")
-        logger.logLevel = .error
-        self.logger = logger
-        (store, obstacle) = try Self.openStore(flags, report)
-        if obstacle == nil { try RuntimeState.makeDirectory() }
-        try RuntimeState.reapDead(of: store, report)
-        watchdog = StepWatchdog(stateRoot: RuntimeState.root(of: store.work.path))
-        let preferred = ProcessInfo.processInfo.environment["WEFT_OCI_RUNTIME"]
-        runtimes = RuntimeChoice(preferred: preferred, watchdog: watchdog) { report(.warning($0)) }
+        siblings = nil
+        host = try BuildHost(flags, runtime: variables["WEFT_OCI_RUNTIME"], report: report)
+        obstacle = host.obstacle
         // What may throw comes first: a client must be closed.
         var configuration = Self.registries(flags) { report(.warning($0)) }
         for mirror in flags.containerRegistryMirror where mirror.hasPrefix("http://") {
@@ -83,42 +60,45 @@ package struct NodeParts {
                     "--container-registry-mirror=\(mirror) is not used: the flag takes HTTPS mirrors only. Put it into "
                         + "`registry-mirrors` of /etc/docker/daemon.json"))
         }
-        // Cache repos report their troubles themselves.
+        // Cache repos report their errors themselves.
         let warn = exchange(&configuration.warn, with: { _ in })
-        others = try OtherRepos(flags, configuration, report: report)
+        let others = try OtherRepos(flags, configuration, report: report)
         configuration.warn = warn
-        client = RegistryClient(configuration.withIdentity(ofMesh: flags.mesh))
-        if !isReadOnly {
-            if let repository = try? RepositoryName(flags.repo) { client.expectPush(to: repository) }
-            if let repository = others.meta { client.expectPush(to: repository) }
-            for repository in others.caches?.answering ?? [] { others.caches?.client.expectPush(to: repository) }
-        }
-        remotes = RemoteFiles(store: store, sharing: client)
-        threads = BlockingThreads()
-        runners = NodeRunner.Shared(store: store)
+        let client = RegistryClient(configuration.withIdentity(ofMesh: flags.mesh))
+        repos = BuildRepos(
+            flags: flags, others: others, lockPlace: lockPlace, client: client, store: host.store, report: report)
+        if !isReadOnly { repos.expectPushes() }
+        remotes = RemoteFiles(store: host.store, sharing: client)
     }
 
-    /// For one of a server's builds: with registry access, downloads and a stop of its own. Its client must be shut down.
-    ///
-    /// - Parameter isConfined: no step runs on this host, and no registry sees the server's certificate.
-    func served(
-        by server: BuildServer, credentials: any CredentialSource, isConfined: Bool, stop: StopSignals,
-        report: @escaping @Sendable (BuildEvent) -> Void
-    ) -> NodeParts {
-        var parts = self
-        parts.server = server
-        (parts.signals, parts.recordTap, parts.backendNetwork) = (stop, RecordTap(), nil)
-        parts.report = parts.recordTap.passing(to: report)
-        var configuration = Self.registries(flags) { [report = parts.report] in report(.warning($0)) }
-        configuration.credentials = credentials
-        parts.client = RegistryClient(isConfined ? configuration : configuration.withIdentity(ofMesh: flags.mesh))
-        parts.remotes = RemoteFiles(store: store, sharing: parts.client)
-        if isConfined {
-            (parts.flags.requireMesh, parts.obstacle) = (true, "steps of callers over tcp:// run on nodes only")
-        }
-        networks.retry()
-        return parts
+    /// The environment of one of a server's builds. Its registry client must be shut down.
+    init(servedBy server: BuildServer, for caller: BuildServer.Caller) throws {
+        let flags = server.flags(for: caller)
+        host = server.host
+        variables = [:]
+        toolVariables = server.toolVariables(for: caller)
+        recordTap = RecordTap()
+        let report = recordTap.passing(to: caller.report)
+        self.report = report
+        compression = nil
+        backendNetwork = nil
+        signals = caller.stop
+        siblings = server.shared
+        obstacle = caller.isConfined ? "steps of callers over tcp:// run on nodes only" : host.obstacle
+        var configuration = Self.registries(flags) { report(.warning($0)) }
+        configuration.credentials = caller.credentials
+        repos = BuildRepos(
+            flags: flags, others: try OtherRepos(flags, configuration, report: report),
+            lockPlace: try LockPlace(flags, variables),
+            client: RegistryClient(caller.isConfined ? configuration : configuration.withIdentity(ofMesh: flags.mesh)),
+            store: host.store, report: report)
+        remotes = RemoteFiles(store: host.store, sharing: repos.client)
     }
+
+    package var store: Store { host.store }
+    var threads: BlockingThreads { host.threads }
+    var flags: RepoOptions { repos.flags }
+    var client: RegistryClient { repos.client }
 
     private static func registries(_ flags: RepoOptions, warn: @escaping @Sendable (String) -> Void)
         -> RegistryConfiguration
@@ -130,23 +110,19 @@ package struct NodeParts {
         return configuration
     }
 
-    package var ownStateRoot: String { RuntimeState.root(of: store.work.path) }
+    /// Nil where the build has no mesh.
+    package func openMesh() throws -> MeshClient? {
+        let client = try MeshClient.open(flags.mesh, host.logger) { [report] in report(.warning($0)) }
+        guard client != nil || !flags.requireMesh else {
+            throw UsageError(
+                "--require-mesh: this build has no usable mesh config. Name one with --mesh FILE or $WEFT_MESH, or put "
+                    + "it at ~/.weft/mesh.yaml")
+        }
+        return client
+    }
 
     /// For a build without a mesh.
     package func requireLocalExecution() throws { if let obstacle { throw LocalExecution.missingMesh(obstacle) } }
-
-    var isLocal: Bool { flags.repo == ":local" }
-
-    /// The repo's name as reports and dependencies have it.
-    package func repoName(_ project: Project) -> String { isLocal ? project.name : flags.repo }
-
-    func repository() throws -> RepositoryName { try flags.repository() }
-
-    func markers(of project: Project) throws -> MarkerImages {
-        MarkerImages(
-            client: client, repository: try repository(), project: project.name, platform: Self.platform,
-            now: Clock.milliseconds)
-    }
 
     /// As in werf, WERF_HOME goes before --home-dir (Commands.md#files).
     package static func homeDirectory(_ written: String?, _ environment: [String: String]) -> String {
@@ -163,116 +139,31 @@ package struct NodeParts {
         }
     }
 
-    func ownStages(_ project: Project) throws -> any OwnStages & PublishedLayers {
-        isLocal
-            ? LocalImages(store: store, project: project.name)
-            : RegistryImages(client: client, repository: try repository(), store: store)
-    }
-
     func fetcher(
         _ project: Project, elsewhere: (any LayersElsewhere)? = nil, uploads: (any LayerUploads)? = nil
     ) throws -> LayerFetcher {
         var fetcher = LayerFetcher(
-            store: store, registry: client, published: project.hasRepo ? try ownStages(project) : nil,
+            store: store, registry: client, published: project.hasRepo ? try repos.ownStages(project) : nil,
             elsewhere: elsewhere,
-            caches: others.caches, uploads: uploads, syncsInBackground: true)
-        (fetcher.compression, fetcher.gate) = (compression, layerGate)
+            caches: repos.others.caches, uploads: uploads, syncsInBackground: true)
+        (fetcher.compression, fetcher.gate) = (compression, host.layerGate)
         return fetcher
     }
 
     /// Copies images out of the repo.
     package func export(of project: Project, from fetcher: LayerFetcher) throws -> StageExport {
-        StageExport(of: try ownStages(project), through: export(from: fetcher))
+        StageExport(of: try repos.ownStages(project), through: export(from: fetcher))
     }
 
     func export(from fetcher: LayerFetcher) -> ImageExport {
         ImageExport(store: store, client: client, fetcher: fetcher, report: report)
     }
 
-    /// With the stages of secondary repos; nil for a project without a repo.
-    ///
-    /// - Parameters:
-    ///   - ledger: the mesh's; nil for this host's own.
-    ///   - clockOffsets: of this host's clock from those of the mesh's nodes, in milliseconds.
-    ///   - lockServers: where the mesh's voters serve locks.
-    func repo(
-        _ opened: OpenedProject, _ fetcher: LayerFetcher, ledger: (any Ledger)? = nil,
-        clockOffsets: @escaping @Sendable () -> [String: Int64] = { [:] },
-        lockServers: @escaping @Sendable () async throws -> [String] = { [] }
-    ) throws -> (any RejectingRepo)? {
-        guard opened.project.hasRepo else { return nil }
-        return others.beside(
-            try ownRepo(opened, fetcher, ledger, clockOffsets, lockServers), of: opened.project.name, self)
-    }
-
-    /// What this build published and fetched is copied to the cache repos.
-    func fillCaches() async {
-        guard let caches = others.caches, !isLocal, !signals.isStopped, let repository = try? repository() else {
-            return
-        }
-        let images = RegistryImages(client: client, repository: repository, store: store)
-        let filling = Task { [store] in await caches.fill(from: images, store) }
-        signals.call { filling.cancel() }
-        await filling.value
-    }
-
-    private func ownRepo(
-        _ opened: OpenedProject, _ fetcher: LayerFetcher, _ ledger: (any Ledger)?,
-        _ clockOffsets: @escaping @Sendable () -> [String: Int64],
-        _ lockServers: @escaping @Sendable () async throws -> [String]
-    ) throws -> any AdoptingRepo {
-        guard !isLocal else {
-            return LocalRepo(
-                store: store, project: opened.project.name, locks: try lockPlace.files(), fetcher: fetcher,
-                platform: Self.platform, now: Clock.milliseconds, report: report)
-        }
-        let repository = try repository()
-        let place = RegistryRepo.Place(
-            client: client, repository: repository, name: flags.repo, project: opened.project.name, store: store,
-            isSharedUnknown: !lockPlace.isNamed && ledger == nil, isLockNamed: lockPlace.isNamed,
-            isOfThisHost: Endpoint(registry: repository.registry)?.isLoopback == true)
-        let markers = try markers(of: opened.project)
-        return RegistryRepo(
-            place, locks: try lockPlace.locks(markers, voters: lockServers, ledger: ledger, report: report),
-            ledger: try ledger ?? FileLedger(root: store.root, repo: RepoID(name: place.repository.description)),
-            fetcher: fetcher, platform: Self.platform,
-            cleanup: try opened.cleanupTags(),
-            meta: MetaRepo(others.meta, of: markers),
-            now: Clock.milliseconds, nodesClockOffsets: clockOffsets, nonce: { UUID().uuidString.lowercased() },
-            report: report)
-    }
-
-    /// Base images. A dry run also finds the stages that a build would copy from secondary repos.
-    func bases(of project: Project, isDryRun: Bool) throws -> BaseImages {
-        guard project.hasRepo else { return BaseImages(registry: client, own: nil) }
-        var own: any OwnStages = try ownStages(project)
-        if isDryRun {
-            let local = LocalImages(store: store, project: project.name)
-            own = PlannedStages(
-                own, named: repoName(project), in: try isLocal ? local.repository() : repository(),
-                others.secondaries(of: project.name, self))
-        }
-        return BaseImages(registry: client, own: own)
-    }
-
-    /// Where names of contents that were computed before are kept.
-    static func hashesFolder(_ store: FilePath) -> FilePath { store.appending("hashes") }
-
-    func runner(_ inputs: any StageInputs, _ fetcher: LayerFetcher) -> NodeRunner {
-        NodeRunner(
-            store: store, fetcher: fetcher, runtimes: runtimes, inputs: inputs, threads: threads,
-            stateRoot: ownStateRoot,
-            policy: StepPolicy(network: .ownOrHost(networks), limits: StepLimits()), shared: runners)
-    }
-
+    /// Ends a command: closes its host, too.
     package func close() async {
-        await fillCaches()
+        await repos.fillCaches(until: signals)
         try? await client.shutdown()
-        try? await others.caches?.client.shutdown()
-        await networks.end()
-        watchdog.stop()
-        // Nothing of this process runs any more: what the runtime kept of it is empty.
-        try? FileManager.default.removeItem(atPath: ownStateRoot)
-        try? store.close()
+        try? await repos.others.caches?.client.shutdown()
+        await host.close()
     }
 }

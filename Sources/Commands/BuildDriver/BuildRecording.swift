@@ -3,7 +3,6 @@ import BlobStore
 import BuildRecords
 import CommandSupport
 import Fetching
-import FoundationEssentials
 import MeshAccess
 import MeshProtocol
 import NodeState
@@ -63,14 +62,14 @@ struct BuildRecording {
     /// Nil where the client's config turns records off.
     init?(_ mesh: MeshBuild, _ opened: OpenedProject, _ targets: [BuildTarget]) {
         guard mesh.client.settings.records else { return nil }
-        let (parts, links) = (mesh.parts, mesh.client.links)
+        let (environment, links) = (mesh.environment, mesh.client.links)
         var summary = mesh.summary
-        (summary.project, summary.commit, summary.repo) = (opened.project.name, opened.commit, parts.flags.repo)
+        (summary.project, summary.commit, summary.repo) = (opened.project.name, opened.commit, environment.flags.repo)
         summary.startedAt = Clock.milliseconds()
-        let mask = SecretMask(opened.project.images, environment: ProcessInfo.processInfo.environment)
+        let mask = SecretMask(opened.project.images, environment: environment.variables)
         self.mesh = mesh
         hasKeepers = !mesh.nodes.recordKeepers.isEmpty
-        let spools = RecordStream.allCases.map { _ in parts.store.work.temporaryPath("record") }
+        let spools = RecordStream.allCases.map { _ in environment.store.work.temporaryPath("record") }
         var unused = spools
         self.spools = spools
         let names = targets.map(\.displayName)
@@ -79,15 +78,16 @@ struct BuildRecording {
             mask: mask, clock: links.system.clock, backlog: { mesh.nodes.backlog },
             spool: { unused.removeLast() })
         replicator = RecordReplicator(
-            recorder, nodes: { mesh.nodes.recordKeepers }, call: links.recordCall, cancel: { parts.signals.stop() })
+            recorder, nodes: { mesh.nodes.recordKeepers }, call: links.recordCall,
+            cancel: { environment.signals.stop() })
     }
 
     func run(_ build: () async throws -> BuildOutcome) async throws -> BuildOutcome {
-        let parts = mesh.parts
-        if hasKeepers { parts.report(.recording(id: mesh.name, link: link)) }
-        parts.recordTap.connect(recorder)
+        let environment = mesh.environment
+        if hasKeepers { environment.report(.recording(id: mesh.name, link: link)) }
+        environment.recordTap.connect(recorder)
         defer {
-            parts.recordTap.connect(nil)
+            environment.recordTap.connect(nil)
             for path in spools { HostFolder.removeTree(path) }
         }
         var outcome: BuildOutcome
@@ -114,8 +114,9 @@ struct BuildRecording {
 
     private func finish(failure: String?) async {
         recorder.finish(
-            failure == nil ? .succeeded : mesh.parts.signals.isStopped ? .cancelled : .failed, error: failure ?? "")
+            failure == nil ? .succeeded : mesh.environment.signals.isStopped ? .cancelled : .failed,
+            error: failure ?? "")
         guard let problem = await replicator.flush(), hasKeepers else { return }
-        mesh.parts.report(.warning("the record of build \(mesh.name) is incomplete: \(problem)"))
+        mesh.environment.report(.warning("the record of build \(mesh.name) is incomplete: \(problem)"))
     }
 }

@@ -1,4 +1,4 @@
-// Runs the builds of a long-lived process: what they share on a mesh, and what must go with each.
+// Runs the builds of a long-lived process, and decides which of its settings they get.
 package import CommandSupport
 import Fetching
 import Linux
@@ -8,23 +8,75 @@ package import Reports
 import Solver
 
 package struct BuildServer: Sendable {
-    let stealing = WorkStealing()
-    let signedSteps = SignedSteps()
+    /// What one build brings with it.
+    package struct Caller: Sendable {
+        let credentials: any CredentialSource
+        /// No step runs on this host, and no registry sees the server's certificate.
+        let isConfined: Bool
+        let stop: StopSignals
+        let report: @Sendable (BuildEvent) -> Void
 
-    package init() {}
+        package init(
+            credentials: any CredentialSource, isConfined: Bool, stop: StopSignals,
+            report: @escaping @Sendable (BuildEvent) -> Void
+        ) {
+            self.credentials = credentials
+            self.isConfined = isConfined
+            self.stop = stop
+            self.report = report
+        }
+    }
 
-    /// See `NodeParts.served`.
-    package func run<Value>(
-        on host: NodeParts, credentials: any CredentialSource, isConfined: Bool, stop: StopSignals,
-        report: @escaping @Sendable (BuildEvent) -> Void, _ build: (NodeParts) async throws -> Value
-    ) async throws -> Value {
-        let parts = host.served(by: self, credentials: credentials, isConfined: isConfined, stop: stop, report: report)
-        // What the build gave to `call` holds its parts, and so would keep itself alive.
-        defer { stop.call {} }
+    /// What the builds share on a mesh.
+    struct Shared: Sendable {
+        let stealing = WorkStealing()
+        let signedSteps = SignedSteps()
+    }
+
+    /// The variables that git needs to find its programs, proxies and CAs.
+    private static let confinedVariables: Set = [
+        "PATH", "HTTP_PROXY", "HTTPS_PROXY", "NO_PROXY", "ALL_PROXY", "SSL_CERT_FILE", "SSL_CERT_DIR", "GIT_SSL_CAINFO",
+    ]
+
+    package let host: BuildHost
+    let shared = Shared()
+    private let ownFlags: RepoOptions
+    private let ownVariables: [String: String]
+
+    /// - Parameter own: the environment of the server's command.
+    package init(_ own: BuildEnvironment) {
+        host = own.host
+        ownFlags = own.flags
+        ownVariables = own.toolVariables
+    }
+
+    package func run<Value>(for caller: Caller, _ build: (BuildEnvironment) async throws -> Value) async throws -> Value
+    {
+        let environment = try BuildEnvironment(servedBy: self, for: caller)
+        host.retryNetworks()
+        // The build's stop handler holds its environment, which holds the handler.
+        defer { caller.stop.call {} }
         let result: Result<Value, any Error>
-        do { result = .success(try await build(parts)) } catch { result = .failure(error) }
-        try? await parts.client.shutdown()
-        try await parts.threads.run { parts.remotes.removeAll() }
+        do { result = .success(try await build(environment)) } catch { result = .failure(error) }
+        try? await environment.client.shutdown()
+        try await host.threads.run { environment.remotes.removeAll() }
         return try result.get()
+    }
+
+    /// Only the flags that say how the mesh and registries are reached.
+    func flags(for caller: Caller) -> RepoOptions {
+        var flags = RepoOptions(
+            repo: ":local", secondaryRepo: [], cacheRepo: [], insecureRegistry: ownFlags.insecureRegistry,
+            skipTlsVerifyRegistry: ownFlags.skipTlsVerifyRegistry,
+            containerRegistryMirror: ownFlags.containerRegistryMirror,
+            dockerConfig: nil, homeDir: nil, backendStoragePath: ownFlags.backendStoragePath, synchronization: nil,
+            kubeConfig: [], kubeConfigBase64: [], kubeContext: nil, mesh: ownFlags.mesh)
+        flags.requireMesh = ownFlags.requireMesh || caller.isConfined
+        return flags
+    }
+
+    /// The server's owner fetches with their own git and SSH setup.
+    func toolVariables(for caller: Caller) -> [String: String] {
+        ownVariables.filter { !caller.isConfined || Self.confinedVariables.contains($0.key.uppercased()) }
     }
 }

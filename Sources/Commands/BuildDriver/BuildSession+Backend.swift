@@ -51,11 +51,13 @@ extension BuildSession {
         _ reading: Reading, _ mode: BuildRequest.Mode,
         _ body: @escaping @Sendable (BuildBackend) async throws -> BuildOutcome
     ) async throws -> BuildOutcome {
-        let client = try parts.openMesh()
+        let client = try environment.openMesh()
         if let client { return try await client.run { try await withMesh(client, reading, mode, body) } }
-        if mode == .build { try parts.requireLocalExecution() }
-        let fetcher = try parts.fetcher(opened.project)
-        let (runner, repo) = (parts.runner(reading.sources.inputs, fetcher), try parts.repo(opened, fetcher))
+        if mode == .build { try environment.requireLocalExecution() }
+        let fetcher = try environment.fetcher(opened.project)
+        let (runner, repo) = (
+            environment.host.runner(reading.sources.inputs, fetcher), try environment.repos.repo(opened, fetcher)
+        )
         let here = NodeArrival(
             id: BuildMachine.ownNode, name: "", capacity: .init(run: limit ?? Self.slots, transfer: Self.transfersMax),
             worker: Worker(runner: runner), platforms: HostPlatforms.detect())
@@ -70,22 +72,23 @@ extension BuildSession {
         _ client: MeshClient, _ reading: Reading, _ mode: BuildRequest.Mode,
         _ body: @escaping @Sendable (BuildBackend) async throws -> BuildOutcome
     ) async throws -> BuildOutcome {
-        let (mesh, inputs) = (MeshBuild(client, parts, parts.logger), reading.sources.inputs)
+        let (mesh, inputs) = (MeshBuild(client, environment), reading.sources.inputs)
         defer { mesh.nodes.end() }
-        let fetcher = try parts.fetcher(opened.project, elsewhere: mesh.layers, uploads: mesh.uploads)
-        let runner = parts.runner(inputs, fetcher)
+        let fetcher = try environment.fetcher(opened.project, elsewhere: mesh.layers, uploads: mesh.uploads)
+        let runner = environment.host.runner(inputs, fetcher)
         let nodes = try await mesh.join(
             Worker(runner: runner), slots: limit ?? Self.slots,
-            transfers: parts.isLocal ? Self.transfersMax : Self.meshTransfersMax,
+            transfers: environment.repos.isLocal ? Self.transfersMax : Self.meshTransfersMax,
             fetcher, inputs, hasStapel: reading.sources.hasStapel, isDryRun: mode.isPlan)
         // An agent that happens to be there must not fail a step that older nodes run without one.
         let workers = nodes.first.map(\.capacity).filter(\.sharesWork)
         if !workers.isEmpty, workers.allSatisfy({ $0.versions.upperBound < ProtocolVersion.sshAgents }) {
-            for warning in reading.sources.dockerfiles.withholdSSHAgents() { parts.report(.warning(warning)) }
+            for warning in reading.sources.dockerfiles.withholdSSHAgents() { environment.report(.warning(warning)) }
         }
-        let ledger = parts.isLocal || mode.isPlan ? nil : try await mesh.ledger(of: parts.repository())
+        let ledger =
+            environment.repos.isLocal || mode.isPlan ? nil : try await mesh.ledger(of: environment.repos.repository())
         let patience = try flags.publishPatience()
-        let repo = try parts.repo(
+        let repo = try environment.repos.repo(
             opened, fetcher, ledger: ledger.map { mesh.patient($0, limit: patience) },
             clockOffsets: mesh.clockOffsets, lockServers: mesh.lockServers
         ).map { MeshRepo(repo: $0, note: mesh.note, summaries: try ledger.map(mesh.summaries)) }
@@ -99,7 +102,7 @@ extension BuildSession {
             patchChecker: patchChecker(mode, fetcher, runner, remote: checking),
             isVerified: verifies || client.settings.verifies, note: mesh.note,
             noteHolders: { mesh.layers.note($0, have: $1) }, cachePaths: client.settings.cachePaths)
-        if parts.lockPlace.isMesh, mode == .build { try await mesh.requireLocks() }
+        if environment.repos.lockPlace.isMesh, mode == .build { try await mesh.requireLocks() }
         async let _: Void = mesh.reportOutages()
         async let _: Void = mesh.look(at: mode == .build ? ledger : nil)
         return try await mesh.nodes.watched {
@@ -109,7 +112,7 @@ extension BuildSession {
                 } else {
                     try await body(backend)
                 }
-            if !parts.signals.isStopped { await repo?.summaries?.share() }
+            if !environment.signals.isStopped { await repo?.summaries?.share() }
             if let repo, ledger != nil, mode == .build, outcome.failure == nil { await mesh.sweep(repo) }
             return outcome
         }

@@ -39,7 +39,7 @@ extension BuildSession {
         then use: @escaping @Sendable ([ImageRecord], LayerFetcher) async throws -> Value
     ) async throws -> BuildResult<Value> {
         // Wrong flags are refused before anything is built.
-        _ = try finalImages(patterns, finalRepo, customTags, parts.fetcher(opened.project))
+        _ = try finalImages(patterns, finalRepo, customTags, environment.fetcher(opened.project))
         let delivered = Mutex<(value: Value, records: [ImageRecord])?>(nil)
         let delivery = BuildDelivery.stages { records, fetcher, repo in
             let copied = try await finalImages(patterns, finalRepo, customTags, fetcher)?
@@ -62,7 +62,7 @@ extension BuildSession {
         guard finalRepo != nil || !customTags.isEmpty else { return nil }
         let repo = try finalRepo.map { try self.finalRepo($0, fetcher) }
         let tagger = try customTags.isEmpty ? nil : customTagger(customTags, patterns, repo)
-        return FinalImages(repo: repo, tagger: tagger, isCheck: flags.checkBuiltImages, report: parts.report)
+        return FinalImages(repo: repo, tagger: tagger, isCheck: flags.checkBuiltImages, report: environment.report)
     }
 
     private func finalRepo(_ written: String, _ fetcher: LayerFetcher) throws -> FinalRepo {
@@ -71,13 +71,13 @@ extension BuildSession {
             repository = try RepositoryName(written)
         } catch { throw UsageError("--final-repo=\(written): \(error)") }
         try waitOutOutages(of: repository)
-        parts.client.expectPush(to: repository)
+        environment.client.expectPush(to: repository)
         return FinalRepo(
-            name: written, repository: repository, from: try parts.export(of: opened.project, from: fetcher))
+            name: written, repository: repository, from: try environment.export(of: opened.project, from: fetcher))
     }
 
     private func customTagger(_ templates: [String], _ patterns: [String], _ repo: FinalRepo?) throws -> CustomTagger {
-        guard !parts.isLocal else {
+        guard !environment.repos.isLocal else {
             throw UsageError("--add-custom-tag requires a registry: specify one with --repo")
         }
         let names = try opened.project.select(patterns, finalOnly: true).chosen
@@ -85,9 +85,9 @@ extension BuildSession {
         do {
             tags = try CustomTags(templates, of: names)
         } catch { throw UsageError("--add-custom-tag: \(error)") }
-        let repository = try parts.repository()
-        let meta = MetaRepo(parts.others.meta, of: try parts.markers(of: opened.project))
-        let own = RegistryImages(client: parts.client, repository: repository, store: parts.store)
+        let repository = try environment.repos.repository()
+        let meta = MetaRepo(environment.repos.others.meta, of: try environment.repos.markers(of: opened.project))
+        let own = RegistryImages(client: environment.client, repository: repository, store: environment.store)
         return CustomTagger(tags, images: repo?.images ?? own, meta: meta)
     }
 }

@@ -26,7 +26,7 @@ extension BuildSession {
             git: reading.sources.mappings, sshAgents: opened.sshAgents, bases: source.bases, fetcher: backend.fetcher,
             imports: backend.importChecksums,
             patchChecker: backend.patchChecker,
-            warnings: DistinctWarnings { [report = parts.report] in report(.warning($0)) })
+            warnings: DistinctWarnings { [report = environment.report] in report(.warning($0)) })
         let both = ProjectFrontend(
             dockerfiles: source,
             stapel: try StapelSource(
@@ -41,20 +41,20 @@ extension BuildSession {
     func stapelSettings(
         _ reading: Reading, _ mode: BuildRequest.Mode, _ backend: BuildBackend, _ platforms: [ImagePlatforms]
     ) -> StapelSettings {
-        let environment = ProcessInfo.processInfo.environment
         var settings = StapelSettings(
-            project: opened.project.name, builder: "weft-" + Program.version, repo: parts.repoName(opened.project),
+            project: opened.project.name, builder: "weft-" + Program.version,
+            repo: environment.repos.name(of: opened.project),
             commit: opened.commitFacts, platforms: platforms)
         settings.noCache = flags.noCache
         settings.hashesImportSources = ["1", "true", "yes"].contains(
-            environment["WERF_EXPERIMENTAL_IMPORT_BY_SOURCE_IMAGE_TAG"] ?? "")
+            environment.variables["WERF_EXPERIMENTAL_IMPORT_BY_SOURCE_IMAGE_TAG"] ?? "")
         settings.buildID = UUID().uuidString.lowercased()
         settings.currentDirectory = FileManager.default.currentDirectoryPath
-        settings.homeDirectory = environment["HOME"] ?? "/root"
+        settings.homeDirectory = environment.variables["HOME"] ?? "/root"
         settings.cachePaths = backend.cachePaths
         settings.isDryRun = mode != .build
         settings.gitResults = reading.sources.gitResults
-        settings.lastBuildLabels = { [root = parts.store.root, project = opened.project.name] in
+        settings.lastBuildLabels = { [root = environment.store.root, project = opened.project.name] in
             (try? BuildMemory(root: root, project: project))?.read(reading.images[$0].memoryName)?.commitLabels ?? [:]
         }
         return settings

@@ -9,7 +9,7 @@ import StapelStages
 extension BuildSession {
     /// Cache hits mount nothing, so where an image has such a mount a dry run decides.
     func refuseHostPaths(of reading: Reading, on backend: BuildBackend) async throws {
-        guard let obstacle = parts.obstacle else { return }
+        guard let obstacle = environment.obstacle else { return }
         let settings = stapelSettings(reading, .build, backend, [])
         let suspects = reading.images.enumerated().compactMap { number, request in
             request.image.stapel.flatMap { image in hostPath(of: image, settings).map { (number, image, $0) } }

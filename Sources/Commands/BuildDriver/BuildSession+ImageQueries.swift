@@ -24,15 +24,17 @@ extension BuildSession {
         remote: @escaping ImportHashing.Remote = { _, _ in nil }
     ) throws -> any ImportChecksums {
         let project = opened.project
-        let records = StoredTexts(path: NodeParts.hashesFolder(parts.store.root).appending("imports"))
+        let records = StoredTexts(path: BuildHost.hashesFolder(environment.store.root).appending("imports"))
         let hashing = ImportHashing(
-            bases: try parts.bases(of: project, isDryRun: false),
-            secondaries: mode == .build ? [] : parts.others.secondaries(of: project.name, parts), fetcher: fetcher,
+            bases: try environment.repos.bases(of: project, isDryRun: false),
+            secondaries: mode == .build
+                ? [] : environment.repos.others.secondaries(of: project.name, environment.repos), fetcher: fetcher,
             records: records, local: { try await runner.checksums(of: $1, in: $0) }, remote: remote,
-            report: parts.report
+            report: environment.report
         )
         return RepoImportChecksums(
-            repo: parts.repoName(project), tags: repo?.importTags, writesTags: mode == .build, records: records
+            repo: environment.repos.name(of: project), tags: repo?.importTags, writesTags: mode == .build,
+            records: records
         ) { try await hashing.checksum(of: $0) }
     }
 
@@ -41,7 +43,7 @@ extension BuildSession {
         _ mode: BuildRequest.Mode, _ fetcher: LayerFetcher, _ runner: NodeRunner,
         remote: @escaping @Sendable (BaseImage, PatchCheck) async throws -> Int?? = { _, _ in .none }
     ) -> PatchChecker {
-        { [report = parts.report, store = parts.store] check, image in
+        { [report = environment.report, store = environment.store] check, image in
             if let answer = try await remote(image, check) { return answer }
             guard mode == .build || image.config.diffIDs.allSatisfy({ store.layers.contains($0) }) else { return nil }
             let layers = try await fetcher.layers(of: StageContent(root: .base(image)), report: report)
@@ -60,8 +62,8 @@ extension MeshBuild {
     ) -> @Sendable (BaseImage, Question) async throws -> Answer? {
         let nodes = RemoteImageQueries(
             links: client.links, build: name, buildClass: client.settings.buildClass,
-            candidates: { await layers.holders(of: $0) }, report: parts.report)
-        let (build, report, isThin) = (remoteBuild(fetcher, inputs), parts.report, parts.obstacle != nil)
+            candidates: { await layers.holders(of: $0) }, report: environment.report)
+        let (build, report, isThin) = (remoteBuild(fetcher, inputs), environment.report, environment.obstacle != nil)
         return { image, question in
             let diffIDs = image.config.diffIDs
             if let answer = try await ask(nodes, question, diffIDs, nil) { return answer }

@@ -10,11 +10,11 @@ import Stages
 extension BuildSession {
     /// Tells the build's record which inputs changed since this host's last build. Only their labels: values may be secret.
     func explainMisses(_ outcome: BuildOutcome, _ images: [ImageRequest]) {
-        guard let recorder = parts.recordTap.current else { return }
+        guard let recorder = environment.recordTap.current else { return }
         for (request, solved) in zip(images, outcome.images) {
             let misses = solved.ownMisses
             guard !misses.isEmpty,
-                let last = try? BuildMemory(root: parts.store.root, project: opened.project.name).read(
+                let last = try? BuildMemory(root: environment.store.root, project: opened.project.name).read(
                     request.memoryName)
             else { continue }
             let (titles, texts) = (solved.titles, Set(solved.stages.map(\.title.text)))
@@ -35,7 +35,7 @@ extension BuildSession {
     func remember(_ outcome: BuildOutcome, _ images: [ImageRequest]) {
         guard outcome.failure == nil, !flags.checkBuiltImages else { return }
         do {
-            let memory = try BuildMemory(root: parts.store.root, project: opened.project.name)
+            let memory = try BuildMemory(root: environment.store.root, project: opened.project.name)
             var tags = memory.tags()
             let before = tags
             for (request, solved) in zip(images, outcome.images) {
@@ -50,7 +50,7 @@ extension BuildSession {
             }
             if tags != before { try memory.write(tags) }
         } catch {
-            parts.report(.detail("cannot save the digest inputs for weft explain: \(error)"))
+            environment.report(.detail("cannot save the digest inputs for weft explain: \(error)"))
         }
     }
 }

@@ -14,7 +14,7 @@ import StapelStages
 extension BuildBackend {
     /// `BUILDPLATFORM`: the client's if a host that shares the work runs that natively, or else that of most such hosts.
     var buildPlatform: Platform {
-        let own = NodeParts.platform
+        let own = BuildHost.platform
         let hosts = nodes.first.filter(\.capacity.sharesWork).map(\.assumedPlatforms)
         guard !hosts.contains(where: { $0.mode(for: own) == .native }) else { return own }
         let counts = Dictionary(grouping: hosts, by: \.host).mapValues(\.count)
@@ -23,7 +23,7 @@ extension BuildBackend {
 }
 
 extension NodeArrival {
-    fileprivate var assumedPlatforms: PlatformSupport { platforms ?? PlatformSupport(host: NodeParts.platform) }
+    fileprivate var assumedPlatforms: PlatformSupport { platforms ?? PlatformSupport(host: BuildHost.platform) }
 }
 
 extension BuildSession {
@@ -62,7 +62,7 @@ extension BuildSession {
                 "\(program.place): image \(reading.images[number].target.displayName) runs a program for "
                 + "\(program.platform), but \(Self.advice(for: program.platform, backend))"
             guard let wait = backend.nodes.workerWait else { throw UsageError(problem) }
-            return parts.report(.warning("\(wait): \(problem)"))
+            return environment.report(.warning("\(wait): \(problem)"))
         }
     }
 

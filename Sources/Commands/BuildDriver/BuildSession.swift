@@ -19,7 +19,7 @@ import Tasks
 
 package struct BuildSession {
     let opened: OpenedProject
-    package let parts: NodeParts
+    package let environment: BuildEnvironment
     package let flags: BuildOptions
     /// Make every stage that is made a second time, and compare the files.
     var verifies = false
@@ -35,11 +35,11 @@ package struct BuildSession {
     }
 
     package init(
-        opened: OpenedProject, parts: NodeParts, flags: BuildOptions, verifies: Bool = false,
+        opened: OpenedProject, environment: BuildEnvironment, flags: BuildOptions, verifies: Bool = false,
         only platform: Platform? = nil
     ) {
         self.opened = opened
-        self.parts = parts
+        self.environment = environment
         self.flags = flags
         self.verifies = verifies
         onlyPlatform = platform
@@ -51,21 +51,21 @@ package struct BuildSession {
         try refuseDigestsOfLocalImages(reading.images.map(\.image))
         try reading.sources.check()
         try flags.introspection.check(reading.images.map(\.image))
-        if !parts.isLocal { try waitOutOutages(of: parts.repository()) }
-        if let meta = parts.others.meta { try waitOutOutages(of: meta) }
+        if !environment.repos.isLocal { try waitOutOutages(of: environment.repos.repository()) }
+        if let meta = environment.repos.others.meta { try waitOutOutages(of: meta) }
         let sshWarnings = flags.checkBuiltImages ? [] : reading.sources.prepareSSH()
-        if opened.project.hasRepo { parts.report(.planned(sets: reading.sets, limit: limit)) }
+        if opened.project.hasRepo { environment.report(.planned(sets: reading.sets, limit: limit)) }
         for warning in reading.sources.dockerfiles.warnings + sshWarnings + reading.specs.warnings {
-            parts.report(.warning(warning))
+            environment.report(.warning(warning))
         }
         for name in patterns where flags.finalImagesOnly && opened.project.image(named: name)?.final == false {
             guard !reading.images.contains(where: { $0.image.name == name }) else { continue }
-            parts.report(
+            environment.report(
                 .warning("the image \(name) is skipped, as it is not final: use weft build --final-images-only=false"))
         }
         let mode: BuildRequest.Mode = flags.checkBuiltImages ? .check : .build
         let outcome = try await withBackend(reading, mode) { try await build(reading, mode, on: $0, deliver) }
-        await parts.fillCaches()
+        await environment.repos.fillCaches(until: environment.signals)
         return outcome
     }
 
@@ -73,8 +73,8 @@ package struct BuildSession {
     package func sourceDates(of names: [String]) throws -> [String: Int64] {
         try opened.reading {
             let images = try opened.requests(opened.project.select(names, finalOnly: false).needed, only: onlyPlatform)
-            let sources = try ImageSources(images.map(\.image), of: opened, parts)
-            let source = try sources.dockerfileFrontend(platforms: images.platforms(builtOn: NodeParts.platform))
+            let sources = try ImageSources(images.map(\.image), of: opened, environment)
+            let source = try sources.dockerfileFrontend(platforms: images.platforms(builtOn: BuildHost.platform))
             var dates: [String: Int64] = [:]
             for (number, image) in images.map(\.image).enumerated() where image.dockerfile != nil {
                 if names.contains(image.name) { dates[image.name] = try source.sourceDate(image: number) }
@@ -85,7 +85,7 @@ package struct BuildSession {
 
     /// Requests to the registry of a repo that is written to are retried until --publish-timeout.
     func waitOutOutages(of repository: RepositoryName) throws {
-        RegistryImages(client: parts.client, repository: repository, store: parts.store)
+        RegistryImages(client: environment.client, repository: repository, store: environment.store)
             .waitOutOutages(upTo: try flags.publishPatience())
     }
 
@@ -93,7 +93,7 @@ package struct BuildSession {
     func plan(_ patterns: [String], expandsAll: Bool) async throws -> (Reading, BuildOutcome) {
         let (reading, mode) = (try read(patterns), BuildRequest.Mode.plan(expandsAll: expandsAll))
         let outcome = try await withBackend(reading, mode) { backend in
-            try await coordinator(reading, mode, on: backend, durations: [], report: parts.report).run()
+            try await coordinator(reading, mode, on: backend, durations: [], report: environment.report).run()
         }
         return (reading, outcome)
     }
@@ -103,7 +103,7 @@ package struct BuildSession {
         var backend = backend
         backend.nodes = Coordinator.Nodes(backend.nodes.first)
         let plan = try coordinator(reading, .plan(expandsAll: false), on: backend, durations: [], report: { _ in })
-        parts.signals.call { plan.stop(.user) }
+        environment.signals.call { plan.stop(.user) }
         return await plan.run()
     }
 
@@ -111,8 +111,8 @@ package struct BuildSession {
         let reading = try opened.reading {
             let selection = try opened.project.select(patterns, finalOnly: flags.finalImagesOnly)
             let images = try opened.requests(selection.needed, only: onlyPlatform)
-            let sources = try ImageSources(images.map(\.image), of: opened, parts, noCache: flags.noCache)
-            let source = try sources.dockerfileFrontend(platforms: images.platforms(builtOn: NodeParts.platform))
+            let sources = try ImageSources(images.map(\.image), of: opened, environment, noCache: flags.noCache)
+            let source = try sources.dockerfileFrontend(platforms: images.platforms(builtOn: BuildHost.platform))
             let sets = BuildPlan(opened.project, images, source).sets(selection.needed)
             // git needs one of the processors only: the other would be idle.
             for (number, request) in images.enumerated() where request.target.configType == .dockerfile {
@@ -134,12 +134,14 @@ package struct BuildSession {
             try await refuseHostPaths(of: reading, on: backend)
             try await requireHosts(for: reading, on: backend)
         }
-        let learned = LearnedDurations(root: parts.store.root, project: opened.project.name, report: parts.report)
+        let learned = LearnedDurations(
+            root: environment.store.root, project: opened.project.name, report: environment.report)
         let terminal =
-            flags.introspection.isWanted ? UserTerminal(keepsGoing: flags.keepGoing, report: parts.report) : nil
+            flags.introspection.isWanted ? UserTerminal(keepsGoing: flags.keepGoing, report: environment.report) : nil
         let coordinator = try coordinator(
-            reading, mode, on: backend, durations: learned.read(), terminal: terminal, report: parts.report, deliver)
-        parts.signals.call {
+            reading, mode, on: backend, durations: learned.read(), terminal: terminal, report: environment.report,
+            deliver)
+        environment.signals.call {
             coordinator.stop(.user)
             terminal?.hangUp()
         }
@@ -151,7 +153,9 @@ package struct BuildSession {
         explainMisses(outcome, reading.images)
         remember(outcome, reading.images)
         learned.add(outcome.durations)
-        if let terminal { await flags.introspection.conclude(&outcome, coordinator, terminal, backend.fetcher, parts) }
+        if let terminal {
+            await flags.introspection.conclude(&outcome, coordinator, terminal, backend.fetcher, environment)
+        }
         // A build that was stopped, or got by without them, may have met broken stages, too.
         _ = try await backend.repo?.rejectBroken()
         return outcome
@@ -165,13 +169,13 @@ package struct BuildSession {
         var request = BuildRequest(
             targets: reading.images.map(\.target), mode: mode, tasksLimit: limit, keepsGoing: flags.keepGoing,
             runsAhead: backend.nodes.expectsOthers, durations: durations,
-            retries: mode.isPlan ? 0 : BuildRequest.retriesMax, repo: parts.repoName(opened.project),
+            retries: mode.isPlan ? 0 : BuildRequest.retriesMax, repo: environment.repos.name(of: opened.project),
             beganAt: Clock.milliseconds())
         (request.workerWait, request.chainsSteps) = (backend.nodes.workerWait, backend.nodes.stealing == nil)
         let start = ContinuousClock.now
         var world = Coordinator.World(
             frontend: try frontend(reading, mode, on: backend),
-            destination: deliver.destination(on: backend, store: parts.store), nodes: backend.nodes,
+            destination: deliver.destination(on: backend, store: environment.store), nodes: backend.nodes,
             report: report, now: { Scheduler.Moment(nanoseconds: start.duration(to: .now).nanoseconds) })
         (request.introspection, request.emptiesCacheMounts) = (flags.introspection.onError, flags.emptiesCacheMounts)
         world.terminal = terminal
@@ -182,20 +186,20 @@ package struct BuildSession {
         _ coordinator: Coordinator, _ fetcher: LayerFetcher,
         _ note: @escaping @Sendable ([BlobDigest: [Scheduler.NodeID]]) -> Void
     ) async -> Verification {
-        let comparison = CopyComparison(store: parts.store, fetcher: fetcher, threads: parts.threads)
-        let verifying = Task { [report = parts.report] in
+        let comparison = CopyComparison(store: environment.store, fetcher: fetcher, threads: environment.threads)
+        let verifying = Task { [report = environment.report] in
             await coordinator.verify { copies in
                 for copy in [copies.first, copies.second] { copy.layer.map { note([$0.diffID: [copy.node]]) } }
                 return try await comparison.differences(of: copies, report: report)
             }
         }
-        parts.signals.call { verifying.cancel() }
+        environment.signals.call { verifying.cancel() }
         return await verifying.value
     }
 
     /// A manifest digest exists in a registry only.
     private func refuseDigestsOfLocalImages(_ images: [ProjectImage]) throws {
-        guard parts.isLocal else { return }
+        guard environment.repos.isLocal else { return }
         for image in images {
             let arguments = image.dockerfile?.dependencies.flatMap(\.imports).map { ($0.type, $0.targetBuildArg) }
             let variables = image.stapel?.dependencies.flatMap(\.imports).map { ($0.type, $0.targetEnv) }

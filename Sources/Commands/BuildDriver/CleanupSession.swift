@@ -65,7 +65,7 @@ package struct CleanupSession {
             markers: MarkerImages(
                 client: client, repository: repos.primary, project: opened.project.name,
                 platform: OpenedProject.hostPlatform, now: Clock.milliseconds),
-            home: FilePath(NodeParts.homeDirectory(flags.homeDir, environment)))
+            home: FilePath(BuildEnvironment.homeDirectory(flags.homeDir, environment)))
         run.onWarning = { Failure.note("Warning: " + $0) }
         (run.isDryRun, run.isPurge) = (options.isDryRun, options.isPurge)
         run.onDeleted = onDeleted

@@ -25,30 +25,32 @@ struct ImageSources {
     /// What earlier builds learned from git.
     let gitResults: StoredTexts
     private let opened: OpenedProject
-    private let parts: NodeParts
+    private let environment: BuildEnvironment
 
-    init(_ images: [ProjectImage], of opened: OpenedProject, _ parts: NodeParts, noCache: NoCache = .nothing) throws {
-        let directory = NodeParts.hashesFolder(parts.store.root)
+    init(
+        _ images: [ProjectImage], of opened: OpenedProject, _ environment: BuildEnvironment, noCache: NoCache = .nothing
+    ) throws {
+        let directory = BuildHost.hashesFolder(environment.store.root)
         try FileManager.default.createDirectory(atPath: directory.string, withIntermediateDirectories: true)
-        let environment = ProcessInfo.processInfo.environment
-        let warn: @Sendable (String) -> Void = { [report = parts.report] in report(.warning($0)) }
+        let warn: @Sendable (String) -> Void = { [report = environment.report] in report(.warning($0)) }
         let hasher = TreeHasher(
             threadCount: ProcessInfo.processInfo.activeProcessorCount, index: FileIndex(cacheDirectory: directory))
-        (self.opened, self.parts) = (opened, parts)
-        self.images = images.map { parts.backendNetwork?.given(to: $0) ?? $0 }
+        (self.opened, self.environment) = (opened, environment)
+        self.images = images.map { environment.backendNetwork?.given(to: $0) ?? $0 }
         inputs = InputTable(
             images.map { InputTable.Image($0, opened.files) },
             commit: opened.git?.tree, directories: opened.directories,
-            hashes: try BlobHashes(cacheDirectory: directory), hasher: hasher, downloads: parts.remotes,
+            hashes: try BlobHashes(cacheDirectory: directory), hasher: hasher, downloads: environment.remotes,
             repositories: AddedRepositories(
-                opened.remotes, threads: parts.threads, scratch: parts.remotes.makeDirectory,
+                opened.remotes, threads: environment.threads, scratch: environment.remotes.makeDirectory,
                 warn: warn),
-            sshAgents: opened.sshAgents, environment: environment,
-            requested: opened.caller.map { RequestedInputs($0, onSecret: parts.recordTap.hide) })
+            sshAgents: opened.sshAgents, environment: environment.variables,
+            requested: opened.caller.map { RequestedInputs($0, onSecret: environment.recordTap.hide) })
         gitResults = StoredTexts(path: directory.appending("mappings"))
         mappings =
             try opened.git?.mappingSources(
-                opened.project.meta, contexts: inputs.gitContexts, on: parts.threads, environment: environment,
+                opened.project.meta, contexts: inputs.gitContexts, on: environment.threads,
+                environment: environment.variables,
                 results: gitResults, warn: warn) ?? NoRepository()
         dockerfiles = ImageTable(images: self.images, files: opened.files, inputs: inputs, noCache: noCache)
     }
@@ -61,7 +63,7 @@ struct ImageSources {
         try inputs.checkSecrets()
         do {
             try dockerfiles.checkNoCache(others: hasStapel ? StageKind.allCases.map(\.rawValue) : [])
-        } catch let error as BuildingError where opened.git == nil { parts.report(.warning("\(error)")) }
+        } catch let error as BuildingError where opened.git == nil { environment.report(.warning("\(error)")) }
     }
 
     /// Asks for the passphrases that steps may need, before any step prints; gives warnings.
@@ -74,16 +76,17 @@ struct ImageSources {
         let project = opened.project
         let publisher = PublisherInfo(
             project: project.name, builder: "weft-" + Program.version, commit: opened.commit,
-            repo: parts.repoName(project))
+            repo: environment.repos.name(of: project))
         let recordless = opened.git.map { git in
             RecordlessCheck(
                 images: project.images, history: git.history,
-                stored: StoredKeys(path: NodeParts.hashesFolder(parts.store.root).appending("current-stages")),
-                network: parts.backendNetwork?.rawValue)
+                stored: StoredKeys(path: BuildHost.hashesFolder(environment.store.root).appending("current-stages")),
+                network: environment.backendNetwork?.rawValue)
         }
         return ProjectSource(
-            images: dockerfiles, bases: try parts.bases(of: project, isDryRun: isDryRun), platforms: platforms,
-            hasFromStage: try opened.git != nil && NodeParts.isSecondVersion(ProcessInfo.processInfo.environment),
+            images: dockerfiles, bases: try environment.repos.bases(of: project, isDryRun: isDryRun),
+            platforms: platforms,
+            hasFromStage: try opened.git != nil && BuildEnvironment.isSecondVersion(environment.variables),
             publisher: publisher, recordless: recordless)
     }
 }

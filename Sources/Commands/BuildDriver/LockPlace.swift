@@ -21,15 +21,14 @@ struct LockPlace {
     /// Who said it, with what, for errors.
     private let origin: String
 
-    init(_ flags: RepoOptions) throws {
+    init(_ flags: RepoOptions, _ environment: [String: String]) throws {
         let isLocal = flags.repo == ":local"
         let configured = try flags.synchronization == nil && !isLocal ? Self.configured(flags) : nil
         let written = flags.synchronization ?? configured
         isNamed = written != nil
         origin =
             (configured == nil ? "--synchronization=" : "`locks` in the mesh config: ") + Self.shown(written ?? "")
-        let environment = ProcessInfo.processInfo.environment
-        home = FilePath(NodeParts.homeDirectory(flags.homeDir, environment))
+        home = FilePath(BuildEnvironment.homeDirectory(flags.homeDir, environment))
         configs = KubernetesConfigs(flags, environment)
         do {
             address = try SynchronizationAddress(written ?? ":local", isFile: configs.isFile)

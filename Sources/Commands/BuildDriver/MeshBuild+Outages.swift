@@ -1,23 +1,10 @@
 // Says why no node works for a build, at its start and while it runs, and decides whether the client builds instead.
 import CommandSupport
-package import MeshAccess
+import MeshAccess
 import NodeState
 import Reports
 import Settings
 import Solver
-
-extension NodeParts {
-    /// Nil where the build has no mesh.
-    package func openMesh() throws -> MeshClient? {
-        let client = try MeshClient.open(flags.mesh, logger) { [report] in report(.warning($0)) }
-        guard client != nil || !flags.requireMesh else {
-            throw UsageError(
-                "--require-mesh: this build has no usable mesh config. Name one with --mesh FILE or $WEFT_MESH, or put "
-                    + "it at ~/.weft/mesh.yaml")
-        }
-        return client
-    }
-}
 
 extension MeshBuild {
     private static let outageInterval = Duration.milliseconds(250)
@@ -33,7 +20,7 @@ extension MeshBuild {
     /// For work outside of stages, which the coordinator does not wait for.
     func waitForWorker() async throws {
         guard let wait = workerWait, case .noCapacity = nodes.outage else { return }
-        parts.report(.warning("an image's files must be read on a node: \(wait)"))
+        environment.report(.warning("an image's files must be read on a node: \(wait)"))
         nodes.countWaiting(1)
         defer { nodes.countWaiting(-1) }
         let deadline = ContinuousClock.now + wait.limit
@@ -45,22 +32,22 @@ extension MeshBuild {
 
     /// `work.here`; with --require-mesh the client does not stand in for nodes.
     var workHere: ClientSettings.Work {
-        parts.flags.requireMesh && client.settings.workHere == .auto ? .never : client.settings.workHere
+        environment.flags.requireMesh && client.settings.workHere == .auto ? .never : client.settings.workHere
     }
 
     /// Why the client may not build alone; nil when it may.
     private var localBuildBan: String? {
-        if parts.flags.requireMesh { return "--require-mesh is set" }
-        if parts.obstacle != nil { return "this host cannot run steps" }
+        if environment.flags.requireMesh { return "--require-mesh is set" }
+        if environment.obstacle != nil { return "this host cannot run steps" }
         return client.settings.workHere == .never ? "the config disables local builds" : nil
     }
 
     /// Throws where no node accepts work and the client may not build alone. A dry run needs no worker.
     func checkOutage(isDryRun: Bool) throws {
         guard let outage = nodes.outage else { return }
-        if let ban = localBuildBan, !isDryRun || parts.flags.requireMesh {
+        if let ban = localBuildBan, !isDryRun || environment.flags.requireMesh {
             if case .noCapacity = outage, let workerWait { return warn(of: outage, workerWait.description) }
-            let advice = parts.flags.requireMesh ? nil : parts.obstacle.map { "\n  to build here: \($0)" }
+            let advice = environment.flags.requireMesh ? nil : environment.obstacle.map { "\n  to build here: \($0)" }
             throw UsageError("\(outage.summary), and \(ban)" + outage.details + (advice ?? ""))
         }
         warn(of: outage, isDryRun ? "the plan may miss steps that nodes have cached" : "building locally")
@@ -74,11 +61,11 @@ extension MeshBuild {
             defer { reported = outage?.summary }
             guard let outage, outage.summary != reported else { continue }
             let waiting = workerWait?.description ?? "waiting for a node"
-            warn(of: outage, parts.obstacle == nil && workHere != .never ? "building locally" : waiting)
+            warn(of: outage, environment.obstacle == nil && workHere != .never ? "building locally" : waiting)
         }
     }
 
     private func warn(of outage: MeshOutage, _ consequence: String) {
-        parts.report(.warning("\(outage.summary): \(consequence)" + outage.details))
+        environment.report(.warning("\(outage.summary): \(consequence)" + outage.details))
     }
 }

@@ -12,15 +12,15 @@ extension MeshBuild {
     /// A build is right without it: what goes wrong is said in the log, and tried again an hour later.
     func sweep(_ repo: any RejectingRepo) async {
         do {
-            let name = try parts.repository().description
+            let name = try environment.repos.repository().description
             let times = SweepTimes(ledger: ledgerFolder)
-            guard !parts.signals.isStopped, try times.isDue(RepoID(name: name)) else { return }
+            guard !environment.signals.isStopped, try times.isDue(RepoID(name: name)) else { return }
             let sweeping = Task { try await sweep(repo, named: name, times) }
-            parts.signals.call { sweeping.cancel() }
+            environment.signals.call { sweeping.cancel() }
             try await sweeping.value
         } catch {
-            parts.report(
-                .detail("cannot record all stages deleted from \(parts.flags.repo) in the ledger: \(error)"))
+            environment.report(
+                .detail("cannot record all stages deleted from \(environment.flags.repo) in the ledger: \(error)"))
         }
     }
 

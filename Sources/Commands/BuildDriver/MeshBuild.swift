@@ -34,16 +34,17 @@ struct MeshBuild {
     let nodes: MeshNodes
     let layers: PeerLayers
     let uploads: MeshUploads
-    let parts: NodeParts
+    let environment: BuildEnvironment
     /// With only its owner, class and ID.
     let summary: BuildSummary
 
     /// Of the build, as nodes know it.
     var name: String { summary.id }
 
-    init(_ client: MeshClient, _ parts: NodeParts, _ logger: Logger) {
+    init(_ client: MeshClient, _ environment: BuildEnvironment) {
+        let logger = environment.host.logger
         self.client = client
-        self.parts = parts
+        self.environment = environment
         summary = BuildSummary(
             owner: client.links.system.name, buildClass: client.settings.buildClass, nonce: UUID().uuidString)
         let nodes = MeshNodes(
@@ -52,7 +53,7 @@ struct MeshBuild {
         ) { try await Task.sleep(for: $0) }
         self.nodes = nodes
         layers = PeerLayers(
-            store: parts.store, links: client.links, threads: parts.threads, nodes: { nodes.holders },
+            store: environment.store, links: client.links, threads: environment.threads, nodes: { nodes.holders },
             beliefs: AskedBeliefs(client.links) { nodes.holders }, distrust: Distrust(logger: logger), logger: logger)
         uploads = MeshUploads(
             layers, buildClass: client.settings.buildClass, tokenRegistries: client.settings.tokenRegistries)
@@ -67,7 +68,7 @@ struct MeshBuild {
         let nodes = nodes
         let build = remoteBuild(fetcher, inputs)
         let (work, ownSlots) =
-            parts.obstacle == nil ? (workHere, min(slots, client.settings.slots)) : (.never, 0)
+            environment.obstacle == nil ? (workHere, min(slots, client.settings.slots)) : (.never, 0)
         let capabilities = hasStapel ? Capabilities.ofHost.union(.client) : .client
         let platforms = HostPlatforms.detect()
         let here = NodeArrival(
@@ -90,25 +91,28 @@ struct MeshBuild {
         try checkOutage(isDryRun: isDryRun)
         let first = nodes.own ?? (work == .always ? here : standby)
         var all = Coordinator.Nodes([first] + arrivals, changes: nodes.changes) { try await Task.sleep(for: $0) }
-        all.noteBacklog = nodes.reportDemand(of: name) { [server = parts.server] in server?.stealing.buildCount ?? 0 > 1
+        all.noteBacklog = nodes.reportDemand(of: name) { [siblings = environment.siblings] in
+            siblings?.stealing.buildCount ?? 0 > 1
         }
-        (all.workerWait, all.stealing) = (workerWait, parts.server?.stealing)
+        (all.workerWait, all.stealing) = (workerWait, environment.siblings?.stealing)
         return all
     }
 
     func remoteBuild(_ fetcher: LayerFetcher, _ inputs: InputTable) -> RemoteWorker.Build {
         var build = RemoteWorker.Build(
             name: name, links: client.links, fetcher: fetcher, shipment: { try await inputs.shipment(for: $0) },
-            store: parts.store, threads: parts.threads,
+            store: environment.store, threads: environment.threads,
             nodeName: { [nodes] in nodes.name(of: $0) }, newName: { UUID().uuidString.lowercased() },
             buildClass: client.settings.buildClass, verdicts: client.verdicts,
             sshExchange: { try inputs.sshExchange($0) })
-        (build.signedSteps, build.movesSuppliedOrders) = (parts.server?.signedSteps, parts.server != nil)
+        (build.signedSteps, build.movesSuppliedOrders) = (
+            environment.siblings?.signedSteps, environment.siblings != nil
+        )
         return build
     }
 
     /// What this host remembers of the mesh's ledger.
-    var ledgerFolder: FilePath { parts.store.root.appending("ledgers").appending(client.mesh) }
+    var ledgerFolder: FilePath { environment.store.root.appending("ledgers").appending(client.mesh) }
 
     /// The mesh's ledger of `repo`; nil where the mesh has none. When no node says whether it has one, it has one if it had:
     /// this host remembers the epoch, or the repo does.
@@ -116,7 +120,9 @@ struct MeshBuild {
         let voters = LedgerVoters(client.links, join: client.join)
         let memory = EpochFile(folder: ledgerFolder)
         let known = try memory.read()
-        func isMarked() async throws -> Bool { RegistryRepo.hasLedger(try await parts.client.tagsOrNone(of: repo)) }
+        func isMarked() async throws -> Bool {
+            RegistryRepo.hasLedger(try await environment.client.tagsOrNone(of: repo))
+        }
         switch try await voters.find() {
         case .voters: break
         // A node that has just begun says so, too, until it has heard of the voters.
@@ -133,18 +139,18 @@ struct MeshBuild {
         do {
             try await ledger?.requireReady()
         } catch LedgerError.refused(let reason) {
-            parts.report(
+            environment.report(
                 .warning(
                     "cannot publish: \(reason). Stages already in the repo are reused. To keep missing stages on this "
-                        + "host instead, replace --repo with --secondary-repo=\(parts.flags.repo)"))
+                        + "host instead, replace --repo with --secondary-repo=\(environment.flags.repo)"))
         } catch {
             guard !Task.isCancelled else { return }
-            parts.report(.warning("cannot publish right now; the build continues: \(error)"))
+            environment.report(.warning("cannot publish right now; the build continues: \(error)"))
         }
     }
 
     func patient(_ ledger: LinkLedger, limit: Duration) -> any Ledger {
-        let report = parts.report
+        let report = environment.report
         return PatientLedger(ledger, limit: limit, clock: ContinuousClock()) { news in
             switch news {
             case .waits(let reason, let limit):
@@ -159,9 +165,11 @@ struct MeshBuild {
     }
 
     func summaries(_ ledger: LinkLedger) throws -> MeshSummaries {
-        let images = RegistryImages(client: parts.client, repository: try parts.repository(), store: parts.store)
+        let images = RegistryImages(
+            client: environment.client, repository: try environment.repos.repository(), store: environment.store)
         return MeshSummaries(
-            ledger, images: images, name: parts.flags.repo, isLockNamed: parts.lockPlace.isNamed, report: parts.report)
+            ledger, images: images, name: environment.flags.repo, isLockNamed: environment.repos.lockPlace.isNamed,
+            report: environment.report)
     }
 
     /// Milliseconds by which this host's clock is off each node's, by node.

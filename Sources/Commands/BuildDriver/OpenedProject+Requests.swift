@@ -13,7 +13,7 @@ struct ImageRequest: Sendable {
 
     /// Its name in `BuildMemory`, whatever other platforms are built with it.
     var memoryName: String {
-        target.platform == NodeParts.platform
+        target.platform == BuildHost.platform
             ? image.name : ImageRecord.label(image.name, platform: target.platform.description)
     }
 }
@@ -50,7 +50,7 @@ extension OpenedProject {
                 isFinal: image.final,
                 configType: image.stapel != nil ? .stapel : image.isStaged ? .staged : .dockerfile,
                 hasEarlySteps: image.stapel == nil && !image.isStaged && image.dockerfile?.docker == nil)
-            target.isPlatformExplicit = image.platforms != [NodeParts.platform]
+            target.isPlatformExplicit = image.platforms != [BuildHost.platform]
             target.isPublished = project.hasRepo
             target.showsPlatform = places.count > 1
             return ImageRequest(image: image, target: target)

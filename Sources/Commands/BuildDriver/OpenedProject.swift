@@ -2,7 +2,6 @@
 import BuildInputs
 import CommandSupport
 import FileTrees
-import FoundationEssentials
 import Git
 import Images
 package import Projects
@@ -98,8 +97,9 @@ private struct OneFile: ProjectFiles {
 
 extension SSHAgents {
     /// - Parameter keys: the values of `--ssh-key`.
-    convenience init(ofCommand keys: [String], in directory: FilePath, store: RepoOptions?) {
-        let host = SSHHost(environment: ProcessInfo.processInfo.environment, prompt: SSHHost.terminalPrompt) {
+    convenience init(ofCommand keys: [String], in directory: FilePath, store: RepoOptions?, variables: [String: String])
+    {
+        let host = SSHHost(environment: variables, prompt: SSHHost.terminalPrompt) {
             Failure.note("Warning: \($0)")
         }
         self.init(

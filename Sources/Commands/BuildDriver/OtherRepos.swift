@@ -76,15 +76,15 @@ struct OtherRepos {
     }
 
     /// As in werf, `:local` is the first of them.
-    func secondaries(of project: String, _ parts: NodeParts) -> [SecondaryRepo] {
-        let local: [SecondaryRepo] = parts.isLocal ? [] : [.local(LocalImages(store: parts.store, project: project))]
-        return local + secondaries.map { SecondaryRepo($0, client: parts.client, store: parts.store) }
+    func secondaries(of project: String, _ repos: BuildRepos) -> [SecondaryRepo] {
+        let local: [SecondaryRepo] = repos.isLocal ? [] : [.local(LocalImages(store: repos.store, project: project))]
+        return local + secondaries.map { SecondaryRepo($0, client: repos.client, store: repos.store) }
     }
 
     /// `repo`, with the stages of the secondary repos.
-    func beside(_ repo: any AdoptingRepo, of project: String, _ parts: NodeParts) -> any RejectingRepo {
-        let others = secondaries(of: project, parts)
+    func beside(_ repo: any AdoptingRepo, of project: String, _ repos: BuildRepos) -> any RejectingRepo {
+        let others = secondaries(of: project, repos)
         guard !others.isEmpty else { return repo }
-        return RepoWithSecondaries(repo, others, report: parts.report)
+        return RepoWithSecondaries(repo, others, report: repos.report)
     }
 }

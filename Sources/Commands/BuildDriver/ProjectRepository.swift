@@ -49,7 +49,7 @@ struct ProjectRepository {
             try flags.dev
             ? repository.devCommit(ignore: flags.devIgnore, outputs: outputs, branch: flags.devBranch)
             : repository.commit(repository.head)
-        let cache = store.map { TreeCache(folder: NodeParts.hashesFolder(FilePath($0.backendStoragePath))) }
+        let cache = store.map { TreeCache(folder: BuildHost.hashesFolder(FilePath($0.backendStoragePath))) }
         let committed = try repository.files(of: commit.id, cache: cache) { Failure.note("Warning: \($0)") }
         let options = try options(flags, repository, environment)
         let facts = CommitFacts(commit)
@@ -69,7 +69,8 @@ struct ProjectRepository {
 
     static func repository(_ flags: ProjectOpening, store: RepoOptions? = nil) throws -> Repository {
         let directory = FilePath(flags.dir ?? FileManager.default.currentDirectoryPath)
-        let sshAgents = SSHAgents(ofCommand: flags.sshKeys, in: directory, store: store)
+        let sshAgents = SSHAgents(
+            ofCommand: flags.sshKeys, in: directory, store: store, variables: ProcessInfo.processInfo.environment)
         return try Repository.discover(
             from: directory, workTree: flags.gitWorkTree.map { FilePath($0) }, git: GitProgram(sshAgents: sshAgents))
     }

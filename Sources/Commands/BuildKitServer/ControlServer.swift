@@ -14,22 +14,25 @@ package struct ControlServer: Sendable {
     private static let descriptorsWanted: rlim_t = 65_536
 
     private let options: ServerOptions
-    private let parts: NodeParts
+    private let environment: BuildEnvironment
 
-    package init(_ options: ServerOptions, parts: NodeParts) { (self.options, self.parts) = (options, parts) }
+    package init(_ options: ServerOptions, environment: BuildEnvironment) {
+        (self.options, self.environment) = (options, environment)
+    }
 
     /// - Parameter ready: gets the command that makes this server a builder of buildx, once it listens.
     package func run(ready: @escaping @Sendable (_ command: String) -> Void) async throws {
         Self.raiseDescriptorLimit()
         // Each build opens the mesh anew; a config that none could use is refused here.
-        let mesh = try parts.openMesh()
-        if mesh == nil { try parts.requireLocalExecution() }
+        let mesh = try environment.openMesh()
+        if mesh == nil { try environment.requireLocalExecution() }
         switch options {
         case .socket(let path):
             let owner = CallerRights(name: "owner", isConfined: false, fetches: .any)
-            let service = GRPCService(ControlService(parts) { _ in owner })
+            let service = GRPCService(ControlService(BuildServer(environment)) { _ in owner })
             await serve(
-                try await Listener.bind(socket: path, service: service, limits: .grpc, logger: parts.logger), ready)
+                try await Listener.bind(socket: path, service: service, limits: .grpc, logger: environment.host.logger),
+                ready)
         case .network(let network):
             guard let mesh else {
                 throw UsageError(
@@ -45,8 +48,8 @@ package struct ControlServer: Sendable {
         let tls = try CurrentTLSContext(try gate.tlsSettings())
         let listener = try await Listener.bind(
             address: network.host, port: network.port, tls: tls,
-            service: GRPCService(ControlService(parts, admit: gate.admit)),
-            limits: .grpc, logger: parts.logger)
+            service: GRPCService(ControlService(BuildServer(environment), admit: gate.admit)),
+            limits: .grpc, logger: environment.host.logger)
         async let _: Void = reload(tls, from: gate, mesh)
         await serve(listener, ready)
     }
@@ -54,7 +57,7 @@ package struct ControlServer: Sendable {
     private func serve(_ listener: Listener, _ ready: (String) -> Void) async {
         ready(options.createCommand(port: listener.port))
         let running = Task { await listener.run() }
-        parts.signals.call { running.cancel() }
+        environment.signals.call { running.cancel() }
         await running.value
     }
 
@@ -71,10 +74,10 @@ package struct ControlServer: Sendable {
     private func reload(_ tls: CurrentTLSContext, from gate: CallerGate, _ mesh: MeshClient) async {
         while (try? await Task.sleep(for: Self.reloadInterval)) != nil {
             do { try await mesh.refreshCertificate() } catch {
-                parts.report(.warning("the server may no longer hear of revoked callers: \(error)"))
+                environment.report(.warning("the server may no longer hear of revoked callers: \(error)"))
             }
             do { try tls.replace(by: try gate.tlsSettings()) } catch {
-                parts.report(.warning("the earlier certificate stays in use: \(error)"))
+                environment.report(.warning("the earlier certificate stays in use: \(error)"))
             }
         }
     }

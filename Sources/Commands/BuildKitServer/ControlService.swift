@@ -23,20 +23,19 @@ final class ControlService: GRPCHandler {
     /// For the call that another one refers to.
     private static let arrivalTimeMax = Duration.seconds(30)
 
-    private let parts: NodeParts
     private let admit: @Sendable (Caller) throws -> CallerRights
     private let worker: WorkerInfo
     private let contexts: ContextCache
-    private let server = BuildServer()
+    private let server: BuildServer
     private let builds = Rendezvous<Key, ServedBuild>()
     private let sessions = Rendezvous<Key, ClientSession>()
 
     /// - Parameter admit: asked at each call.
-    init(_ parts: NodeParts, admit: @escaping @Sendable (Caller) throws -> CallerRights) {
-        (self.parts, self.admit) = (parts, admit)
+    init(_ server: BuildServer, admit: @escaping @Sendable (Caller) throws -> CallerRights) {
+        (self.server, self.admit) = (server, admit)
         let support = HostPlatforms.detect()
         worker = WorkerInfo(platforms: [support.host] + support.alsoNative + support.emulated)
-        contexts = ContextCache { [store = parts.store] in store.work.temporaryPath("context") }
+        contexts = ContextCache { [store = server.host.store] in store.work.temporaryPath("context") }
     }
 
     func handle(_ call: GRPCCall) async throws {
@@ -113,7 +112,7 @@ final class ControlService: GRPCHandler {
         }
         try await GRPCTunnel.run(over: call.stream) { tunnel in
             let session = ClientSession(
-                tunnel, metadata: call.metadata, cache: contexts, owner: rights.name, threads: parts.threads)
+                tunnel, metadata: call.metadata, cache: contexts, owner: rights.name, threads: server.host.threads)
             try await Self.holding(
                 session, as: Key(caller: rights.name, id: id), in: sessions, "session", limit: Self.sessionsMax
             ) { await tunnel.ended() }
@@ -123,7 +122,7 @@ final class ControlService: GRPCHandler {
     private func solve(_ call: GRPCCall, _ rights: CallerRights) async throws {
         let request = try await call.stream.receive(ControlSolve.self)
         let build = ServedBuild(request)
-        let host = ServedBuild.Host(parts: parts, server: server, rights: rights) { [sessions] id in
+        let host = ServedBuild.Host(server: server, rights: rights) { [sessions] id in
             try await Self.arrived(Key(caller: rights.name, id: id), in: sessions, "session")
         }
         try await Self.holding(

@@ -13,7 +13,6 @@ import Tasks
 final class ServedBuild: Sendable {
     /// What the server has for builds.
     struct Host: Sendable {
-        let parts: NodeParts
         let server: BuildServer
         let rights: CallerRights
         let findSession: @Sendable (_ id: String) async throws -> ClientSession
@@ -131,10 +130,11 @@ final class ServedBuild: Sendable {
             let outputs = try ClientOutputs(
                 solve.allExporters, options: plan.request.options, platforms: platforms, client: caller)
             for warning in plan.request.warnings + outputs.warnings + cacheNote { progress.note(.warning(warning)) }
-            return try await host.server.run(
-                on: host.parts, credentials: session.credentials, isConfined: caller.isConfined, stop: stop,
-                report: progress.note
-            ) { try await build(plan.request, for: caller, outputs, parts: $0) }
+            let access = BuildServer.Caller(
+                credentials: session.credentials, isConfined: caller.isConfined, stop: stop, report: progress.note)
+            return try await host.server.run(for: access) {
+                try await build(plan.request, for: caller, outputs, environment: $0)
+            }
         } catch {
             if let failure = returned.current ?? nil { throw failure }
             var status = GRPCStatus(.unknown, "\(error)")
@@ -150,9 +150,9 @@ final class ServedBuild: Sendable {
 
     /// The outputs are written while the build still holds its layers on the nodes.
     private func build(
-        _ request: FrontendRequest, for caller: SessionCaller, _ outputs: ClientOutputs, parts: NodeParts
+        _ request: FrontendRequest, for caller: SessionCaller, _ outputs: ClientOutputs, environment: BuildEnvironment
     ) async throws -> [String: String] {
-        let build = DockerBuild(request.build, named: outputs.displayName, for: caller, parts: parts)
+        let build = DockerBuild(request.build, named: outputs.displayName, for: caller, environment: environment)
         return try await build.run(pushingTo: outputs.pushRepositories) { [self] images, date, export in
             let facts = caller.facts.finished
             try await image.offer(.built(images, facts)) {
@@ -163,7 +163,8 @@ final class ServedBuild: Sendable {
             if outputs.isEmpty { return [:] }
             return try await progress.showing(outputs.title) {
                 let (response, summary) = try await outputs.write(
-                    images, sourceDate: date, facts: facts, export: export, store: parts.store, threads: parts.threads)
+                    images, sourceDate: date, facts: facts, export: export, store: environment.store,
+                    threads: environment.host.threads)
                 for line in summary { progress.log(line, in: outputs.title) }
                 return response
             }

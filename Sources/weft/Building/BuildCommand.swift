@@ -60,28 +60,31 @@ struct BuildCommand: AsyncParsableCommand {
         }
         defer { opened.recordOutputs() }
         try project.options.keepRendered(opened.project)
-        let parts = try NodeParts(repo.options, network: network.backendNetwork, compression: build.compressionOptions)
-        { event in
+        let environment = try BuildEnvironment(
+            repo.options, network: network.backendNetwork, compression: build.compressionOptions
+        ) { event in
             trace?.record(event)
             console.show(event)
         }
         let outcome: BuildOutcome
         let records: [ImageRecord]
         do {
-            let result = try await BuildSession(opened: opened, parts: parts, flags: build.options, verifies: verify)
-                .build(images, copyingTo: finals.finalRepo, tagging: tags.addCustomTag) { _, _ in }
+            let result = try await BuildSession(
+                opened: opened, environment: environment, flags: build.options, verifies: verify
+            )
+            .build(images, copyingTo: finals.finalRepo, tagging: tags.addCustomTag) { _, _ in }
             (outcome, records) = (result.outcome, result.records)
         } catch {
             console.end(failure: "\(error)")
-            await parts.close()
+            await environment.close()
             try trace?.write()
             throw ExitCode(1)
         }
         let doubt = outcome.errorMessage ?? Self.doubt(of: outcome)
         console.end(failure: doubt)
-        await parts.close()
+        await environment.close()
         try trace?.write()
-        Ending.keep(opened, parts, outcome)
+        Ending.keep(opened, environment, outcome)
         // What was published is told, also when some of it comes out otherwise each time.
         if let reportPath, outcome.errorMessage == nil { try ReportFile.write(records, to: reportPath) }
         guard doubt == nil else { throw ExitCode(1) }

@@ -10,8 +10,8 @@ enum BuiltImage {
     static func find(_ name: String, _ opened: OpenedProject, _ repo: RepoFlags) async throws -> ImageRecord {
         var flags = try BuildFlags.parse([])
         flags.checkBuiltImages = true
-        let outcome = try await withParts(repo, isReadOnly: false) { parts in
-            try await BuildSession(opened: opened, parts: parts, flags: flags.options)
+        let outcome = try await withEnvironment(repo, isReadOnly: false) { environment in
+            try await BuildSession(opened: opened, environment: environment, flags: flags.options)
                 .build([name], copyingTo: nil) { _, _ in }.outcome
         }
         if let failure = outcome.failure { throw UsageError(failure) }

@@ -65,27 +65,30 @@ struct RunCommand: AsyncParsableCommand {
         let opened = try OpenedProject.open(project.options.writing([reportPath?.path]), store: repo.options)
         let image = try imageName(in: opened.project)
         let platform = try platform(of: image, in: opened.project)
-        let parts = try NodeParts(repo.options, network: network.backendNetwork, compression: build.compressionOptions)
-        { console.show($0) }
+        let environment = try BuildEnvironment(
+            repo.options, network: network.backendNetwork, compression: build.compressionOptions
+        ) { console.show($0) }
         let built: BaseImage?
         let records: [ImageRecord]
         do {
-            if !start.dryRun { try parts.store.requireHostForSteps() }
-            let result = try await BuildSession(opened: opened, parts: parts, flags: build.options, only: platform)
-                .build([image], copyingTo: finals.finalRepo) { records, fetcher -> BaseImage? in
-                    start.dryRun ? nil : try await brought(record(of: image, in: records), by: fetcher, parts.report)
-                }
+            if !start.dryRun { try environment.store.requireHostForSteps() }
+            let result = try await BuildSession(
+                opened: opened, environment: environment, flags: build.options, only: platform
+            )
+            .build([image], copyingTo: finals.finalRepo) { records, fetcher -> BaseImage? in
+                start.dryRun ? nil : try await brought(record(of: image, in: records), by: fetcher, environment.report)
+            }
             (built, records) = (try result.value(), result.records)
         } catch {
             console.end(failure: "\(error)")
-            await parts.close()
+            await environment.close()
             throw ExitCode(1)
         }
         console.end()
         if let reportPath { try ReportFile.write(records, to: reportPath) }
         opened.recordOutputs()
         guard let built else {
-            await parts.close()
+            await environment.close()
             let name = try record(of: image, in: records).facts.name
             return Output.line(program.dockerCommand(options: start.dockerOptions ?? "", image: name))
         }
@@ -93,15 +96,15 @@ struct RunCommand: AsyncParsableCommand {
         do {
             let words = try program.words(in: built.config.config, of: image.isEmpty ? "~" : image)
             // A signal ends the container, not weft alone.
-            let running = Task { try await start(words, in: built, platform, setup, parts) }
-            parts.signals.call { running.cancel() }
+            let running = Task { try await start(words, in: built, platform, setup, environment) }
+            environment.signals.call { running.cancel() }
             result = .success(try await running.value)
-        } catch is CancellationError where parts.signals.isUnread {
+        } catch is CancellationError where environment.signals.isUnread {
             result = .failure(ExitCode(1))
         } catch {
             result = .failure(error is CancellationError ? UsageError("stopped by the user") : error)
         }
-        await parts.close()
+        await environment.close()
         throw ExitCode(try result.get())
     }
 
@@ -153,24 +156,25 @@ struct RunCommand: AsyncParsableCommand {
     }
 
     private func start(
-        _ words: [String], in built: BaseImage, _ platform: Platform, _ setup: ContainerSetup, _ parts: NodeParts
+        _ words: [String], in built: BaseImage, _ platform: Platform, _ setup: ContainerSetup,
+        _ environment: BuildEnvironment
     )
         async throws -> Int32
     {
         let (config, layers) = (built.config.config, built.config.diffIDs)
-        var runtime = try parts.runtimes.runtime()
+        var runtime = try environment.host.runtimes.runtime()
         // The console has ended, and the output is the container's. A limit that is not enforced must be reported.
         runtime.warn = { if setup.hasLimits { Failure.note("Warning: " + $0) } }
-        let place = try RunPlace(in: parts.store)
+        let place = try RunPlace(in: environment.store)
         defer { place.remove() }
-        let hold = try parts.store.layers.hold(layers)
+        let hold = try environment.store.layers.hold(layers)
         defer { withExtendedLifetime(hold) {} }
         let overlay = Overlay(
-            lower: try parts.store.layers.overlayLowerPaths(layers).map(\.string),
+            lower: try environment.store.layers.overlayLowerPaths(layers).map(\.string),
             writable: Overlay.Writable(upper: place.upper.string, work: place.work.string))
         return try await withOverlay(overlay, at: place.merged.string) { [runtime] merged in
             var request = RunRequest(
-                rootfs: merged, workDirectory: place.bundle.string, stateRoot: parts.ownStateRoot,
+                rootfs: merged, workDirectory: place.bundle.string, stateRoot: environment.host.stateRoot,
                 id: "weft-run-" + UUID().uuidString.lowercased(), arguments: words)
             let sources = try setup.apply(to: &request, image: config)
             defer { withExtendedLifetime(sources) {} }
@@ -178,7 +182,7 @@ struct RunCommand: AsyncParsableCommand {
             let input = try CommandInput()
             defer { try? input?.descriptor.close() }
             request.input = input?.descriptor
-            return try await runtime.run(request) { [signals = parts.signals] kind, bytes in
+            return try await runtime.run(request) { [signals = environment.signals] kind, bytes in
                 let file: FileDescriptor = if case .error = kind { .standardError } else { .standardOutput }
                 // Without a reader it ends, as it would in a shell.
                 do { _ = try file.writeAll(bytes) } catch { signals.stopUnread() }

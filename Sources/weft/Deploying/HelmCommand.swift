@@ -107,23 +107,23 @@ struct HelmCommand: AsyncParsableCommand {
 
         private func built(_ opened: OpenedProject) async throws -> [ImageRecord] {
             let console = try Console(log, isResult: false)
-            let parts = try NodeParts(
+            let environment = try BuildEnvironment(
                 repo.options, network: network.backendNetwork, compression: build.compressionOptions
             ) { console.show($0) }
             var flags = build.options
             flags.finalImagesOnly = true
             do {
-                let result = try await BuildSession(opened: opened, parts: parts, flags: flags)
+                let result = try await BuildSession(opened: opened, environment: environment, flags: flags)
                     .build(images, copyingTo: finals.finalRepo, tagging: chart.useCustomTag.map { [$0] } ?? []) {
                         _, _ in
                     }
                 try result.value()
                 console.end()
-                await parts.close()
+                await environment.close()
                 return result.records
             } catch {
                 console.end(failure: "\(error)")
-                await parts.close()
+                await environment.close()
                 throw ExitCode(1)
             }
         }

@@ -48,26 +48,29 @@ struct DockerBuildCommand: AsyncParsableCommand {
     var quiet = false
 
     func run() async throws {
-        let environment = ProcessInfo.processInfo.environment
-        let choice = try ProgressChoice(progress: progress, quiet: quiet, environment: environment)
-        let request = try input.values(context: context).request(on: Self.caller(environment))
+        let variables = ProcessInfo.processInfo.environment
+        let choice = try ProgressChoice(progress: progress, quiet: quiet, environment: variables)
+        let request = try input.values(context: context).request(on: Self.caller(variables))
         let outputs = try OutputPlan(output.values, platforms: DockerBuild.platforms(of: request))
         for warning in outputs.warnings { Failure.note("Warning: " + warning) }
         let console = try Console(Self.logFlags(choice.style), isResult: false, showsCacheHits: true, unitName: "step")
-        // Without a network, NodeParts would take that of WERF_BACKEND_NETWORK.
-        let parts = try NodeParts(hostOptions, network: request.network ?? BackendNetwork.standard.rawValue) {
+        // Without a network, BuildEnvironment would take that of WERF_BACKEND_NETWORK.
+        let environment = try BuildEnvironment(
+            hostOptions, network: request.network ?? BackendNetwork.standard.rawValue
+        ) {
             console.show($0)
         }
         let written: WrittenOutputs
         do {
-            written = try await DockerBuild(request, named: outputs.displayName, parts: parts).run(writing: outputs)
+            written = try await DockerBuild(request, named: outputs.displayName, environment: environment).run(
+                writing: outputs)
         } catch {
             console.end(failure: "\(error)")
-            await parts.close()
+            await environment.close()
             throw ExitCode(1)
         }
         console.end()
-        await parts.close()
+        await environment.close()
         if choice.style != .silent { for line in written.summary { Failure.note(line) } }
         if choice.printsImageID, !outputs.usesStandardOutput, let id = written.imageID { Output.line(id) }
     }

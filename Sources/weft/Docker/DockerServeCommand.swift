@@ -51,18 +51,18 @@ struct DockerServeCommand: AsyncParsableCommand {
         let options = try ServerOptions(
             listen: listen, certificate: tlsCert, key: tlsKey, fetchHosts: allowFetch,
             in: FileManager.default.currentDirectoryPath)
-        let parts = try NodeParts(host.options(dockerConfig: nil)) { event in
+        let environment = try BuildEnvironment(host.options(dockerConfig: nil)) { event in
             if case .warning(let text) = event { Failure.note("Warning: " + text) }
         }
         do {
-            try await ControlServer(options, parts: parts).run { command in
+            try await ControlServer(options, environment: environment).run { command in
                 Failure.note("Listening. To build here, run:")
                 Output.line(command)
             }
         } catch {
-            await parts.close()
+            await environment.close()
             throw error
         }
-        await parts.close()
+        await environment.close()
     }
 }

@@ -140,16 +140,16 @@ struct ExplainCommand: AsyncParsableCommand {
             let opened = try OpenedProject.open(project.options)
             let name = try StageName(stage, in: opened.project)
             let mask = SecretMask(opened.project.images)
-            try await withParts(repo) { parts in
-                let images = try await BuildSession(opened: opened, parts: parts, flags: .preview)
+            try await withEnvironment(repo) { environment in
+                let images = try await BuildSession(opened: opened, environment: environment, flags: .preview)
                     .preview([name.image.name], expandsAll: true)
                 let platforms = images.filter { $0.image.name == name.image.name }
                 guard let image = platforms.first(where: { $0.solved.published == nil }) ?? platforms.first else {
                     throw UsageError("no image \(name.image.displayName)")
                 }
-                let memory = try BuildMemory(root: parts.store.root, project: opened.project.name)
+                let memory = try BuildMemory(root: environment.store.root, project: opened.project.name)
                 var explanation = try name.explained(
-                    image, memory: memory.read(image.memoryName), repo: parts.repoName(opened.project),
+                    image, memory: memory.read(image.memoryName), repo: environment.repos.name(of: opened.project),
                     mask: mask)
                 explanation.platform = image.platform
                 let lines = ExplanationText.standard.rebuild(explanation)

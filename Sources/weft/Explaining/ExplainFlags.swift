@@ -25,14 +25,14 @@ struct ExplainFlags: ParsableArguments {
     ) async throws {
         let opened = try opened ?? OpenedProject.open(project.options)
         let mask = SecretMask(opened.project.images)
-        try await withParts(repo) { parts in
-            let all = try await BuildSession(opened: opened, parts: parts, flags: .preview)
+        try await withEnvironment(repo) { environment in
+            let all = try await BuildSession(opened: opened, environment: environment, flags: .preview)
                 .preview(images, expandsAll: !isPlan)
             // A plan is of everything that is needed; the rest is asked of images by name.
             let shown = try Set(opened.project.select(images).chosen)
             try show(
                 all.filter { isPlan || shown.contains($0.image.name) }
-                    .map { $0.explained(repo: parts.repoName(opened.project), others: all).masked(mask) })
+                    .map { $0.explained(repo: environment.repos.name(of: opened.project), others: all).masked(mask) })
             try all.requireSources(mask)
         }
     }
@@ -42,21 +42,23 @@ struct ExplainFlags: ParsableArguments {
     }
 }
 
-/// Runs `body` with this node's parts, for commands that only look; warnings go to standard error.
-func withParts<Value>(_ flags: RepoFlags, isReadOnly: Bool = true, _ body: (NodeParts) async throws -> Value)
+/// Runs `body` with a build's environment, for commands that only look; warnings go to standard error.
+func withEnvironment<Value>(
+    _ flags: RepoFlags, isReadOnly: Bool = true, _ body: (BuildEnvironment) async throws -> Value
+)
     async throws -> Value
 {
-    let parts = try NodeParts(flags.options, isReadOnly: isReadOnly) { event in
+    let environment = try BuildEnvironment(flags.options, isReadOnly: isReadOnly) { event in
         if case .warning(let text) = event { Failure.note("Warning: " + text) }
     }
     // Nothing is left half done by a command that builds nothing.
-    parts.signals.call { exit(130) }
+    environment.signals.call { exit(130) }
     do {
-        let value = try await body(parts)
-        await parts.close()
+        let value = try await body(environment)
+        await environment.close()
         return value
     } catch {
-        await parts.close()
+        await environment.close()
         throw error
     }
 }

@@ -59,14 +59,15 @@ struct ExportCommand: AsyncParsableCommand {
             try target.check(names, project: opened.project.name)
             try target.checkPlatforms(of: names.compactMap(opened.project.image(named:)))
         }
-        let parts = try NodeParts(repo.options, network: network.backendNetwork, compression: build.compressionOptions)
-        { console.show($0) }
+        let environment = try BuildEnvironment(
+            repo.options, network: network.backendNetwork, compression: build.compressionOptions
+        ) { console.show($0) }
         do {
-            let session = BuildSession(opened: opened, parts: parts, flags: build.options)
+            let session = BuildSession(opened: opened, environment: environment, flags: build.options)
             let dates = try session.sourceDates(of: names)
             let result: BuildResult<[String]> = try await session.build(names, copyingTo: finals.finalRepo) {
                 records, fetcher in
-                let export = try parts.export(of: opened.project, from: fetcher)
+                let export = try environment.export(of: opened.project, from: fetcher)
                 let jobs = try targets.map { target in
                     let items = try items(names, records, dates, to: target, opened.project)
                     return ExportJob(export: export, target: target, labels: labels, items: items)
@@ -76,12 +77,12 @@ struct ExportCommand: AsyncParsableCommand {
             }
             let (summary, records) = (try result.value(), result.records)
             console.end()
-            await parts.close()
+            await environment.close()
             if let reportPath { try ReportFile.write(records, to: reportPath) }
             if !log.logQuiet { for line in summary { Output.line(line) } }
         } catch {
             console.end(failure: "\(error)")
-            await parts.close()
+            await environment.close()
             throw ExitCode(1)
         }
     }
@@ -89,11 +90,11 @@ struct ExportCommand: AsyncParsableCommand {
     static func labels(_ texts: [String], separator: String? = nil) throws -> [String: String] {
         var labels: [String: String] = [:]
         for text in texts.flatMap({ $0.split(separator: separator ?? "\n").map(String.init) }) {
-            let parts = text.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false)
-            guard parts.count == 2, !parts[0].isEmpty else {
+            let pair = text.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false)
+            guard pair.count == 2, !pair[0].isEmpty else {
                 throw UsageError("--add-label=\(text): expected NAME=VALUE")
             }
-            labels[String(parts[0])] = String(parts[1])
+            labels[String(pair[0])] = String(pair[1])
         }
         return labels
     }

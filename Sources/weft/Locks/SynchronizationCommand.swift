@@ -113,7 +113,7 @@ struct SynchronizationCommand: AsyncParsableCommand {
     private var level: LogSettings.Level { log.logDebug || log.logVerbose ? .debug : log.logQuiet ? .error : .info }
 
     private func folder() throws -> FilePath {
-        let home = NodeParts.homeDirectory(homeDir, ProcessInfo.processInfo.environment)
+        let home = BuildEnvironment.homeDirectory(homeDir, ProcessInfo.processInfo.environment)
         let path = localLockManagerBaseDir ?? home + "/synchronization_server/lock_manager"
         try FileManager.default.createDirectory(
             atPath: path, withIntermediateDirectories: true, attributes: [.posixPermissions: 0o700])

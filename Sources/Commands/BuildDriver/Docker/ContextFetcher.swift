@@ -36,11 +36,15 @@ struct ContextFetcher: Sendable {
     private let downloads: RemoteFiles
     private let repositories: AddedRepositories
     private let threads: BlockingThreads
+    private let variables: [String: String]
 
-    init(_ request: DockerBuildRequest, remotes: RemoteCache, caller: (any BuildCaller)?, _ parts: NodeParts) {
-        (self.request, self.caller, downloads, threads) = (request, caller, parts.remotes, parts.threads)
+    init(
+        _ request: DockerBuildRequest, remotes: RemoteCache, caller: (any BuildCaller)?, _ environment: BuildEnvironment
+    ) {
+        (self.request, self.caller, downloads, threads) = (request, caller, environment.remotes, environment.threads)
+        variables = environment.variables
         repositories = AddedRepositories(remotes, threads: threads, scratch: downloads.makeDirectory) {
-            [report = parts.report] in report(.warning($0))
+            [report = environment.report] in report(.warning($0))
         }
     }
 
@@ -103,7 +107,7 @@ struct ContextFetcher: Sendable {
             keepsGitDirectory: keepsGitDirectory, secrets: request.secrets, place: place, subject: "the git URL")
         try caller?.checkFetch(of: source.url)
         var token = try request.secrets.first { $0.id == source.tokenSecret }?
-            .bytes(environment: ProcessInfo.processInfo.environment)
+            .bytes(environment: variables)
         for id in RepositoryAddress.tokenSecrets(of: address) where token == nil {
             token = try await caller?.secret(id)
         }

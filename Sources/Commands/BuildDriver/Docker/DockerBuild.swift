@@ -4,7 +4,6 @@ import BuildInputs
 import CommandSupport
 package import DockerFlags
 package import DockerOutputs
-import FoundationEssentials
 import Git
 import GoCompat
 package import Images
@@ -28,23 +27,24 @@ package struct DockerBuild {
     private let request: DockerBuildRequest
     private let displayName: String?
     private let caller: (any BuildCaller)?
-    private let parts: NodeParts
+    private let environment: BuildEnvironment
 
     /// - Parameter caller: nil when the user of this process asks.
     package init(
-        _ request: DockerBuildRequest, named name: String?, for caller: (any BuildCaller)? = nil, parts: NodeParts
+        _ request: DockerBuildRequest, named name: String?, for caller: (any BuildCaller)? = nil,
+        environment: BuildEnvironment
     ) {
-        (self.request, displayName, self.caller, self.parts) = (request, name, caller, parts)
+        (self.request, displayName, self.caller, self.environment) = (request, name, caller, environment)
     }
 
     package static func platforms(of request: DockerBuildRequest) -> [Platform] {
-        request.platforms.isEmpty ? [NodeParts.platform] : request.platforms
+        request.platforms.isEmpty ? [BuildHost.platform] : request.platforms
     }
 
     package func run(writing outputs: OutputPlan) async throws -> WrittenOutputs {
-        try await run(pushingTo: outputs.pushRepositories) { [parts] images, date, export in
+        try await run(pushingTo: outputs.pushRepositories) { [environment] images, date, export in
             try await outputs.write(
-                images, sourceDate: date, export: export, store: parts.store, threads: parts.threads)
+                images, sourceDate: date, export: export, store: environment.store, threads: environment.threads)
         }
     }
 
@@ -58,13 +58,13 @@ package struct DockerBuild {
         var attempt = 1
         while true {
             do { return try await build(opened, repositories, deliver) } catch {
-                guard let path = changed.withLock({ $0.take() }), !parts.signals.isStopped else { throw error }
+                guard let path = changed.withLock({ $0.take() }), !environment.signals.isStopped else { throw error }
                 guard attempt < Self.attemptsMax else {
                     throw UsageError(
                         "\(path): the build context changed during each of \(attempt) attempts. Stop what writes to "
                             + "this file, or list it in .dockerignore")
                 }
-                parts.report(.warning("\(path) changed during the build: starting over"))
+                environment.report(.warning("\(path) changed during the build: starting over"))
                 attempt += 1
             }
         }
@@ -77,15 +77,15 @@ package struct DockerBuild {
             parallel: true, parallelTasksLimit: 0, keepGoing: false, checkBuiltImages: false, finalImagesOnly: false,
             publishTimeout: "1m", noCache: request.noCache, noCacheFilter: request.noCacheFilter)
         flags.emptiesCacheMounts = true
-        let session = BuildSession(opened: opened, parts: parts, flags: flags)
+        let session = BuildSession(opened: opened, environment: environment, flags: flags)
         for repository in repositories {
-            parts.client.expectPush(to: repository)
+            environment.client.expectPush(to: repository)
             try session.waitOutOutages(of: repository)
         }
         let date = try session.sourceDates(of: opened.project.images.map(\.name)).values.first
         let delivered = Mutex<Value?>(nil)
-        let delivery = BuildDelivery.images { [parts] images, fetcher in
-            let value = try await deliver(images, date, parts.export(from: fetcher))
+        let delivery = BuildDelivery.images { [environment] images, fetcher in
+            let value = try await deliver(images, date, environment.export(from: fetcher))
             delivered.withLock { $0 = value }
         }
         let failure = try await session.build([], delivering: delivery).failure
@@ -97,17 +97,18 @@ package struct DockerBuild {
 
     private func open(onChange: @escaping @Sendable (String) -> Void) async throws -> OpenedProject {
         if let source = request.ssh.first(where: \.paths.isEmpty),
-            ProcessInfo.processInfo.environment["SSH_AUTH_SOCK", default: ""].isEmpty
+            environment.variables["SSH_AUTH_SOCK", default: ""].isEmpty
         {
             throw UsageError(
                 "--ssh \(source.id): SSH_AUTH_SOCK is not set. Start an agent, or write --ssh \(source.id)=KEY")
         }
-        let git = try GitAccess(for: caller, parts)
-        let opening = Task { [request, caller, parts] in
+        let git = try GitAccess(for: caller, environment)
+        let opening = Task { [request, caller, environment] in
             try await DockerSources(
-                request, from: ContextFetcher(request, remotes: git.clones, caller: caller, parts), caller: caller)
+                request, from: ContextFetcher(request, remotes: git.clones, caller: caller, environment), caller: caller
+            )
         }
-        parts.signals.call { opening.cancel() }
+        environment.signals.call { opening.cancel() }
         let sources = try await opening.value
         var directories = sources.directories
         for name in directories.keys { directories[name]?.onChange = onChange }
@@ -123,7 +124,7 @@ package struct DockerBuild {
         (image.addHost, image.network) = (request.addHost, request.network)
         // As in buildx, a variable that is not set is an empty secret.
         image.secrets = request.secrets.map { secret in
-            guard case .environment(let name) = secret.source, ProcessInfo.processInfo.environment[name] == nil else {
+            guard case .environment(let name) = secret.source, environment.variables[name] == nil else {
                 return secret
             }
             return Secret(id: secret.id, source: .value(""))

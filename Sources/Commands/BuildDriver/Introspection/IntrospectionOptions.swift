@@ -33,23 +33,23 @@ package struct IntrospectionOptions: Sendable {
 
     func conclude(
         _ outcome: inout BuildOutcome, _ coordinator: Coordinator, _ terminal: UserTerminal, _ fetcher: LayerFetcher,
-        _ parts: NodeParts
+        _ environment: BuildEnvironment
     ) async {
-        guard !parts.signals.isStopped else { return }
+        guard !environment.signals.isStopped else { return }
         if onError != nil, outcome.failure != nil, !terminal.hadErrorShell {
-            parts.report(
+            environment.report(
                 .warning(
                     "no shell was opened: that takes a failed command, and a host of this version that allows shells"))
         }
-        for text in stages where !parts.signals.isStopped {
+        for text in stages where !environment.signals.isStopped {
             let stopper = JobStopper()
-            parts.signals.call { stopper.stop() }
+            environment.signals.call { stopper.stop() }
             let result = await stopper.run { [outcome] in
                 try await Self.openShells(text, outcome.images, coordinator, fetcher)
             }
             guard case .failure(let error) = result else { continue }
             let problem = stopper.isStopped ? "stopped by the user" : "--introspect-stage=\(text): \(error)"
-            if outcome.failure == nil { outcome.failure = problem } else { parts.report(.warning(problem)) }
+            if outcome.failure == nil { outcome.failure = problem } else { environment.report(.warning(problem)) }
         }
     }
 
@@ -67,7 +67,7 @@ package struct IntrospectionOptions: Sendable {
         }
         for (name, index) in found {
             guard let shell = await coordinator.shell(in: index) else { throw UsageError("\(name) was not built") }
-            let root = try await fetcher.image(of: shell.content)?.config ?? ImageConfig(platform: NodeParts.platform)
+            let root = try await fetcher.image(of: shell.content)?.config ?? ImageConfig(platform: BuildHost.platform)
             try await shell.open(root.applying(shell.content.changes, created: nil))
         }
     }

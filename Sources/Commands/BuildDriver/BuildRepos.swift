@@ -1,0 +1,116 @@
+// The repos of one build: its own with the locks and the ledger, and the secondary, cache and meta repos.
+import BlobStore
+import CommandSupport
+import Fetching
+import FoundationEssentials
+import Images
+import Ledgers
+package import Projects
+import Publishing
+import Registry
+import Reports
+import Settings
+import Stages
+import SystemPackage
+
+package struct BuildRepos: Sendable {
+    let flags: RepoOptions
+    let others: OtherRepos
+    let lockPlace: LockPlace
+    let client: RegistryClient
+    let store: Store
+    let report: @Sendable (BuildEvent) -> Void
+
+    /// The first token for each repo then includes the permission to push.
+    func expectPushes() {
+        if let repository = try? RepositoryName(flags.repo) { client.expectPush(to: repository) }
+        if let repository = others.meta { client.expectPush(to: repository) }
+        for repository in others.caches?.answering ?? [] { others.caches?.client.expectPush(to: repository) }
+    }
+
+    var isLocal: Bool { flags.repo == ":local" }
+
+    /// The repo's name as reports and dependencies have it.
+    package func name(of project: Project) -> String { isLocal ? project.name : flags.repo }
+
+    func repository() throws -> RepositoryName { try flags.repository() }
+
+    func markers(of project: Project) throws -> MarkerImages {
+        MarkerImages(
+            client: client, repository: try repository(), project: project.name, platform: BuildHost.platform,
+            now: Clock.milliseconds)
+    }
+
+    func ownStages(_ project: Project) throws -> any OwnStages & PublishedLayers {
+        isLocal
+            ? LocalImages(store: store, project: project.name)
+            : RegistryImages(client: client, repository: try repository(), store: store)
+    }
+
+    /// With the stages of secondary repos; nil for a project without a repo.
+    ///
+    /// - Parameters:
+    ///   - ledger: the mesh's; nil for this host's own.
+    ///   - clockOffsets: of this host's clock from those of the mesh's nodes, in milliseconds.
+    ///   - lockServers: where the mesh's voters serve locks.
+    func repo(
+        _ opened: OpenedProject, _ fetcher: LayerFetcher, ledger: (any Ledger)? = nil,
+        clockOffsets: @escaping @Sendable () -> [String: Int64] = { [:] },
+        lockServers: @escaping @Sendable () async throws -> [String] = { [] }
+    ) throws -> (any RejectingRepo)? {
+        guard opened.project.hasRepo else { return nil }
+        return others.beside(
+            try ownRepo(opened, fetcher, ledger, clockOffsets, lockServers), of: opened.project.name, self)
+    }
+
+    /// Copies what this build published and fetched to the cache repos.
+    func fillCaches(until signals: StopSignals) async {
+        guard let caches = others.caches, !isLocal, !signals.isStopped, let repository = try? repository() else {
+            return
+        }
+        let images = RegistryImages(client: client, repository: repository, store: store)
+        let filling = Task { [store] in await caches.fill(from: images, store) }
+        signals.call { filling.cancel() }
+        await filling.value
+    }
+
+    private func ownRepo(
+        _ opened: OpenedProject, _ fetcher: LayerFetcher, _ ledger: (any Ledger)?,
+        _ clockOffsets: @escaping @Sendable () -> [String: Int64],
+        _ lockServers: @escaping @Sendable () async throws -> [String]
+    ) throws -> any AdoptingRepo {
+        guard !isLocal else {
+            return LocalRepo(
+                store: store, project: opened.project.name, locks: try lockPlace.files(), fetcher: fetcher,
+                platform: BuildHost.platform, now: Clock.milliseconds, report: report)
+        }
+        let repository = try repository()
+        let place = RegistryRepo.Place(
+            client: client, repository: repository, name: flags.repo, project: opened.project.name, store: store,
+            isSharedUnknown: !lockPlace.isNamed && ledger == nil, isLockNamed: lockPlace.isNamed,
+            isOfThisHost: Endpoint(registry: repository.registry)?.isLoopback == true)
+        let markers = try markers(of: opened.project)
+        return RegistryRepo(
+            place, locks: try lockPlace.locks(markers, voters: lockServers, ledger: ledger, report: report),
+            ledger: try ledger ?? FileLedger(root: store.root, repo: RepoID(name: place.repository.description)),
+            fetcher: fetcher, platform: BuildHost.platform,
+            cleanup: try opened.cleanupTags(),
+            meta: MetaRepo(others.meta, of: markers),
+            now: Clock.milliseconds, nodesClockOffsets: clockOffsets, nonce: { UUID().uuidString.lowercased() },
+            report: report)
+    }
+
+    /// Base images. A dry run also finds the stages that a build would copy from secondary repos.
+    func bases(of project: Project, isDryRun: Bool) throws -> BaseImages {
+        guard project.hasRepo else { return BaseImages(registry: client, own: nil) }
+        var own: any OwnStages = try ownStages(project)
+        if isDryRun {
+            let local = LocalImages(store: store, project: project.name)
+            own = PlannedStages(
+                own, named: name(of: project), in: try isLocal ? local.repository() : repository(),
+                others.secondaries(of: project.name, self))
+        }
+        return BaseImages(registry: client, own: own)
+    }
+
+}
