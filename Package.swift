@@ -278,8 +278,8 @@ let modules: [Target] = [
         uses: [
             "BlobStore", "BuildDriver", "BuildInputs", "BuildKitSession", "CommandSupport", "Digests", "DockerFlags",
             "DockerOutputs", "DockerfileStages", "Dockerfiles", "GRPC", "Git", "GoCompat", "HTTPMessages", "Images",
-            "MeshAccess", "PKI", "PeerConnections", "Publishing", "Reports", "Sandbox", "Settings", "Stages", "TLS",
-            "Tasks", "Transport", .system,
+            "MeshAccess", "NodeDaemon", "PKI", "PeerConnections", "Publishing", "Reports", "Sandbox", "Settings",
+            "Stages", "TLS", "Tasks", "Transport", .logging, .system,
         ]),
     module(
         "HostChecks", in: .commands,

@@ -21,7 +21,7 @@ import Testing
     }
 
     @Test func `spares only files of the same owner with a trusted and equal stat`() async throws {
-        let cache = ContextCache(temporaryPath: scratch.newPath)
+        let cache = ContextCache(storage: scratch.storage)
         var grown = FakeEntry("grown", "12")
         grown.stat.byteCount = 1
         var entries = [FakeEntry("a", "1"), FakeEntry("b", "2"), grown, FakeEntry("tar", "3", modified: 2_000_000_000)]
@@ -32,7 +32,7 @@ import Testing
     }
 
     @Test func `drops the pack that was used longest ago, but not from under a listing`() async throws {
-        let cache = ContextCache(limits: .init(bytes: 2), turns: TransferTurns(), temporaryPath: scratch.newPath)
+        let cache = ContextCache(limits: .init(bytes: 2), turns: TransferTurns(), storage: scratch.storage)
         let held = try await scratch.session(cache: cache, FakeClient([FakeEntry("b", "2")]).handler).context()
         for (path, expected) in [("a", ["a"]), ("c", ["c"]), ("a", []), ("d", ["d"]), ("a", []), ("c", ["c"])] {
             #expect(try await requested([FakeEntry(path, "1")], cache) == expected)
@@ -42,10 +42,20 @@ import Testing
         #expect(try await requested([FakeEntry("b", "2")], cache) == ["b"])
     }
 
+    @Test func `asks again for the files of an evicted pack`() async throws {
+        let cache = ContextCache(storage: scratch.storage)
+        #expect(try await requested([FakeEntry("a", "1")], cache) == ["a"])
+        try scratch.removeAll()
+        #expect(try await requested([FakeEntry("b", "2")], cache) == ["b"])
+        for expected in [["a"], []] {
+            #expect(try await requested([FakeEntry("a", "1"), FakeEntry("b", "2")], cache) == expected)
+        }
+    }
+
     @Test func `fetches once what targets want at the same time`() async throws {
         let client = FakeClient([FakeEntry("a", "1"), FakeEntry("b", "2")])
         let turns = TransferTurns<ContextCache.Key> { try await Task.sleep(for: .seconds(3_600)) }
-        let cache = ContextCache(limits: .init(), turns: turns, temporaryPath: scratch.newPath)
+        let cache = ContextCache(limits: .init(), turns: turns, storage: scratch.storage)
         let session = scratch.session(cache: cache, client.handler)
         try await withThrowingTaskGroup(of: String?.self) { group in
             for sources in [["."], ["./"], ["a"], ["/a"]] {
@@ -58,7 +68,7 @@ import Testing
     }
 
     @Test func `is not held up by a stalled client, whose pack goes when it is cancelled`() async throws {
-        let cache = ContextCache(limits: .init(), turns: TransferTurns {}, temporaryPath: scratch.newPath)
+        let cache = ContextCache(limits: .init(), turns: TransferTurns {}, storage: scratch.storage)
         let session = scratch.session(cache: cache) { _, _, stream in
             for packet in [Packet(.stat, stat: FakeEntry("a", "1").stat), Packet(.stat)] {
                 try await stream.send(packet.encoded)

@@ -82,12 +82,26 @@ final class Scratch: Sendable {
 
     var newPath: @Sendable () -> FilePath { { [path] in path.appending(String(UInt64.random(in: .min ... .max))) } }
 
+    struct Storage: PackStorage {
+        let makePath: @Sendable () -> FilePath
+
+        func newPath(for byteCount: Int) -> FilePath { makePath() }
+        func pin(_ paths: [FilePath]) -> any Sendable { paths }
+    }
+
+    var storage: Storage { Storage(makePath: newPath) }
+
+    func removeAll() throws {
+        try Kernel.removeTree(FileName(path.string))
+        try Kernel.ensureDirectory(path.string)
+    }
+
     func session(cache: ContextCache? = nil, owner: String = "ann", _ handler: @escaping MemoryChannel.Handler)
         -> ClientSession
     {
         ClientSession(
             MemoryChannel(handler: handler),
             metadata: GRPCMetadata(Self.methods.map { ("x-docker-expose-session-grpc-method", $0) }),
-            cache: cache ?? ContextCache(temporaryPath: newPath), owner: owner, threads: Self.threads)
+            cache: cache ?? ContextCache(storage: storage), owner: owner, threads: Self.threads)
     }
 }

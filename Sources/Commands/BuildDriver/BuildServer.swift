@@ -1,4 +1,5 @@
 // Runs the builds of a long-lived process, and decides which of its settings they get.
+import BlobStore
 package import CommandSupport
 import Fetching
 import Linux
@@ -57,7 +58,11 @@ package struct BuildServer: Sendable {
         // The build's stop handler holds its environment, which holds the handler.
         defer { caller.stop.call {} }
         let result: Result<Value, any Error>
-        do { result = .success(try await build(environment)) } catch { result = .failure(error) }
+        await host.store.evictor?.catchUp()
+        defer { host.store.evictor?.noteRelease() }
+        do { result = .success(try await host.store.pins.withBuildScope { try await build(environment) }) } catch {
+            result = .failure(error)
+        }
         try? await environment.client.shutdown()
         try await host.threads.run { environment.remotes.removeAll() }
         return try result.get()

@@ -1,10 +1,14 @@
 // Runs `weft docker serve`: listens until a signal comes, then stops its builds.
+import BlobStore
 package import BuildDriver
 import CommandSupport
 import GRPC
 import Glibc
+import Logging
 import MeshAccess
+import NodeDaemon
 import Reports
+import Settings
 import TLS
 import Transport
 
@@ -13,11 +17,21 @@ package struct ControlServer: Sendable {
     private static let reloadInterval = Duration.seconds(30)
     private static let descriptorsWanted: rlim_t = 65_536
 
+    private let evictor: StoreEvictor
     private let options: ServerOptions
     private let environment: BuildEnvironment
 
-    package init(_ options: ServerOptions, environment: BuildEnvironment) {
-        (self.options, self.environment) = (options, environment)
+    /// - Parameters:
+    ///   - budget: the most bytes that the store may have; nil for no limit.
+    ///   - reserve: the bytes that stay free on its disk; nil for a node's default.
+    package init(_ options: ServerOptions, budget: Int64?, reserve: Int64?, environment: BuildEnvironment) {
+        self.options = options
+        self.environment = environment
+        var logger = Logger(label: "store")
+        logger.logLevel = .warning
+        evictor = .logging(
+            to: logger, environment.store, budget: budget,
+            reserve: reserve ?? CapacitySettings.defaultReserve(onDiskOf: environment.store.diskBytes))
     }
 
     /// - Parameter ready: gets the command that makes this server a builder of buildx, once it listens.
@@ -26,6 +40,8 @@ package struct ControlServer: Sendable {
         // Each build opens the mesh anew; a config that none could use is refused here.
         let mesh = try environment.openMesh()
         if mesh == nil { try environment.requireLocalExecution() }
+        try environment.store.pins.declareComplete()
+        async let _: Void = evictor.run()
         switch options {
         case .socket(let path):
             let owner = CallerRights(name: "owner", isConfined: false, fetches: .any)

@@ -1,5 +1,4 @@
 // Answers BuildKit's control and gateway APIs: joins the calls of each build, and keeps callers apart.
-import BlobStore
 import BuildDriver
 import BuildKitSession
 import CommandSupport
@@ -35,7 +34,7 @@ final class ControlService: GRPCHandler {
         (self.server, self.admit) = (server, admit)
         let support = HostPlatforms.detect()
         worker = WorkerInfo(platforms: [support.host] + support.alsoNative + support.emulated)
-        contexts = ContextCache { [store = server.host.store] in store.work.temporaryPath("context") }
+        contexts = ContextCache(storage: StoredPacks(store: server.host.store))
     }
 
     func handle(_ call: GRPCCall) async throws {

@@ -3,6 +3,14 @@ import FileTrees
 import Synchronization
 package import SystemPackage
 
+/// The disk that holds the packs. It may delete any that is not pinned.
+package protocol PackStorage: Sendable {
+    /// Gives a new path in a directory that exists, after making space for `byteCount` bytes.
+    func newPath(for byteCount: Int) async -> FilePath
+    /// The files stay while the result lives.
+    func pin(_ paths: [FilePath]) throws -> any Sendable
+}
+
 package final class ContextCache: Sendable {
     struct Limits: Sendable {
         var bytes = 8 << 30
@@ -58,21 +66,29 @@ package final class ContextCache: Sendable {
     }
 
     let turns: TransferTurns<Key>
-    let temporaryPath: @Sendable () -> FilePath
+    let storage: any PackStorage
     private let limits: Limits
     private let state = Mutex(State())
 
-    /// - Parameter temporaryPath: gives a new path each time, in a directory that exists.
-    package convenience init(temporaryPath: @escaping @Sendable () -> FilePath) {
-        self.init(limits: Limits(), turns: TransferTurns(), temporaryPath: temporaryPath)
+    package convenience init(storage: any PackStorage) {
+        self.init(limits: Limits(), turns: TransferTurns(), storage: storage)
     }
 
-    init(limits: Limits, turns: TransferTurns<Key>, temporaryPath: @escaping @Sendable () -> FilePath) {
-        (self.limits, self.turns, self.temporaryPath) = (limits, turns, temporaryPath)
+    init(limits: Limits, turns: TransferTurns<Key>, storage: any PackStorage) {
+        (self.limits, self.turns, self.storage) = (limits, turns, storage)
     }
 
-    /// One answer for each stamp.
-    func files(_ stamps: [Stamp], of key: Key) -> [PackedFile?] {
+    /// One answer for each stamp, and the pin of their packs. Packs that were evicted are forgotten.
+    func files(_ stamps: [Stamp], of key: Key) throws -> (files: [PackedFile?], pin: any Sendable) {
+        let files = lookUp(stamps, of: key)
+        let packs = Dictionary(files.compactMap { $0.map { (ObjectIdentifier($0.pack), $0.pack) } }) { $1 }
+        let pin = try storage.pin(packs.values.map(\.path))
+        let evicted = packs.filter { !$1.exists }
+        state.withLock { state in for id in evicted.keys { _ = state.remove(id) } }
+        return (files.map { $0.flatMap { evicted[ObjectIdentifier($0.pack)] == nil ? $0 : nil } }, pin)
+    }
+
+    private func lookUp(_ stamps: [Stamp], of key: Key) -> [PackedFile?] {
         state.withLock { state in
             state.clock += 1
             let (known, now) = (state.files[key] ?? [:], state.clock)

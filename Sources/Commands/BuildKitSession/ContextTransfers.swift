@@ -2,6 +2,7 @@
 import FileTrees
 import GRPC
 import Synchronization
+import SystemPackage
 import Tasks
 
 final class ContextTransfers: Sendable {
@@ -47,45 +48,57 @@ final class ContextTransfers: Sendable {
             let receiver = try await FileReceiver(stream)
             let list = request.tree(of: receiver.list)
             let isComplete = request.paths.widened(for: list) == nil
-            let contents = isComplete ? try await contents(of: list, from: receiver, key, progress) : [:]
+            let tree =
+                isComplete ? try await filled(list, from: receiver, key, progress) : PackedTree(list, contents: [:])
             try await receiver.finish()
-            return Answer(tree: PackedTree(list, contents: contents), hasContents: isComplete)
+            return Answer(tree: tree, hasContents: isComplete)
         }
     }
 
-    private func contents(
-        of list: ListedTree, from receiver: FileReceiver, _ key: ContextCache.Key, _ progress: (Int64) -> Void
-    ) async throws -> [Int: PackedTree.Content] {
+    private func filled(
+        _ list: ListedTree, from receiver: FileReceiver, _ key: ContextCache.Key, _ progress: (Int64) -> Void
+    ) async throws -> PackedTree {
         var (contents, wanted) = ([Int: PackedTree.Content](), Set<Int>())
         for node in list.nodes {
             guard case .file(let id) = node.kind else { continue }
             if receiver.list.byteCounts[id] == 0 { contents[id] = .empty } else { wanted.insert(id) }
         }
-        func uncached(_ ids: [Int]) -> [Int] {
-            for (id, file) in zip(ids, cache.files(ids.map(receiver.list.stamp), of: key)) {
+        var pins: [any Sendable] = []
+        func uncached(_ ids: [Int]) throws -> [Int] {
+            let cached = try cache.files(ids.map(receiver.list.stamp), of: key)
+            pins.append(cached.pin)
+            for (id, file) in zip(ids, cached.files) {
                 contents[id] = file.map { .packed($0) }
             }
             return ids.filter { contents[$0] == nil }
         }
-        let missing = uncached(wanted.sorted())
-        if missing.isEmpty { return contents }
+        let missing = try uncached(wanted.sorted())
+        if missing.isEmpty { return PackedTree(list, contents: contents, pins: pins) }
         try await cache.turns.run(key) { advance in
             // The transfer before this one may have brought them.
-            let files = try await fetch(uncached(missing), from: receiver, key) { byteCount in
+            let ids = try uncached(missing)
+            if ids.isEmpty { return }
+            // The sizes are the client's claims.
+            let byteCount = ids.reduce(0) { $0 + min(receiver.list.byteCounts[$1], FileReceiver.bytesMax) }
+            let path = await cache.storage.newPath(for: byteCount)
+            pins.append(try cache.storage.pin([path]))
+            let files = try await fetch(ids, from: receiver, into: path, key) { byteCount in
                 advance(byteCount)
                 progress(Int64(byteCount))
             }
             for (id, file) in files { contents[id] = .packed(file) }
         }
-        return contents
+        return PackedTree(list, contents: contents, pins: pins)
     }
 
     /// Leaves out a file that came without bytes: that is how fsutil sends one that it can't open.
-    private func fetch(_ ids: [Int], from receiver: FileReceiver, _ key: ContextCache.Key, _ progress: (Int) -> Void)
+    private func fetch(
+        _ ids: [Int], from receiver: FileReceiver, into path: FilePath, _ key: ContextCache.Key,
+        _ progress: (Int) -> Void
+    )
         async throws -> [(id: Int, file: PackedFile)]
     {
-        if ids.isEmpty { return [] }
-        let writer = try PackWriter(creating: cache.temporaryPath())
+        let writer = try PackWriter(creating: path)
         var (files, reported) = ([(id: Int, file: PackedFile)](), 0)
         try await receiver.receive(ids) { id, bytes in
             guard bytes.isEmpty else {

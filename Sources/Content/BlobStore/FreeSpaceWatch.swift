@@ -13,6 +13,10 @@ package final class FreeSpaceWatch: Sendable {
     /// The least that was free during each running step.
     private let lowest = Mutex<(steps: [Int: Int64], lastID: Int)>(([:], 0))
     private let lastEnd = Mutex<ContinuousClock.Instant?>(nil)
+    private let shortages = Atomic(0)
+
+    /// How many steps have run while the disk was full.
+    package var shortageCount: Int { shortages.load(ordering: .relaxed) }
 
     /// A step runs, or the files of one may still be being deleted.
     var hasRecentSteps: Bool {
@@ -40,7 +44,8 @@ package final class FreeSpaceWatch: Sendable {
         }
         defer {
             lastEnd.withLock { $0 = .now }
-            lowest.withLock { $0.steps[id] = nil }
+            let least = lowest.withLock { $0.steps.removeValue(forKey: id) } ?? .max
+            if least < Self.bytesMin { shortages.add(1, ordering: .relaxed) }
         }
         sample()
         let outcome = try await withThrowingTaskGroup(of: Void.self) { group in

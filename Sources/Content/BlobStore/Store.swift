@@ -84,7 +84,7 @@ package final class Store: Sendable {
 
     var space: DiskSpace { (try? Disk.space(root)) ?? DiskSpace(totalBytes: Disk.countMax, freeBytes: Disk.countMax) }
 
-    /// Nil except in a node.
+    /// Nil except in a node and in `weft docker serve`.
     package var evictor: StoreEvictor? { attached.withLock { $0 } }
 
     package var isFull: Bool { evictor?.isFull ?? false }

@@ -1,14 +1,17 @@
 // A temporary file that holds the bytes of many files, and the reader of those bytes.
 import Linux
-import SystemPackage
+package import SystemPackage
 
 // Safety: the buffer is an array of the reader; the pieces handed out are spans of it.
 
 /// Removes its file when the last reference to it goes. The file is open only while it is written or read.
 package final class Pack: Sendable {
-    let path: FilePath
+    package let path: FilePath
 
     init(_ path: FilePath) { self.path = path }
+
+    /// False after a cleaner has deleted the file.
+    package var exists: Bool { (try? Kernel.status(FileName(path.string), at: Kernel.workingDirectory)) != nil }
 
     deinit { try? Kernel.remove(FileName(path.string), at: Kernel.workingDirectory) }
 }

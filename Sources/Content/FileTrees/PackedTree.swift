@@ -15,9 +15,15 @@ package struct PackedTree: DirectoryListing {
 
     package let list: ListedTree
     private let contents: [Int: Content]
+    /// They keep the packs on the disk while the tree lives.
+    private let pins: [any Sendable]
 
     /// - Parameter contents: by the ids of files. A file without one is an error when it is hashed or read.
-    package init(_ list: ListedTree, contents: [Int: Content]) { (self.list, self.contents) = (list, contents) }
+    package init(_ list: ListedTree, contents: [Int: Content], pins: [any Sendable] = []) {
+        self.list = list
+        self.contents = contents
+        self.pins = pins
+    }
 
     /// A list says nothing of its root.
     package var modified: Int64 { 0 }

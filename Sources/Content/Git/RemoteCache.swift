@@ -63,9 +63,13 @@ package final class RemoteCache: Sendable {
     /// For a project that is in no repository.
     ///
     /// - Parameter directory: holds the clones; it must exist.
-    package convenience init(_ git: GitProgram, in directory: FilePath, projectDirectory: FilePath) {
+    package convenience init(
+        _ git: GitProgram, in directory: FilePath, projectDirectory: FilePath,
+        willUse: @escaping @Sendable (_ clone: FilePath) throws -> Void = { _ in }
+    ) {
         self.init(
-            RemoteClone.Host(git: git, workTree: directory, commonDirectory: directory, isRepository: false),
+            RemoteClone.Host(
+                git: git, workTree: directory, commonDirectory: directory, isRepository: false, willUse: willUse),
             projectDirectory: projectDirectory)
     }
 

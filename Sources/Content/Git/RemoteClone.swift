@@ -11,6 +11,8 @@ struct RemoteClone: Sendable {
         let commonDirectory: FilePath
         /// False for a directory that only holds the cache: it has no configuration.
         var isRepository = true
+        /// Gets the directory of a clone before it is read or created.
+        var willUse: @Sendable (FilePath) throws -> Void = { _ in }
     }
 
     /// The raw value is the bytes of an object id.
@@ -37,6 +39,7 @@ struct RemoteClone: Sendable {
         }
         self.format = format ?? (Self.exists("HEAD", in: directory(.sha256)) ? .sha256 : .sha1)
         self.directory = directory(self.format)
+        try host.willUse(self.directory)
         (url, self.host) = (access.url, host)
         let local =
             try host.isRepository ? GitConfig(host.git, in: host.workTree, ["--local", "--includes"]).entries : []

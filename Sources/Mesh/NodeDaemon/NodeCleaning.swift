@@ -1,17 +1,22 @@
 // Sets up the eviction of a node's store from its config, with its log lines and metrics.
-import BlobStore
-import Logging
+package import BlobStore
+package import Logging
 import Reports
-import Settings
+package import Settings
 import Synchronization
 
 extension StoreEvictor {
     static func ofNode(_ store: Store, _ settings: NodeSettings, _ logger: Logger) -> StoreEvictor {
-        let cleaning = NodeCleaning(StoreCleaning(store, caches: settings.registry.caches), logger)
-        return StoreEvictor(
-            for: store, budget: settings.capacity.disk.map { Int64($0) },
-            reserve: settings.capacity.reserveBytes(onDiskOf: store.diskBytes)
-        ) { try cleaning.clean($0) }
+        logging(
+            to: logger, store, budget: settings.capacity.disk.map { Int64($0) },
+            reserve: settings.capacity.reserveBytes(onDiskOf: store.diskBytes), caches: settings.registry.caches)
+    }
+
+    package static func logging(
+        to logger: Logger, _ store: Store, budget: Int64?, reserve: Int64, caches: [RepoPattern] = []
+    ) -> StoreEvictor {
+        let cleaning = NodeCleaning(StoreCleaning(store, caches: caches), logger)
+        return StoreEvictor(for: store, budget: budget, reserve: reserve) { try cleaning.clean($0) }
     }
 }
 

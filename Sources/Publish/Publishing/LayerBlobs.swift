@@ -26,6 +26,9 @@ struct LayerBlobs: Sendable {
         case .stored(let blob): return (blob, false)
         case .built(let byteCount):
             try await fetcher.bring([LayerName(diffID: layer.diffID, byteCount: byteCount)], report: report)
+            if store.layers.record(of: layer.diffID)?.blobs.isEmpty == true {
+                await store.evictor?.makeSpace(for: byteCount)
+            }
             return (try await compress(layer.diffID, as: compression), false)
         case .image(let blob, let image):
             do { return (blob, try await download(blob, layer.diffID, of: image)) } catch {
@@ -116,7 +119,6 @@ struct LayerBlobs: Sendable {
 
     /// A foreign blob is checked against its diff ID before it goes into another image.
     private func download(_ blob: Descriptor, _ diffID: BlobDigest, of image: BaseImage) async throws -> Bool {
-        try store.pins.leaseBlobs([blob.digest])
         guard fetcher.stage(at: .base(image)) == nil else {
             return try await fetcher.blobs.fetch(blob, of: image.reference, report: report)
         }

@@ -52,12 +52,14 @@ package struct BlobDownloader: Sendable {
     package func fetch(
         _ layer: Descriptor, of image: ImageReference, report: @escaping @Sendable (BuildEvent) -> Void
     ) async throws -> Bool {
+        try store.pins.leaseBlobs([layer.digest])
         if try isHere(layer) { return false }
         guard layer.size <= Self.blobBytesMax else {
             throw BuildingError(
                 "the layer \(layer.digest) of \(image) has \(layer.size) bytes; the limit is "
                     + "\(Self.blobBytesMax)")
         }
+        await store.evictor?.makeSpace(for: layer.size)
         guard let download = try await waitForPartial(layer) else { return false }
         let isContinued = download.offset > 0
         do {

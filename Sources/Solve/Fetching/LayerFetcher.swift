@@ -176,6 +176,7 @@ package struct LayerFetcher: Sendable {
     package func recover(
         _ blob: Descriptor, near diffID: BlobDigest, report: @escaping @Sendable (BuildEvent) -> Void
     ) async throws -> Bool {
+        try store.pins.leaseBlobs([blob.digest])
         if store.blobs.contains(blob.digest) { return true }
         return try await elsewhere?.bring(blob: blob, of: diffID, report: report) ?? false
     }

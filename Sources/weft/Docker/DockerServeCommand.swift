@@ -36,6 +36,16 @@ struct DockerServeCommand: AsyncParsableCommand {
                 + "repeated.", valueName: "host[:port]"))
     var allowFetch: [String] = []
 
+    @Option(
+        help: ArgumentHelp("Evict above this store size, such as 20GiB (default: no limit).", valueName: "size"),
+        transform: HostSizes.bytes)
+    var storeBudget: Int64?
+
+    @Option(
+        help: ArgumentHelp("Free space to keep on the store's disk (default: 10%, at most 5GiB).", valueName: "size"),
+        transform: HostSizes.bytes)
+    var storeReserve: Int64?
+
     @OptionGroup(title: "Mesh, store and registries") var host: DockerHostFlags
 
     /// The flag is declared only so that its refusal can say why.
@@ -55,7 +65,8 @@ struct DockerServeCommand: AsyncParsableCommand {
             if case .warning(let text) = event { Failure.note("Warning: " + text) }
         }
         do {
-            try await ControlServer(options, environment: environment).run { command in
+            try await ControlServer(options, budget: storeBudget, reserve: storeReserve, environment: environment).run {
+                command in
                 Failure.note("Listening. To build here, run:")
                 Output.line(command)
             }

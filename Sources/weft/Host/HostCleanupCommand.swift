@@ -15,7 +15,7 @@ struct HostCleanupCommand: AsyncParsableCommand, EnvironmentCommand {
         discussion: """
             Safe to run alongside builds and nodes. Anything in use is kept, as are images in local repos and tagged \
             images pushed to this host's registry. Deleted data is fetched or rebuilt when a build needs it. A node \
-            runs garbage collection automatically, including in its cache repos.
+            runs garbage collection automatically, including in its cache repos. So does weft docker serve.
 
             EXAMPLES
               weft host cleanup --budget 50GiB             keep the store below 50 GiB

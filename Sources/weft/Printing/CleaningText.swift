@@ -35,6 +35,8 @@ enum CleaningText {
         case .blob: "blobs"
         case .layer: "layers"
         case .cache: "caches"
+        case .context: "copies of build contexts"
+        case .clone: "git clones"
         case .image: "images"
         }
     }

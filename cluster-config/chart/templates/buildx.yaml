@@ -2,7 +2,6 @@
 {{- $buildx := .Values.buildx }}
 {{- $server := list . $buildx }}
 {{- $port := 7411 }}
-{{- $store := "--backend-storage-path=/var/lib/weft/store" }}
 {{- $restricted := dict "allowPrivilegeEscalation" false "readOnlyRootFilesystem" true "capabilities" (dict "drop" (list "ALL")) }}
 ---
 apiVersion: apps/v1
@@ -61,7 +60,8 @@ spec:
             - --listen=tcp://0.0.0.0:{{ $port }}
             - --tls-cert=/etc/weft-tls/tls.crt
             - --tls-key=/etc/weft-tls/tls.key
-            - {{ $store }}
+            - --backend-storage-path=/var/lib/weft/store
+            - --store-budget={{ $buildx.storeBudget }}
             {{- range $buildx.allowFetch }}
             - {{ print "--allow-fetch=" . | quote }}
             {{- end }}
@@ -105,22 +105,6 @@ spec:
             {{- range $buildx.volumeMounts }}
             - {{ toJson . }}
             {{- end }}
-        # Only a node evicts by itself.
-        - name: cleanup
-          {{- include "weft.image" $server | nindent 10 }}
-          args:
-            - sh
-            - -c
-            - while sleep 300; do weft host cleanup "$@"; done
-            - sh
-            # The default reserve would empty a small volume at each run.
-            - --reserve=256MiB
-            - {{ $store }}
-            - --budget={{ $buildx.storeBudget }}
-          resources: {{ $buildx.cleanupResources | default dict | toJson }}
-          securityContext: {{ toJson $restricted }}
-          volumeMounts:
-            - {name: data, mountPath: /var/lib/weft}
 ---
 apiVersion: v1
 kind: Service

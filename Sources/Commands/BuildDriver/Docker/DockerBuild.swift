@@ -54,11 +54,22 @@ package struct DockerBuild {
         async throws -> Value
     {
         let changed = Mutex<String?>(nil)
-        let opened = try await open { path in changed.withLock { $0 = path } }
+        var opened: OpenedProject?
+        var fullDisk = FullDiskRetry(environment)
         var attempt = 1
         while true {
-            do { return try await build(opened, repositories, deliver) } catch {
-                guard let path = changed.withLock({ $0.take() }), !environment.signals.isStopped else { throw error }
+            do {
+                let project =
+                    if let opened { opened } else { try await open { path in changed.withLock { $0 = path } } }
+                opened = project
+                return try await build(project, repositories, deliver)
+            } catch {
+                // Standard input can be read only once.
+                guard !environment.signals.isStopped, opened != nil || request.context != .standardInput else {
+                    throw error
+                }
+                if await fullDisk.prepare(after: error) { continue }
+                guard let path = changed.withLock({ $0.take() }) else { throw error }
                 guard attempt < Self.attemptsMax else {
                     throw UsageError(
                         "\(path): the build context changed during each of \(attempt) attempts. Stop what writes to "

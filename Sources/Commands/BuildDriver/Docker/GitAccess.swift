@@ -1,11 +1,11 @@
 // The SSH agents and the clones with which a Dockerfile's build fetches repositories.
 import BlobStore
 import CommandSupport
-import Digests
 import FoundationEssentials
 import Git
 import Linux
 import SSH
+import Synchronization
 import SystemPackage
 
 struct GitAccess {
@@ -24,25 +24,29 @@ struct GitAccess {
             } else {
                 SSHAgents(ofCommand: [], in: directory, store: environment.flags, variables: environment.toolVariables)
             }
-        // In a terminal, Ctrl-C reaches git itself.
-        func stoppable(_ git: GitProgram) throws -> GitProgram {
+        let copies = InputCopies(environment.store)
+        func cache(_ git: GitProgram, in home: FilePath, from directory: FilePath) throws -> RemoteCache {
             var git = git
+            // In a terminal, Ctrl-C reaches git itself.
             git.fetchStop = caller == nil ? nil : try StopSignal()
-            return git
+            // The clones stay as long as the cache, which is one build's.
+            let uses = Mutex<[InputCopies.Use]>([])
+            return RemoteCache(git, in: home, projectDirectory: directory) { clone in
+                let use = try copies.use(.clone, at: [clone])
+                uses.withLock { $0.append(use) }
+            }
         }
         guard let caller, caller.isConfined else {
-            clones = RemoteCache(
-                try stoppable(GitProgram(environment: variables, sshAgents: agents)), in: environment.store.root,
-                projectDirectory: directory)
+            clones = try cache(
+                GitProgram(environment: variables, sshAgents: agents), in: environment.store.root, from: directory)
             return
         }
         // A clone gives a commit that it has without asking the remote, so callers share none. ssh would use the owner's keys
         // whatever HOME is.
-        let home = environment.store.root.appending("callers").appending(BlobDigest(of: Array(caller.name.utf8)).hex)
+        let home = copies.home(of: caller.name)
         try FileManager.default.createDirectory(
             atPath: home.string, withIntermediateDirectories: true, attributes: [.posixPermissions: 0o700])
         let confinement = ["HOME=\(home)", "GIT_CONFIG_NOSYSTEM=1", "GIT_ALLOW_PROTOCOL=http:https:git"]
-        clones = RemoteCache(
-            try stoppable(GitProgram(environment: variables + confinement)), in: home, projectDirectory: home)
+        clones = try cache(GitProgram(environment: variables + confinement), in: home, from: home)
     }
 }

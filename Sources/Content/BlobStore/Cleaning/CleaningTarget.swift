@@ -30,7 +30,7 @@ package struct CleaningTarget: Hashable, Sendable {
     package static let recentSeconds: Int64 = 600
 
     /// What can be fetched or made again: neither images nor caches.
-    package static let usual: Set<ItemKind> = [.step, .flattened, .memory, .partial, .blob, .layer]
+    package static let usual: Set<ItemKind> = [.step, .flattened, .memory, .partial, .blob, .layer, .context, .clone]
 
     /// Bytes that are to go from items with `total` bytes.
     func bytesToFree(of total: Int64) -> Int64 { max(lacking, budget.map { total - $0 } ?? 0, 0) }

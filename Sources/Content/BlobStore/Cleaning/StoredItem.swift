@@ -12,6 +12,10 @@ package enum ItemKind: String, CaseIterable, Comparable, Sendable {
     case layer
     /// A cache mount.
     case cache
+    /// Files that a caller sent to a server.
+    case context
+    /// A git repository that a Docker build fetched.
+    case clone
     /// An image that only this store has.
     case image
 
@@ -62,9 +66,9 @@ package struct StoredItem: Hashable, Sendable {
 package enum KeepReason: String, CaseIterable, Comparable, Sendable {
     /// A process uses it, or counts on it.
     case pinned
-    /// Nobody else may have it.
+    /// It may be the only copy.
     case root
-    /// It was used a moment ago: whoever did may not have said yet what for.
+    /// It was used a moment ago, perhaps by a process that has not pinned it yet.
     case recent
     /// Its kind was not asked for.
     case unasked

@@ -35,16 +35,28 @@ enum PinnedItems {
     /// What any process pins, those that died and were not yet cleared away included: a step of theirs may still run.
     /// The caller holds the lock of the pins alone.
     static func all(in root: FilePath, now: Int64, withoutLeasesOf own: WorkArea? = nil) throws -> Set<ItemName> {
-        let run = root.appending("run")
         var pinned: Set<ItemName> = []
-        for name in try Directory(run).names() where !name.starts(with: ".".utf8) {
-            let path = run.appending(String(decoding: name, as: UTF8.self)).appending(Pins.fileName)
+        for area in try areas(in: root) {
+            let path = area.appending(Pins.fileName)
             do {
                 guard let bytes = try Disk.read(path, atMost: Pins.fileBytesMax) else { continue }
-                pinned.formUnion(items(of: bytes, now: path.removingLastComponent() == own?.path ? .max : now))
+                pinned.formUnion(items(of: bytes, now: area == own?.path ? .max : now))
             } catch StoreError.system(_, _, .notDirectory) { continue }
         }
         return pinned
+    }
+
+    /// Whether the store is in use, and only by processes that hold all they need. Recent use is then no reason to keep
+    /// an item.
+    static func areComplete(in root: FilePath, without own: WorkArea?) throws -> Bool {
+        let others = try areas(in: root).filter { $0 != own?.path }
+        return !others.isEmpty && others.allSatisfy { Disk.status($0.appending(Pins.completeName)) != nil }
+    }
+
+    private static func areas(in root: FilePath) throws -> [FilePath] {
+        let run = root.appending("run")
+        return try Directory(run).names().filter { !$0.starts(with: ".".utf8) }
+            .map { run.appending(String(decoding: $0, as: UTF8.self)) }
     }
 
     static func items(of bytes: [UInt8], now: Int64) -> Set<ItemName> {

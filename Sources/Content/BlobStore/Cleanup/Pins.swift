@@ -4,9 +4,8 @@ import Linux
 import Synchronization
 import SystemPackage
 
-/// Lines in a file of the process's work area, so that they go with it. They are written while a lock is held shared,
-/// and a cleaner that holds it alone reads all of them and takes away what it takes: whoever pins first and looks then
-/// finds what it pinned, or finds it gone, and never loses it.
+/// Pins are lines in a file of the process's work area. They are written under a shared lock, and a cleaner reads them and
+/// deletes under the exclusive one. So an item that exists after it was pinned stays.
 package final class Pins: Sendable {
     private struct State {
         /// Chains of stages ask for the same layers again and again: these are looked up by their digests.
@@ -32,6 +31,8 @@ package final class Pins: Sendable {
     /// Seconds between two looks for leases that have ended.
     private static let expiryInterval: Int64 = 60
     static let fileName = "pins"
+    /// The file of `declareComplete`.
+    static let completeName = "pins-complete"
     /// Bytes of one process's file that are read.
     static let fileBytesMax = 256 << 20
 
@@ -53,14 +54,14 @@ package final class Pins: Sendable {
     /// The items stay for half of `leaseSeconds` at least, and count as used now. Ask whether they are there
     /// afterwards, not before. Costs a look-up for those that were leased a while ago.
     package func leaseLayers(_ diffIDs: [BlobDigest]) throws {
-        try holdInScope(diffIDs, [])
+        guard try holdInScope(diffIDs, []) else { return }
         try lease(diffIDs, \.layers, ItemName.layer, now: UnixTime.seconds)
     }
 
     package func leaseBlobs(_ digests: [BlobDigest]) throws { try lease(digests.map(ItemName.blob)) }
 
     package func lease(_ items: [ItemName]) throws {
-        try holdInScope([], items)
+        guard try holdInScope([], items) else { return }
         try lease(items, now: UnixTime.seconds)
     }
 
@@ -99,37 +100,57 @@ package final class Pins: Sendable {
         return try await PinScope.$current.withValue(scope) { try await body() }
     }
 
-    /// The items count as used by the build of the current scope, if there is one. Other processes are not told.
+    /// What `body` leases is held until it returns, and can then be deleted at once, by any process.
+    package func withBuildScope<Value>(_ body: () async throws -> Value) async rethrows -> Value {
+        let scope = PinScope(owner: nil, isWholeBuild: true)
+        defer {
+            for marker in scope.names.compactMap(StorePlaces(root: root).marker) { Disk.noteUse(marker) }
+            scope.end()
+            try? settle()
+        }
+        return try await PinScope.$current.withValue(scope) { try await body() }
+    }
+
+    /// Tells cleaners that this process uses the store only inside `withBuildScope`.
+    package func declareComplete() throws { try Disk.write([], to: work.path.appending(Self.completeName)) }
+
+    /// The items count as used by the build of the current scope, if there is one. A node does not tell other processes.
     package func noteUse(layers: [BlobDigest] = [], _ others: [ItemName]) {
+        if let scope = PinScope.current, scope.isWholeBuild { try? scope.hold(layers, others, in: self) }
         guard let owner = PinScope.current?.owner else { return }
         let new = owned.add(layers, others, to: owner)
         for marker in new.compactMap(StorePlaces(root: root).marker) { Disk.noteUse(marker) }
     }
 
-    private func holdInScope(_ layers: [BlobDigest], _ others: [ItemName]) throws {
-        noteUse(layers: layers, others)
+    /// Gives whether the items need a lease as well.
+    private func holdInScope(_ layers: [BlobDigest], _ others: [ItemName]) throws -> Bool {
         try PinScope.current?.hold(layers, others, in: self)
+        guard PinScope.current?.isWholeBuild != true else { return false }
+        noteUse(layers: layers, others)
+        return true
     }
 
     // MARK: Holds
 
     /// The items stay while the result lives, for as long as that is. No use of them is noted: a lease does that.
-    package func hold(layers: [BlobDigest] = [], _ others: [ItemName] = []) throws -> PinHold {
+    package func hold(layers: [BlobDigest] = [], _ others: [ItemName] = [], settlingOnRelease settles: Bool = false)
+        throws -> PinHold
+    {
         try state.withLock { state in
             let new = state.layers.unheld(layers).map(ItemName.layer) + state.others.unheld(others)
             try write(new.sorted().map(PinLine.hold), &state)
             state.layers.hold(layers)
             state.others.hold(others)
         }
-        return PinHold(layers, others, self)
+        return PinHold(layers, others, self, settles)
     }
 
-    /// Others are told later: the next stage of a chain holds the same layers again. Until then they stay.
-    fileprivate func release(_ layers: [BlobDigest], _ others: [ItemName]) {
+    /// Unless it `settles`, other processes are told later: the next stage of a chain holds the same layers again.
+    fileprivate func release(_ layers: [BlobDigest], _ others: [ItemName], settles: Bool) {
         state.withLock { state in
             state.layers.release(layers)
             state.others.release(others)
-            guard state.lineCount > max(Self.linesMax, 2 * state.count) else { return }
+            guard settles || state.lineCount > max(Self.linesMax, 2 * state.count) else { return }
             try? settle(&state)
         }
     }
@@ -194,14 +215,16 @@ package final class PinHold: Sendable {
     private let layers: [BlobDigest]
     private let others: [ItemName]
     private let pins: Pins
+    private let settles: Bool
 
-    fileprivate init(_ layers: [BlobDigest], _ others: [ItemName], _ pins: Pins) {
+    fileprivate init(_ layers: [BlobDigest], _ others: [ItemName], _ pins: Pins, _ settles: Bool) {
+        self.settles = settles
         self.layers = layers
         self.others = others
         self.pins = pins
     }
 
-    deinit { pins.release(layers, others) }
+    deinit { pins.release(layers, others, settles: settles) }
 }
 
 extension ItemName {

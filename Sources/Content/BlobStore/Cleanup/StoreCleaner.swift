@@ -124,7 +124,10 @@ package struct StoreCleaner: Sendable {
         let rooted =
             roots.isEmpty || request.eviction == nil
             ? 0 : CleaningPlan(of: items, keeping: roots, target: CleaningTarget(), now: now).kept[.root, default: 0]
-        let target = request.target(on: disk, total: total, cached: total - rooted, inodes: inodes)
+        var target = request.target(on: disk, total: total, cached: total - rooted, inodes: inodes)
+        if try PinnedItems.areComplete(in: store.root, without: request.eviction == nil ? store.work : nil) {
+            target.recentSeconds = 0
+        }
         return (CleaningPlan(of: items, keeping: kept, target: target, now: now), owned)
     }
 
@@ -213,14 +216,14 @@ package struct StoreCleaner: Sendable {
             try throwAway(path)
             lock.removeFile()
             return true
-        case .step, .flattened, .blob, .layer:
+        case .step, .flattened, .blob, .layer, .context, .clone:
             guard let path = places.path(of: item.name) else { return false }
             try throwAway(path)
             return true
         }
     }
 
-    /// One move: whoever has it open keeps it, and nobody sees half of it.
+    /// One rename, so that no reader sees half of the item. Open files stay readable.
     private func throwAway(_ path: FilePath) throws {
         do {
             try Disk.rename(path, to: places.trash.appending(Random.name()))

@@ -21,8 +21,9 @@ struct StoreInventory {
         items += try list(.partial, file)
         items += try list(.blob, file)
         items += try list(.layer, layer)
+        items += listCopies(.context, file) + listCopies(.clone, tree)
         // The size of a cache is known only by a walk through it.
-        if kinds.contains(.cache) { items += try list(.cache, cache) }
+        if kinds.contains(.cache) { items += try list(.cache, tree) }
         store.treeUsages.keep(only: items)
         return items
     }
@@ -34,6 +35,16 @@ struct StoreInventory {
             let name = ItemName(kind, text)
             guard let path = places.path(of: name) else { return nil }
             return item(name, path)
+        }
+    }
+
+    /// A work area may go at any moment.
+    private func listCopies(_ kind: ItemKind, _ item: (ItemName, FilePath) -> StoredItem?) -> [StoredItem] {
+        InputCopies(store).directories(of: kind).flatMap { directory in
+            ((try? Directory(store.root.appending(directory)).names()) ?? []).compactMap { last in
+                let name = ItemName(kind, directory + "/" + String(decoding: last, as: UTF8.self))
+                return places.path(of: name).flatMap { item(name, $0) }
+            }
         }
     }
 
@@ -72,10 +83,10 @@ struct StoreInventory {
             name, byteCount: 0, lastUse: used, needs: layers.map { ItemName(.layer, String($0)) })
     }
 
-    private func cache(_ name: ItemName, _ path: FilePath) -> StoredItem? {
+    private func tree(_ name: ItemName, _ path: FilePath) -> StoredItem? {
         guard let status = Disk.status(path), Disk.isDirectory(status) else { return nil }
         let used = places.marker(of: name).flatMap(Disk.modified) ?? 0
-        // A step touches the marker when it takes the cache, and when it gives it back.
+        // The marker of a cache or a clone is touched whenever a use of it ends.
         let version = places.marker(of: name).flatMap(Disk.lastWrite) ?? 0
         let usage = store.treeUsages.usage(of: name, at: path, version: version)
         var item = StoredItem(name, byteCount: usage.bytes, lastUse: max(used, Disk.modified(status)))

@@ -6,7 +6,7 @@ struct StorePlaces: Sendable {
     let root: FilePath
 
     var trash: FilePath { root.appending("trash") }
-    /// Held by the one who cleans.
+    /// A cleaner holds this lock for its whole run.
     var cleaningLock: FilePath { root.appending(".cleanup.lock") }
 
     func folder(of kind: ItemKind) -> FilePath? {
@@ -16,6 +16,7 @@ struct StorePlaces: Sendable {
         case .blob: root.appending("blobs").appending("sha256")
         case .partial: root.appending("partial")
         case .cache: root.appending("caches")
+        case .context, .clone: root
         case .memory, .image: nil
         }
     }
@@ -37,13 +38,14 @@ struct StorePlaces: Sendable {
         }
     }
 
-    /// A digest, as the store writes it; no other name is ever taken away.
+    /// Whether weft gives such names. Nothing with another name is deleted.
     static func isName(_ item: ItemName) -> Bool {
         switch item.kind {
         case .step: StageDigest(item.text)?.hex == item.text
         case .layer, .blob, .partial: BlobDigest(hex: item.text) != nil
         case .flattened: isFlat(item.text)
         case .cache: isCache(item.text)
+        case .context, .clone: InputCopies.isName(item)
         case .memory, .image: true
         }
     }

@@ -1,4 +1,4 @@
-// Ties a node's leases to the requests and builds that took them, so that eviction need not wait for them to expire.
+// Ties leases to the requests and builds that took them, so that eviction need not wait for them to expire.
 import Digests
 import Synchronization
 
@@ -52,10 +52,17 @@ final class PinScope: Sendable {
     @TaskLocal static var current: PinScope?
 
     let owner: LeaseOwner?
+    /// The request is a server's build, so nothing that it leases is needed after it.
+    let isWholeBuild: Bool
     /// Nil once the request has ended; an unstructured task may outlive it.
     private let held = Mutex<(items: ItemSet, holds: [PinHold])?>((ItemSet(), []))
 
-    init(owner: LeaseOwner?) { self.owner = owner }
+    init(owner: LeaseOwner?, isWholeBuild: Bool = false) {
+        self.owner = owner
+        self.isWholeBuild = isWholeBuild
+    }
+
+    var names: [ItemName] { held.withLock { $0?.items.names ?? [] } }
 
     func hold(_ layers: [BlobDigest], _ others: [ItemName], in pins: Pins) throws {
         try held.withLock { held in

@@ -1,4 +1,4 @@
-// Keeps a node's store between its watermarks, and lets steps and transfers wait for that.
+// Keeps the store of a node or a server between its watermarks, and lets steps and transfers wait for that.
 import Linux
 import Synchronization
 
@@ -10,6 +10,8 @@ package final class StoreEvictor: Sendable {
         package var evictions = 0
         package var evictedBytes: [ItemKind: Int64] = [:]
         package var waitTime = Duration.zero
+        /// Samples of the disk that were below the reserve.
+        package var shortSamples = 0
     }
 
     private struct State {
@@ -106,6 +108,19 @@ package final class StoreEvictor: Sendable {
         await wait { state, _ in state.finished >= run }
     }
 
+    /// Before a server's build: builds may follow each other faster than the disk is sampled.
+    package func catchUp() async {
+        guard let run = noteRelease() else { return }
+        await wait { state, _ in state.finished >= run }
+    }
+
+    /// Pins have ended, so the backoff after a run that freed nothing no longer applies. Gives the run, if one is needed.
+    @discardableResult
+    package func noteRelease() -> Int? {
+        let disk = store.space
+        return state.withLock { $0.schedule.last?.isExceeded(by: disk) == true } ? requestRun() : nil
+    }
+
     /// The number of a run that has not started yet.
     private func requestRun() -> Int {
         state.withLock { state in
@@ -144,6 +159,7 @@ package final class StoreEvictor: Sendable {
         let disk = store.space
         return state.withLock { state in
             state.schedule.observe(disk)
+            if !disk.has(reserve) { state.statistics.shortSamples += 1 }
             guard state.requested > state.started || state.schedule.isDue(disk, now: now) else { return nil }
             state.started += 1
             defer { state.wantsEverything = false }

@@ -86,7 +86,11 @@ package struct CapacitySettings: Equatable, Sendable {
 
     /// The default shrinks to a tenth of a small disk.
     package func reserveBytes(onDiskOf diskBytes: Int64) -> Int64 {
-        reserve.map { Int64($0) } ?? min(Int64(Self.defaultReserve), diskBytes / 10)
+        reserve.map { Int64($0) } ?? Self.defaultReserve(onDiskOf: diskBytes)
+    }
+
+    package static func defaultReserve(onDiskOf diskBytes: Int64) -> Int64 {
+        min(Int64(defaultReserve), diskBytes / 10)
     }
 
     /// Bytes that are kept for one stage of the class while it runs: its limit; a slot's share where it has none of its own.

@@ -1,0 +1,60 @@
+// The copies of Docker builds' inputs in a store: files that callers sent, and git clones.
+import Digests
+import Layers
+package import SystemPackage
+
+/// An item's name is its path below the store's root.
+package struct InputCopies: Sendable {
+    private let store: Store
+
+    private static let contextPrefix = "sent-files"
+    private static let callers = "callers"
+    /// Where `RemoteCache` keeps clones, below the root or a caller's home.
+    private static let clones = "weft/remotes"
+
+    package init(_ store: Store) { self.store = store }
+
+    /// In the work area, since only this process knows what the file holds.
+    package func newContextPath() -> FilePath { store.work.temporaryPath(Self.contextPrefix) }
+
+    /// The directory for the clones that only `caller` may read.
+    package func home(of caller: String) -> FilePath {
+        store.root.appending(Self.callers).appending(BlobDigest(of: Array(caller.utf8)).hex)
+    }
+
+    /// No cleaner deletes `paths` while the result lives. Check that they exist afterwards, not before.
+    package func use(_ kind: ItemKind, at paths: [FilePath]) throws -> Use {
+        let depth = store.root.components.count
+        let names = paths.map { ItemName(kind, FilePath(root: nil, $0.components.dropFirst(depth)).string) }
+        return Use(try store.pins.hold(names, settlingOnRelease: true), paths)
+    }
+
+    package final class Use: Sendable {
+        private let hold: PinHold
+        private let paths: [FilePath]
+
+        fileprivate init(_ hold: PinHold, _ paths: [FilePath]) {
+            self.hold = hold
+            self.paths = paths
+        }
+
+        /// The new time also makes the next inventory measure a clone again.
+        deinit { for path in paths { Disk.noteUse(path) } }
+    }
+
+    /// The directories that may hold items of `kind`, from the root.
+    func directories(of kind: ItemKind) -> [String] {
+        func children(_ parent: String) -> [String] {
+            let names = (try? Directory(store.root.appending(parent)).names()) ?? []
+            return names.map { parent + "/" + String(decoding: $0, as: UTF8.self) }
+        }
+        return kind == .context
+            ? children("run") : [Self.clones] + children(Self.callers).map { $0 + "/" + Self.clones }
+    }
+
+    static func isName(_ item: ItemName) -> Bool {
+        let last = item.text.split(separator: "/").last ?? ""
+        if item.kind == .context { return last.hasPrefix(contextPrefix + "-") }
+        return last.count == 36 && last.drop(while: \.isHexDigit) == ".git"
+    }
+}
