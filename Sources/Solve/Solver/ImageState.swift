@@ -161,7 +161,14 @@ struct ImageState: Sendable {
         var needed: Set<Int> = []
         var open = tops
         while let index = open.popLast() {
-            guard needed.insert(index.number).inserted, !states[index.number].isAtHand else { continue }
+            guard needed.insert(index.number).inserted else { continue }
+            if states[index.number].isAtHand {
+                // The log names the topmost cache hit, which may lie below steps that change only the config.
+                let stage = stages[index.number]
+                guard stage.publicity == .step, !stage.work.changesFiles, let parent = stage.parent else { continue }
+                if states[parent.number].isAtHand, stages[parent.number].publicity == .step { open.append(parent) }
+                continue
+            }
             if case .remembered = states[index.number].fate {
                 if let parent = stages[index.number].parent { open.append(parent) }
             } else {
