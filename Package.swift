@@ -246,8 +246,8 @@ let modules: [Target] = [
     module(
         "DockerFlags", in: .commands,
         uses: [
-            "CommandSupport", "DockerfileStages", "Dockerfiles", "GoCompat", "Images", "Projects", "Publishing",
-            "Stages", "Templates",
+            "CommandSupport", "Digests", "DockerfileStages", "Dockerfiles", "GoCompat", "Images", "Projects",
+            "Publishing", "Stages", "Templates",
         ]),
     module(
         "RegistryCleanup", in: .commands,

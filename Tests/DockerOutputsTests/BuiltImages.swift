@@ -78,7 +78,9 @@ final class BuiltImages {
         flags.outputs = outputs.map { $0.replacing("@", with: root) }
         change(&flags)
         return try await OutputPlan(flags, platforms: images.map(\.platform))
-            .write(images, sourceDate: sourceDate, export: export, store: store, threads: Self.threads)
+            .write(
+                OutputSource(images, sourceDate: sourceDate, facts: buildFacts()), through: export,
+                threads: Self.threads)
     }
 
     /// As a remote client's build with the options of `facts`.
@@ -86,10 +88,11 @@ final class BuiltImages {
     func send(
         _ images: [FinishedImage], to client: any OutputClient, _ exporters: ClientExporter..., facts: BuildFacts
     ) async throws -> (response: [String: String], summary: [String]) {
-        try await ClientOutputs(
+        let written = try await OutputPlan(
             exporters, options: facts.options, platforms: images.map(\.platform), client: client
         )
-        .write(images, sourceDate: nil, facts: facts, export: export, store: store, threads: Self.threads)
+        .write(OutputSource(images, sourceDate: nil, facts: facts), through: export, threads: Self.threads)
+        return (written.response, written.summary)
     }
 
     var export: ImageExport {

@@ -5,8 +5,8 @@ import Testing
 @testable import DockerOutputs
 
 @Suite struct `A client's request` {
-    private func plan(_ exporters: ClientExporter..., options: [String: String] = [:]) throws -> ClientOutputs {
-        try ClientOutputs(exporters, options: options, platforms: [amd64], client: RecordingClient())
+    private func plan(_ exporters: ClientExporter..., options: [String: String] = [:]) throws -> OutputPlan {
+        try OutputPlan(exporters, options: options, platforms: [amd64], client: RecordingClient())
     }
 
     @Test func `has no warning for what buildx and Compose send`() throws {
@@ -34,8 +34,7 @@ import Testing
     }
 
     @Test(arguments: [
-        (exporter("moby"), "type is unknown"), (exporter("oci", ["tar": "false"]), "tar=false"),
-        (exporter("docker", ["tar": "0"]), "tar=false"), (exporter("local", ["mode": "delete"]), "mode=delete"),
+        (exporter("moby"), "type is unknown"), (exporter("local", ["mode": "delete"]), "mode=delete"),
         (exporter("image", ["push": "true"]), "without a name"),
         (exporter("image", ["push": "maybe"]), "not a boolean"),
         (exporter("image", ["push": "true", "push-by-digest": "true", "name": "a:1"]), "a:1 has one"),
@@ -58,6 +57,17 @@ import Testing
         #expect(await failure { _ = try plan(exporter("docker"), options: [key: value]) }.contains(reason))
     }
 
+    @Test func `names no place on the server`() throws {
+        let exporters = [
+            exporter("oci", ["dest": "/a", "tar": "false"]), exporter("docker", ["dest": "/a", "type": "local"]),
+            exporter("docker"), exporter("local", ["dest": "/a"]), exporter("tar", ["dest": "-"]),
+        ]
+        #expect(
+            try OutputRequest(exporters, options: [:], platforms: []).outputs.map(\.destination) == [
+                .clientDirectory(0), .clientStream(1), .clientStream(2), .clientDirectory(3), .clientStream(4),
+            ])
+    }
+
     @Test func `may disable attestations`() throws {
         let options = ["attest:sbom": "type=sbom,disabled=true", "attest:provenance": "disabled=true"]
         #expect(try ProvenanceRequest(options: options) == nil)
@@ -66,10 +76,10 @@ import Testing
     @Test func `gets provenance where BuildKit attaches it`() throws {
         func attested(_ types: [String], _ options: [String: String], isMultiPlatform: Bool = false) throws -> [String]
         {
-            let build = ClientOutput.Build(
-                platforms: [], isMultiPlatform: isMultiPlatform, provenance: try ProvenanceRequest(options: options))
-            var warnings: [String] = []
-            return try types.filter { try ClientOutput(exporter($0), of: build, warnings: &warnings).hasProvenance }
+            try OutputRequest(
+                types.map { exporter($0) }, options: options, platforms: isMultiPlatform ? [amd64, arm64] : []
+            )
+            .outputs.filter(\.hasProvenance).map(\.kind.rawValue)
         }
         let types = ["image", "oci", "tar", "local"]
         #expect(try attested(types + ["docker"], defaultProvenance) == ["image"])

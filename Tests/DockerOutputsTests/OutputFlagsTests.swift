@@ -23,29 +23,34 @@ import Testing
     }
 
     @Test func `have buildx's types and defaults`() throws {
-        let files: [(String, BuildOutput.FilesTarget)] = [
-            ("out", .directory("out")), ("A=b", .directory("A=b")), ("-", .archive(.standardOutput)),
-            ("type=tar", .archive(.standardOutput)), ("type=tar,dest=/dev/fd/63", .archive(.descriptor(63))),
-            ("type=tar,dest=/dev/stdout", .archive(.standardOutput)),
-            ("dest=x, TYPE =tar,dest=a=b", .archive(.file("a=b"))),
+        let files: [(String, BuildOutput.Destination)] = [
+            ("out", .directory("out")), ("A=b", .directory("A=b")), ("-", .stream(.standardOutput)),
+            ("type=tar", .stream(.standardOutput)), ("type=tar,dest=/dev/fd/63", .stream(.descriptor(63))),
+            ("type=tar,dest=/dev/stdout", .stream(.standardOutput)),
+            ("dest=x, TYPE =tar,dest=a=b", .stream(.file("a=b"))),
             (#"type=local,"dest=a,""b""""#, .directory(#"a,"b""#)),
         ]
-        for (text, target) in files { #expect(try request(text).outputs == [.files(target, splitsPlatforms: nil)]) }
-        let images: [(String, BuildOutput.ImageTarget)] = [
+        for (text, target) in files {
+            #expect(try request(text).outputs.filter { !$0.kind.isImage }.map(\.destination) == [target])
+        }
+        let images: [(String, BuildOutput.Destination)] = [
             ("type=registry,name=a", .registry), ("type=image,name=a,push=true", .registry), ("type=image", .nowhere),
             ("type=registry,push=false", .nowhere), ("type=docker", .daemon),
-            ("type=docker,dest=-", .dockerArchive(.standardOutput)), ("type=docker,dest=f", .dockerArchive(.file("f"))),
-            ("type=oci", .ociArchive(.standardOutput)), ("type=oci,tar=false,dest=d", .ociDirectory("d")),
+            ("type=docker,dest=-", .stream(.standardOutput)), ("type=docker,dest=f", .stream(.file("f"))),
+            ("type=oci", .stream(.standardOutput)), ("type=oci,tar=false,dest=d", .directory("d")),
+            ("type=docker,tar=false,dest=d", .directory("d")),
         ]
-        for (text, target) in images { #expect(try request(text).outputs.map(\.image?.target) == [target]) }
+        for (text, target) in images {
+            #expect(try request(text).outputs.filter(\.kind.isImage).map(\.destination) == [target])
+        }
     }
 
     @Test(arguments: [
         ("a,b", "has no value"), ("dest=a,name=b", "has no type"), ("type=zip", "type=zip is unknown"),
         ("type=tar,\"dest=a", "not valid CSV"), ("type=local", "add dest="), ("type=local,dest=-", "add dest="),
         ("type=oci,tar=false", "add dest="), ("type=oci,tar=maybe", "not a boolean"),
-        ("type=image,push-by-digest=true", "\"push-by-digest\" is not supported"),
-        ("type=local,dest=a,name=b", "\"name\" is not supported"), ("type=registry", "without a name"),
+        ("type=registry,name=a:1,push-by-digest=true", "a:1 has one"),
+        ("type=docker,context=other", "DOCKER_CONTEXT"), ("type=registry", "without a name"),
         ("type=image,name=A/B", "--output name"), ("type=oci,compression=xz", "compression=xz is unknown"),
         ("type=oci,compression-level=x", "not a number"), ("type=oci,annotation-top.a=b", "level \"top\" is unknown"),
         ("type=oci,oci-mediatypes=false,annotation.a=b", "needs OCI media types"),
@@ -77,20 +82,33 @@ import Testing
 
     @Test func `add an output for push and load only where there is none`() throws {
         let change: (inout OutputFlags) -> Void = { ($0.push, $0.load, $0.tags) = (true, true, ["a", "a:latest"]) }
-        #expect(try request("out", change: change).outputs.map(\.image?.target) == [nil, .registry, .daemon])
+        #expect(
+            try request("out", change: change).outputs.map(\.destination) == [.directory("out"), .registry, .daemon])
         let merged = try request("type=docker", "type=image,name=b,compression=zstd", change: change)
-        #expect(merged.outputs.map(\.image?.target) == [.daemon, .registry])
-        #expect(merged.outputs.last?.image?.options.names.map(\.text) == ["a"])
-        #expect(merged.outputs.last?.image?.options.compression == CompressionSetting(.zstd, level: 3))
+        #expect(merged.outputs.map(\.destination) == [.daemon, .registry])
+        #expect(merged.outputs.last?.image.names.map(\.text) == ["a"])
+        #expect(merged.outputs.last?.image.compression == CompressionSetting(.zstd, level: 3))
         #expect(merged.warnings == ["--output name=b is ignored, since --tag names the image"])
     }
 
     @Test func `warn of a result that goes nowhere, and of ignored attributes`() throws {
         #expect(try request().warnings.joined().contains("build cache only"))
         #expect(try request("type=image").warnings.joined().contains("build cache only"))
+        #expect(try request("type=local,dest=a,name=b").warnings.joined().contains("\"name\" is not supported"))
         #expect(try request("type=cacheonly").warnings == [])
         #expect(try request("type=oci,compression=estargz").warnings.joined().contains("is ignored"))
         #expect(try request("type=oci,compression=zstd,compression-level=22").warnings.joined().contains("19 is used"))
+    }
+
+    @Test func `give provenance only on request`() async throws {
+        #expect(try request("type=oci").outputs.map(\.hasProvenance) == [false])
+        for (text, isWanted) in [("true", true), ("mode=min", true), ("0", false), ("disabled=true", false)] {
+            #expect(try request("type=oci") { $0.provenance = text }.outputs.map(\.hasProvenance) == [isWanted])
+        }
+        #expect(try request { $0.attestations = ["type=provenance,builder-id=ci"] }.build.provenance?.builderID == "ci")
+        for (text, reason) in [("mode=min", "expected type="), ("type=sbom", "provenance only")] {
+            #expect(await failure { _ = try request { $0.attestations = [text] } }.contains(reason))
+        }
     }
 
     @Test func `name the repositories and the build`() throws {

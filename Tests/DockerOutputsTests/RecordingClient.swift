@@ -43,6 +43,10 @@ final class RecordingClient: OutputClient {
         try keep(delivery)
     }
 
+    func send(blob: Descriptor, read: @escaping @Sendable (Int64, Int) throws -> [UInt8]) throws {
+        try keep(Delivery(path: FilePath("\(blob.digest)"), exporter: 0, archive: read(0, Int(blob.size) + 1)))
+    }
+
     private func keep(_ delivery: Delivery) throws {
         received.withLock { $0.append(delivery) }
         if fails { throw Gone() }

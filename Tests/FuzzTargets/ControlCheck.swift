@@ -38,10 +38,11 @@ private func messages(in pieces: [[UInt8]]) -> [[UInt8]?] {
 
 private func checkOutputs(_ bytes: [UInt8], _ options: [String: String], _ platform: Platform) {
     let exporters = ControlSolve(bytes[...])?.exporters ?? []
-    _ = try? ClientOutputs(exporters, options: options, platforms: [platform], client: NoClient())
+    _ = try? OutputPlan(exporters, options: options, platforms: [platform], client: NoClient())
 }
 
 private struct NoClient: OutputClient {
     func send(file: FilePath, to exporter: Int, metadata: [String: String]) {}
     func send(directory: FilePath, to exporter: Int) {}
+    func send(blob: Descriptor, read: @escaping @Sendable (Int64, Int) throws -> [UInt8]) {}
 }

@@ -1,79 +1,105 @@
-// The copying of one `weft export`: everything is built, and every name is known.
+// Writes the built images of one `weft export` to its targets.
+import CommandSupport
+import DockerOutputs
+package import Fetching
 import Images
-package import Publishing
+import Projects
+import Publishing
 package import Reports
+import Stages
 
 package struct ExportJob: Sendable {
-    package struct Item: Sendable {
+    private struct Item {
+        let image: ProjectImage
         let record: ImageRecord
-        /// At the target.
-        package let name: String
-        let date: SourceDate?
+        let sourceDate: Int64?
 
-        package init(_ record: ImageRecord, name: String, date: SourceDate?) {
-            self.record = record
-            self.name = name
-            self.date = date
-        }
-
-        /// As people see it.
-        var image: String { record.name.isEmpty ? "~" : record.name }
+        /// The name for people.
+        var title: String { record.name.isEmpty ? "~" : record.name }
     }
 
+    private let session: BuildSession
     private let stages: StageExport
-    package let target: ExportTarget
-    package let labels: [String: String]
-    let items: [Item]
+    private let labels: [String: String]
+    private let records: [ImageRecord]
+    private let items: [Item]
 
-    package init(export: StageExport, target: ExportTarget, labels: [String: String], items: [Item]) {
-        stages = export
-        self.target = target
+    /// - Parameter dates: `SOURCE_DATE_EPOCH` by image.
+    package init(
+        _ names: [String], among records: [ImageRecord], dates: [String: Int64], labels: [String: String],
+        in session: BuildSession, from fetcher: LayerFetcher
+    ) throws {
+        self.session = session
         self.labels = labels
-        self.items = items
+        self.records = records
+        stages = try session.environment.export(of: session.opened.project, from: fetcher)
+        items = try names.map { name in
+            guard let image = session.opened.project.image(named: name),
+                let record = records.first(where: { $0.name == name })
+            else { throw UsageError("the image \(name) was not built") }
+            return Item(image: image, record: record, sourceDate: dates[name])
+        }
     }
 
-    /// Cancelled it removes half a file, and a push leaves no tag.
-    package func run(in session: BuildSession) async throws {
-        var images: [(item: Item, image: ExportedContent)] = []
+    /// Gives a line for each image. When it is cancelled, it leaves no half of a file, and no tag.
+    package func write(to target: ExportTarget) async throws -> [String] {
+        let project = session.opened.project.name
+        var summary: [String] = []
+        var named: [(item: Item, name: String, content: ExportedContent)] = []
         for item in items {
-            images.append((item, try await stages.content(of: item.record, adding: labels, date: item.date)))
+            let tag = item.record.facts.tag
+            if let plan = try target.plan(for: item.image, project: project, contentTag: tag, labels: labels) {
+                summary += try await write(item, as: plan).map { "exported \(item.title): \($0)" }
+                continue
+            }
+            let name = try target.name(of: item.image.name, project: project, contentTag: tag)
+            named.append((item, name, try await content(of: item)))
+            summary.append("exported \(item.title) as \(try Self.place(name, at: target))")
         }
-        let export = stages.export
         switch target {
+        case .attributes: break
         case .registry:
-            for (item, image) in images {
-                let reference = try target.reference(item.name)
+            for (item, name, content) in named {
+                let reference = try target.reference(name)
                 try session.waitOutOutages(of: reference.repository)
-                try await export.push(image, to: reference, subject: item.image)
+                try await stages.export.push(content, to: reference, subject: item.title)
             }
         case .layout(let path, _):
-            let entries = images.map { OCILayout.Entry(content: $0.image, name: $0.item.name) }
-            try await OCILayout(export, at: path).write(entries)
+            try await OCILayout(stages.export, at: path).write(named.map { OCILayout.Entry(content: $2, name: $1) })
         case .archive(let path, _):
-            let entries = try images.map { item, content in
+            let entries = try named.map { item, name, content in
                 guard case .image(let image) = content else {
-                    throw ExportTarget.noIndexInArchive(item.image, platforms: item.record.platforms.map(\.platform))
+                    throw ExportTarget.noIndexInArchive(item.title, platforms: item.record.platforms.map(\.platform))
                 }
-                return DockerArchive.Entry(image: image, name: try target.reference(item.name))
+                return DockerArchive.Entry(image: image, name: try target.reference(name))
             }
-            try await DockerArchive(export).write(entries, to: path)
+            try await DockerArchive(stages.export).write(entries, to: path)
         }
+        return summary
     }
 
-    /// A line for each image.
-    package var summary: [String] { items.map { "exported \($0.image) as \(place($0.name))" } }
+    private func write(_ item: Item, as plan: OutputPlan) async throws -> [String] {
+        for repository in plan.pushRepositories { try session.waitOutOutages(of: repository) }
+        let source = OutputSource(sourceDate: item.sourceDate) {
+            try await stages.through($0).images(of: item.record, among: records, with: $1)
+        }
+        return try await plan.write(source, through: stages.export, threads: session.environment.threads).summary
+    }
 
-    /// Without what every name of Docker Hub begins with.
-    private func familiar(_ name: String) -> String {
-        (try? target.reference(name)).map(DockerArchive.familiar) ?? name
+    private func content(of item: Item) async throws -> ExportedContent {
+        var changes = ImageExport.Changes()
+        changes.labels = labels
+        changes.sourceDate = item.sourceDate
+        let images = try await stages.images(of: item.record, among: records, with: changes)
+        return item.record.platforms.isEmpty ? .image(images[0].image) : .index(images)
     }
 
     /// How other tools name what was written.
-    private func place(_ name: String) -> String {
+    private static func place(_ name: String, at target: ExportTarget) throws -> String {
         switch target {
-        case .registry: name
+        case .registry, .attributes: name
         case .layout(let path, _): "oci:\(path):\(name)"
-        case .archive(let path, _): "docker-archive:\(path):\(familiar(name))"
+        case .archive(let path, _): "docker-archive:\(path):\(DockerArchive.familiar(try target.reference(name)))"
         }
     }
 }

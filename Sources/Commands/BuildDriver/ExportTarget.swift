@@ -1,17 +1,21 @@
 // Where `weft export` puts images, and what it calls them there.
 import CommandSupport
+import DockerOutputs
 import Images
 package import Projects
+import Publishing
 package import Solver
 package import SystemPackage
 
-package enum ExportTarget {
+package enum ExportTarget: Sendable {
     /// `--tag`: a registry, under names made of the template.
     case registry(TagTemplate)
     /// `--output oci:DIR[:NAME]`
     case layout(FilePath, name: TagTemplate?)
     /// `--output docker-archive:FILE[:REF]`
     case archive(FilePath, name: TagTemplate?)
+    /// `--output type=…`, as in `weft docker build`, once for each image.
+    case attributes(String)
 
     private static let layoutPrefix = "oci:"
     private static let archivePrefix = "docker-archive:"
@@ -32,7 +36,9 @@ package enum ExportTarget {
             return prefix == layoutPrefix
                 ? .layout(FilePath(String(path)), name: name) : .archive(FilePath(String(path)), name: name)
         }
-        throw UsageError("--output=\(text): expected oci:DIR[:NAME] or docker-archive:FILE[:NAME]")
+        if text.hasPrefix("type=") || text.contains(",type=") { return .attributes(text) }
+        throw UsageError(
+            "--output=\(text): expected oci:DIR[:NAME] or docker-archive:FILE[:NAME], or type=TYPE,KEY=VALUE")
     }
 
     private static func template(_ text: String, of flag: String) throws -> TagTemplate {
@@ -43,24 +49,57 @@ package enum ExportTarget {
         }
     }
 
-    /// What an export writes on this host. The directory of a layout may hold other files, too.
+    /// What an export writes on this host. Paths with placeholders are not known before the project is read.
     package var outputs: [String] {
         switch self {
         case .registry: []
-        case .layout(let directory, _): ["oci-layout", "index.json", "blobs"].map { directory.appending($0).string }
+        case .layout(let directory, _): OCILayout.paths(in: directory)
         case .archive(let file, _): [file.string]
+        case .attributes(let text): OutputPlan.files(of: text).filter { !$0.contains("%") }
         }
+    }
+
+    /// Nil for the other spellings.
+    func plan(for image: ProjectImage, project: String, contentTag: String, labels: [String: String]) throws
+        -> OutputPlan?
+    {
+        guard case .attributes(let text) = self else { return nil }
+        return try OutputPlan(
+            exporting: text, defaultName: name(of: image.name, project: project, contentTag: contentTag),
+            labels: labels,
+            platforms: image.platforms
+        ) { try Self.template($0, of: "--output").text(TagTemplate.Values(image: image.name, contentTag: contentTag)) }
+    }
+
+    /// Refuses what it can before anything is built, and gives warnings.
+    package func prepare(_ images: [ProjectImage], project: String) throws -> [String] {
+        let plans = try images.compactMap {
+            try plan(for: $0, project: project, contentTag: TagTemplate.contentTagStub, labels: [:])
+        }
+        if plans.isEmpty { try check(images.map(\.name), project: project) }
+        try checkPlatforms(of: images)
+        var taken: [String: String] = [:]
+        for (image, plan) in zip(images, plans) {
+            for place in plan.places {
+                guard let other = taken.updateValue(image.name, forKey: place), other != image.name else { continue }
+                throw UsageError(
+                    "the images \(other) and \(image.name) would both be written to \(place): add %image% to dest, or to the "
+                        + "tag in name")
+            }
+        }
+        return plans.first?.warnings ?? []
     }
 
     // MARK: Names
 
     /// The name of an image at the target: a reference, except in a layout, where a tag is enough.
-    package func name(of image: String, project: String, contentTag: String) throws -> String {
+    func name(of image: String, project: String, contentTag: String) throws -> String {
         let values = TagTemplate.Values(image: image, contentTag: contentTag)
         switch self {
         case .registry(let template): return try checked(template.text(values)).normal
         case .archive(_, let template?): return try checked(template.text(values)).normal
-        case .archive(_, nil): return try checked(Self.defaultName(image, project: project) + ":latest").normal
+        case .archive(_, nil), .attributes:
+            return try checked(Self.defaultName(image, project: project) + ":latest").normal
         case .layout(_, let template?): return template.text(values)
         case .layout(_, nil): return Slug.tag(image.isEmpty ? project : image)
         }
@@ -88,7 +127,7 @@ package enum ExportTarget {
     }
 
     /// Before anything is built: the target's format can hold the platforms of every image.
-    package func checkPlatforms(of images: [ProjectImage]) throws {
+    private func checkPlatforms(of images: [ProjectImage]) throws {
         guard case .archive = self, let image = images.first(where: { $0.platforms.count > 1 }) else { return }
         throw Self.noIndexInArchive(image.displayName, platforms: image.platforms.map(\.description))
     }
@@ -100,7 +139,7 @@ package enum ExportTarget {
     }
 
     /// Before anything is built: every image gets a good name of its own.
-    package func check(_ images: [String], project: String) throws {
+    func check(_ images: [String], project: String) throws {
         var taken: [String: String] = [:]
         for image in images {
             let name = try name(of: image, project: project, contentTag: TagTemplate.contentTagStub)

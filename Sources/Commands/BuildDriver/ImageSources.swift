@@ -87,7 +87,7 @@ struct ImageSources {
             images: dockerfiles, bases: try environment.repos.bases(of: project, isDryRun: isDryRun),
             platforms: platforms,
             hasFromStage: try opened.git != nil && BuildEnvironment.isSecondVersion(environment.variables),
-            publisher: publisher, recordless: recordless)
+            publisher: publisher, recordless: recordless, docker: opened.docker)
     }
 }
 

@@ -17,6 +17,7 @@ package struct OpenedProject {
     let directories: [String: DirectorySpec]
     /// Has the other build contexts, and the secrets.
     private(set) var caller: (any RemoteInputs)?
+    private(set) var docker: (any DockerBuildInputs)?
     /// The clones of remote repositories: in the project's repository, or else in the store.
     let remotes: RemoteCache
     let sshAgents: SSHAgents?
@@ -35,8 +36,9 @@ package struct OpenedProject {
     /// One image, without git and without werf.yaml.
     init(
         _ image: DockerfileImage, dockerfile: [UInt8], directories: [String: DirectorySpec], sshAgents: SSHAgents,
-        clones: RemoteCache, caller: (any RemoteInputs)?
+        clones: RemoteCache, caller: (any RemoteInputs)?, docker: any DockerBuildInputs
     ) {
+        self.docker = docker
         project = Project(name: Project.dockerName, images: [.dockerfile(image)])
         files = ProjectFileSet(all: OneFile(path: image.dockerfilePath, bytes: dockerfile))
         (self.directories, self.sshAgents, git) = (directories, sshAgents, nil)

@@ -16,7 +16,7 @@ package struct FrontendRequest: Sendable {
     private static let ignored: Set = [
         "cgroup-parent", "memory", "memswap", "cpushares", "cpuperiod", "cpuquota", "cpusetcpus", "cpusetmems",
     ]
-    /// Read here or by `ClientOutputs`, or without effect on weft.
+    /// Read here or by `OutputPlan`, or without effect on weft.
     private static let known: Set = [
         "filename", "target", "platform", "no-cache", "add-hosts", "force-network-mode", "context", "contextkey",
         "dockerfilekey", "multi-platform", "image-resolve-mode", "frontend.caps", "source", "cmdline", "cache-from",
@@ -113,6 +113,8 @@ package struct FrontendRequest: Sendable {
     ) throws -> NamedContextAddress? {
         switch goCut(value, at: ":") {
         case ("local", let directory?): return .files(.caller(directory))
+        case ("oci-layout", _) where value.hasPrefix(LayoutAddress.scheme):
+            return .layout(try LayoutAddress(value, role: "--build-context \(name):"))
         case ("input", let key?):
             guard let ref = inputs[key] else {
                 throw UsageError("the context \(name) names an input that was not sent")

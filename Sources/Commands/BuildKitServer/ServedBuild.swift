@@ -127,7 +127,7 @@ final class ServedBuild: Sendable {
                 ref: solve.ref, options: plan.request.options, platforms: platforms, builder: HostPlatforms.host),
             findSession: host.findSession)
         do {
-            let outputs = try ClientOutputs(
+            let outputs = try OutputPlan(
                 solve.allExporters, options: plan.request.options, platforms: platforms, client: caller)
             for warning in plan.request.warnings + outputs.warnings + cacheNote { progress.note(.warning(warning)) }
             let access = BuildServer.Caller(
@@ -150,9 +150,10 @@ final class ServedBuild: Sendable {
 
     /// The outputs are written while the build still holds its layers on the nodes.
     private func build(
-        _ request: FrontendRequest, for caller: SessionCaller, _ outputs: ClientOutputs, environment: BuildEnvironment
+        _ request: FrontendRequest, for caller: SessionCaller, _ outputs: OutputPlan, environment: BuildEnvironment
     ) async throws -> [String: String] {
-        let build = DockerBuild(request.build, named: outputs.displayName, for: caller, environment: environment)
+        let build = DockerBuild(
+            request.build, named: outputs.displayName, for: caller, facts: caller.facts, environment: environment)
         return try await build.run(pushingTo: outputs.pushRepositories) { [self] images, date, export in
             let facts = caller.facts.finished
             try await image.offer(.built(images, facts)) {
@@ -162,11 +163,11 @@ final class ServedBuild: Sendable {
             if let failure = try await returned.value() { throw failure }
             if outputs.isEmpty { return [:] }
             return try await progress.showing(outputs.title) {
-                let (response, summary) = try await outputs.write(
-                    images, sourceDate: date, facts: facts, export: export, store: environment.store,
+                let written = try await outputs.write(
+                    OutputSource(images, sourceDate: date, facts: facts), through: export,
                     threads: environment.host.threads)
-                for line in summary { progress.log(line, in: outputs.title) }
-                return response
+                for line in written.summary { progress.log(line, in: outputs.title) }
+                return written.response
             }
         }
     }

@@ -3,6 +3,7 @@ import BuildDriver
 import BuildInputs
 import BuildKitSession
 import CommandSupport
+import Digests
 import DockerFlags
 import DockerOutputs
 import Dockerfiles
@@ -146,15 +147,15 @@ final class SessionCaller: BuildCaller, OutputClient {
 
     func checkFetch(of address: String) throws { try rights.fetches.check(address) }
 
-    func note(_ material: BuildMaterial, target: Platform) {
-        facts.note([material], target: target)
-    }
-
-    func note(context material: BuildMaterial, named name: String) {
-        facts.note(context: material, isMain: name == ContentSource.mainDirectory)
+    func read(_ blob: BlobDigest, inLayout id: String, _ take: ([UInt8]) throws -> Void) async throws {
+        try await session.layouts.read(blob.description, in: id, take)
     }
 
     // MARK: Outputs
+
+    func send(blob: Descriptor, read: @escaping @Sendable (Int64, Int) throws -> [UInt8]) async throws {
+        try await session.layouts.write(blob.digest.description, size: blob.size, read: read)
+    }
 
     func send(file: FilePath, to exporter: Int, metadata: [String: String]) async throws {
         try await session.send(file: file, to: exporter, metadata: metadata)

@@ -46,6 +46,8 @@ package final class ClientSession: Sendable {
         metadata.values(of: "x-docker-expose-session-uuid").first { !$0.isEmpty }
     }
 
+    package var layouts: ClientLayouts { ClientLayouts(channel: channel) }
+
     // MARK: Inputs
 
     /// Never from the cache. Names are literal, symlinks are followed inside the directory, missing names are absent.

@@ -6,7 +6,7 @@ import GoCompat
 import Linux
 import SystemPackage
 
-/// No link is followed below the root. Hard links become copies, and sockets are left out.
+/// No link is followed below the root. Sockets are left out.
 struct DirectorySender: Sendable {
     private let root: Handle
     private let stats: [FileStat]
@@ -14,8 +14,14 @@ struct DirectorySender: Sendable {
     init(_ directory: FilePath) throws {
         root = try Kernel.open(FileName(directory.string), flags: O_RDONLY | O_DIRECTORY)
         var (stats, ahead) = ([FileStat](), try Self.stats(in: [], below: root))
-        while let stat = ahead.popLast() {
+        var firstNames: [FileStatus.Identity: PathBytes] = [:]
+        while case (var stat, let status)? = ahead.popLast() {
             try Task.checkCancellation()
+            if status.kind == .regular, status.linkCount > 1 {
+                // A hard link names the earliest entry of its file, and has no bytes.
+                stat.link = firstNames[status.identity] ?? []
+                if stat.link.isEmpty { firstNames[status.identity] = stat.path } else { stat.byteCount = 0 }
+            }
             stats.append(stat)
             if stat.mode.type == .directory { ahead += try Self.stats(in: stat.path, below: root) }
             guard stats.count + ahead.count <= FileList.Limits().entries else {
@@ -67,7 +73,7 @@ struct DirectorySender: Sendable {
     }
 
     /// The last name first.
-    private static func stats(in path: PathBytes, below root: Handle) throws -> [FileStat] {
+    private static func stats(in path: PathBytes, below root: Handle) throws -> [(FileStat, FileStatus)] {
         let name = path.isEmpty ? FileName.itself : try FileName(bytes: path)
         let directory = try Kernel.open(name, at: root, flags: O_RDONLY | O_DIRECTORY | O_NOFOLLOW, .beneath)
         return try Kernel.names(in: directory).sorted { $1.content.lexicographicallyPrecedes($0.content) }.compactMap {
@@ -75,7 +81,7 @@ struct DirectorySender: Sendable {
             var stat = FileStat(status)
             stat.path = path.isEmpty ? $0.content : path + [GoPath.slash] + $0.content
             if status.kind == .symbolicLink { stat.link = try Kernel.linkTarget($0, at: directory) }
-            return stat
+            return (stat, status)
         }
     }
 }

@@ -56,8 +56,13 @@ extension NamedContextAddress {
             let image = String(text.dropFirst(scheme.count))
             if image != "scratch" { _ = try Self.reference(image, role: role) }
             self = .image(image)
-        } else if text.hasPrefix("oci-layout://") {
-            throw UsageError("\(role) oci-layout:// is not supported. Push the image, and use docker-image://IMAGE")
+        } else if text.hasPrefix(LayoutAddress.scheme) {
+            var layout = try LayoutAddress(text, role: role)
+            guard host.isDirectory(host.absolute(layout.place)) else {
+                throw UsageError("\(role) \"\(layout.place)\" is not a directory: name an unpacked OCI layout")
+            }
+            layout.place = host.absolute(layout.place)
+            self = .layout(layout)
         } else if text.hasPrefix("target:") {
             throw UsageError(
                 "\(role) target: names a target of bake. Build and push it first, and use docker-image://IMAGE")

@@ -23,6 +23,7 @@ package enum NamedContextAddress: Sendable, Equatable {
     case files(ContextAddress)
     /// The reference behind `docker-image://`.
     case image(String)
+    case layout(LayoutAddress)
     /// The result of another build of the same caller, as bake links targets.
     case link(ref: String)
 }

@@ -17,6 +17,8 @@ package enum DockerFlagTable {
         DockerFlag("--output", "o", .list), DockerFlag("--iidfile", nil, .single),
         DockerFlag("--metadata-file", nil, .single), DockerFlag("--progress", nil, .single),
         DockerFlag("--quiet", "q", .boolean),
+        DockerFlag("--provenance", nil, .single) { goBool($0) == false || isDisabled($0) },
+        DockerFlag("--attest", nil, .list) { isDisabled($0) },
     ]
 
     private static let own: [DockerFlag] = [
@@ -55,13 +57,11 @@ package enum DockerFlagTable {
 
     private static let refused: [DockerFlag] = {
         func refused(_ advice: String) -> DockerFlag.Treatment { .refused(advice: advice) }
-        let attestation = refused("weft attaches no attestations. Remove the flag, or attach them after the push")
+        let attestation = refused("weft attests provenance only. Remove the flag, and scan the pushed image with syft")
         let call = refused("weft only builds. Run checks and outlines with docker buildx")
         let debugger = refused("weft has no buildx debugger or controller. Remove the flag")
         return [
-            DockerFlag("--provenance", nil, .single, attestation) { goBool($0) == false || isDisabled($0) },
             DockerFlag("--sbom", nil, .single, attestation) { goBool($0) == false || isDisabled($0) },
-            DockerFlag("--attest", nil, .list, attestation) { isDisabled($0) },
             DockerFlag("--allow", nil, .list, refused("weft grants only network.host. Remove other entitlements")) {
                 $0 == "network.host"
             },

@@ -1,92 +1,176 @@
-// One output of a build, with the types and defaults of buildx's exporters.
+// One output with the types, attributes and defaults of buildx's exporters, from a command line or a remote client.
 import CommandSupport
+import Images
 import SystemPackage
 
-enum BuildOutput: Equatable, Sendable {
-    case image(ImageTarget, ImageOptions)
-    /// `splitsPlatforms` is nil where the number of platforms decides.
-    case files(FilesTarget, splitsPlatforms: Bool?)
-    case cacheOnly
+struct BuildOutput: Equatable, Sendable {
+    enum Kind: String, Sendable {
+        case image, oci, docker, tar, local
+        case cacheOnly = "cacheonly"
 
-    enum ImageTarget: Equatable, Sendable {
-        /// `type=image` without `push`: only the digests are computed.
+        var isImage: Bool { [.image, .oci, .docker].contains(self) }
+
+        /// As BuildKit's progress calls it.
+        var title: String {
+            switch self {
+            case .image: "image"
+            case .oci, .docker: "\(rawValue) image format"
+            case .tar: "client tarball"
+            case .local: "client directory"
+            case .cacheOnly: "build cache"
+            }
+        }
+    }
+
+    enum Destination: Hashable, Sendable {
+        /// At most the digests are computed.
         case nowhere
         case registry
         case daemon
-        case dockerArchive(StreamDestination)
-        case ociArchive(StreamDestination)
-        case ociDirectory(FilePath)
-    }
-
-    enum FilesTarget: Equatable, Sendable {
+        case stream(StreamDestination)
         case directory(FilePath)
-        case archive(StreamDestination)
+        /// A remote client knows the path, by the exporter's place in its request. It can name none on the server.
+        case clientStream(Int)
+        case clientDirectory(Int)
     }
 
-    /// Reads the value of `--output`, and looks at no file.
-    init(_ text: String, warnings: inout [String]) throws(UsageError) {
-        var fields = try OutputFields(text)
+    /// What a build tells all its outputs.
+    struct Build: Sendable {
+        /// Empty for the host's own.
+        let platforms: [Platform]
+        /// One platform, too, gets an index or a directory of its own.
+        let isMultiPlatform: Bool
+        let provenance: ProvenanceRequest?
+    }
+
+    let kind: Kind
+    var destination = Destination.nowhere
+    var image = ImageOptions()
+    /// Set by `resolve`.
+    private(set) var hasProvenance = false
+    /// The form of the attestation's manifest.
+    private(set) var isArtifact = true
+    /// Nil where the number of platforms decides.
+    private(set) var splitsPlatforms: Bool?
+    /// Nil where the build's own counts; an empty attribute takes that away.
+    private var sourceDate: Int64??
+    private var takesInlineProvenance = false
+
+    /// The eleven octal digits of a tar header.
+    private static let sourceDateMax: Int64 = 0o777_7777_7777
+    /// They concern an engine's image store, or a client alone. BuildKit spells `danging` so.
+    private static let ignored: Set = [
+        "store", "unpack", "name-canonical", "dangling-name-prefix", "dangling-name-empty-only",
+        "danging-name-empty-only", "unsafe-internal-store-allow-incomplete", "prefer-image-digest", "load",
+    ]
+
+    /// Looks at no file. As in BuildKit, an unknown attribute is no error.
+    ///
+    /// - Parameter exporter: the place in a remote client's request; nil for an output on this host.
+    init(_ fields: OutputFields, exporter: Int? = nil, warnings: inout [String]) throws(UsageError) {
+        var fields = fields
         let type = fields.take("type") ?? ""
-        switch type {
-        case "registry", "image":
-            let pushes = try fields.takeBool("push") ?? (type == "registry")
-            self = .image(pushes ? .registry : .nowhere, try ImageOptions(taking: &fields, warnings: &warnings))
-        case "oci":
-            let target: ImageTarget =
-                try fields.takeBool("tar") == false
-                ? .ociDirectory(Self.directory(&fields)) : .ociArchive(Self.stream(&fields) ?? .standardOutput)
-            var options = try ImageOptions(taking: &fields, warnings: &warnings)
-            options.usesOCITypes = options.usesOCITypes ?? true
-            self = .image(target, options)
-        case "docker":
-            guard try fields.takeBool("tar") != false else {
-                throw fields.error("tar=false is not supported with type=docker: use type=oci,tar=false")
-            }
-            let target = Self.stream(&fields).map(ImageTarget.dockerArchive) ?? .daemon
-            self = .image(target, try ImageOptions(taking: &fields, warnings: &warnings))
-        case "local", "tar":
-            let target: FilesTarget =
-                type == "local"
-                ? .directory(try Self.directory(&fields)) : .archive(Self.stream(&fields) ?? .standardOutput)
-            self = .files(target, splitsPlatforms: try fields.takeBool("platform-split"))
-        case "cacheonly": self = .cacheOnly
-        default:
+        guard let kind = type == "registry" ? .image : Kind(rawValue: type) else {
             throw fields.error(
                 (type.isEmpty ? "it has no type" : "type=\(type) is unknown")
                     + ": use type=registry, image, oci, docker, tar, local or cacheonly")
         }
-        try fields.refuseRest(ofType: type)
+        self.kind = kind
+        _ = fields.take { Self.ignored.contains($0) || $0.hasPrefix("buildinfo") }
+        // Compose sends `push` with type=docker, too.
+        let pushes = try fields.takeBool("push") ?? (type == "registry")
+        if pushes, kind != .image {
+            warnings.append(fields.message("push=true is ignored: add an output of type=registry"))
+        }
+        if try fields.takeBool("registry.insecure") == true {
+            let owner = exporter == nil ? "the" : "the server's"
+            warnings.append(fields.message("registry.insecure is ignored: \(owner) flag --insecure-registry decides"))
+        }
+        destination = try readDestination(&fields, pushes: pushes, exporter: exporter)
+        try readSourceDate(&fields)
+        if kind.isImage { try readImage(&fields, &warnings) } else { try readFiles(&fields) }
+        for (key, _) in fields.take(where: { _ in true }) {
+            warnings.append(fields.message("the attribute \"\(key)\" is not supported, and is ignored"))
+        }
     }
 
-    private static func stream(_ fields: inout OutputFields) -> StreamDestination? {
-        guard let text = fields.take("dest"), !text.isEmpty else { return nil }
-        return text == "-" ? .standardOutput : StreamDestination(path: text)
+    var stream: StreamDestination? { if case .stream(let stream) = destination { stream } else { nil } }
+    var directory: FilePath? { if case .directory(let path) = destination { path } else { nil } }
+
+    func sourceDate(otherwise build: Int64?) -> Int64? { sourceDate ?? build }
+
+    /// Decides whether it gets provenance, and refuses what can't be written for `build`.
+    mutating func resolve(for build: Build) throws(UsageError) {
+        guard kind.isImage else {
+            hasProvenance = kind != .cacheOnly && build.provenance?.isInlineOnly == false
+            return
+        }
+        // Inline-only provenance makes an index for type=image alone, and joins any index that is there anyway
+        // (BuildKit, exporter/containerimage/writer.go).
+        hasProvenance =
+            build.provenance.map { !$0.isInlineOnly || takesInlineProvenance || build.isMultiPlatform } ?? false
+        let hasIndex = build.isMultiPlatform || hasProvenance
+        if kind == .docker, hasIndex {
+            let (cause, cure) =
+                build.isMultiPlatform
+                ? ("a multi-platform image", "choose one with --platform") : ("provenance", "add --provenance=false")
+            throw UsageError(
+                "--load and type=docker take one platform and can't hold an index, which \(cause) needs: \(cure), "
+                    + "or use --push or --output type=oci,dest=FILE")
+        }
+        if hasProvenance, image.usesOCITypes == false {
+            throw UsageError("provenance needs OCI media types: remove oci-mediatypes=false, or add --provenance=false")
+        }
+        if destination == .registry, image.names.isEmpty {
+            throw UsageError("the image can't be pushed without a name: add --tag REGISTRY/NAME:TAG")
+        }
+        if destination == .registry, image.pushesByDigest, let tagged = image.names.first(where: { $0.tag != nil }) {
+            throw UsageError("push-by-digest makes no tag, and \(tagged.text) has one: remove the tag")
+        }
+        try image.checkAnnotations(platforms: build.platforms, hasIndex: hasIndex)
     }
 
-    private static func directory(_ fields: inout OutputFields) throws(UsageError) -> FilePath {
-        guard let text = fields.take("dest"), !text.isEmpty, text != "-" else {
+    private func readDestination(_ fields: inout OutputFields, pushes: Bool, exporter: Int?) throws(UsageError)
+        -> Destination
+    {
+        if exporter != nil { _ = fields.take { $0 == "dest" || $0 == "context" } }
+        guard kind != .image, kind != .cacheOnly else { return kind == .image && pushes ? .registry : .nowhere }
+        let isDirectory = kind.isImage ? try fields.takeBool("tar") == false : kind == .local
+        if let exporter { return isDirectory ? .clientDirectory(exporter) : .clientStream(exporter) }
+        // Ignoring it would load the image into another daemon.
+        guard fields.take("context") == nil else {
+            throw fields.error("the attribute \"context\" is not supported: set DOCKER_CONTEXT instead")
+        }
+        let path = fields.take("dest") ?? ""
+        guard path.isEmpty || path == "-" else {
+            return isDirectory ? .directory(FilePath(path)) : .stream(StreamDestination(path: path))
+        }
+        guard !isDirectory else {
             throw fields.error("it writes a directory, which can't go to standard output: add dest=DIRECTORY")
         }
-        return FilePath(text)
+        return kind == .docker && path.isEmpty ? .daemon : .stream(.standardOutput)
     }
 
-    var image: (target: ImageTarget, options: ImageOptions)? {
-        guard case .image(let target, let options) = self else { return nil }
-        return (target, options)
-    }
-
-    var stream: StreamDestination? {
-        switch self {
-        case .image(.dockerArchive(let stream), _), .image(.ociArchive(let stream), _), .files(.archive(let stream), _):
-            stream
-        default: nil
+    private mutating func readSourceDate(_ fields: inout OutputFields) throws(UsageError) {
+        guard let text = fields.take("source-date-epoch") else { return }
+        guard text.isEmpty || Int64(text).map((0...Self.sourceDateMax).contains) == true else {
+            throw fields.error(
+                "source-date-epoch=\(text) is not a time: give seconds since 1970, from 0 to \(Self.sourceDateMax)")
         }
+        sourceDate = .some(Int64(text))
     }
 
-    var directory: FilePath? {
-        switch self {
-        case .image(.ociDirectory(let path), _), .files(.directory(let path), _): path
-        default: nil
-        }
+    private mutating func readImage(_ fields: inout OutputFields, _ warnings: inout [String]) throws(UsageError) {
+        image = try ImageOptions(taking: &fields, warnings: &warnings)
+        if kind == .oci { image.usesOCITypes = image.usesOCITypes ?? true }
+        image.pushesByDigest = try fields.takeBool("push-by-digest") ?? false
+        isArtifact = try fields.takeBool("oci-artifact") ?? true
+        takesInlineProvenance = try fields.takeBool("attestation-inline") ?? (kind == .image)
+    }
+
+    private mutating func readFiles(_ fields: inout OutputFields) throws(UsageError) {
+        splitsPlatforms = try fields.takeBool("platform-split")
+        guard kind == .local, let mode = fields.take("mode"), !["", "copy"].contains(mode.lowercased()) else { return }
+        throw fields.error("mode=\(mode) is not supported by this builder: remove it, and empty the directory first")
     }
 }

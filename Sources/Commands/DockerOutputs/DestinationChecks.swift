@@ -21,7 +21,7 @@ enum DestinationChecks {
             if case .file(let path)? = output.stream { try checkFile(path, of: "--output", createsParents: true) }
             guard let path = output.directory else { continue }
             try checkDirectory(path, of: "--output", mayBeCreated: true)
-            guard output.image != nil else { continue }
+            guard output.kind.isImage else { continue }
             do { try OCILayout.check(path) } catch { throw UsageError("--output: \(error)") }
         }
         for case (let flag, .file(let path)?) in [

@@ -3,10 +3,13 @@ import CommandSupport
 import Dockerfiles
 import GoCompat
 
-/// Attributes are taken out as they are understood, so that the rest can be refused.
+/// Attributes are taken out as they are understood, so that the rest can be reported.
 struct OutputFields {
     private let text: String
     private var fields: [(key: String, value: String)] = []
+
+    private static let attributesMax = 10_000
+    private static let namesMax = 1_000
 
     init(_ text: String) throws(UsageError) {
         self.text = text
@@ -25,10 +28,20 @@ struct OutputFields {
         }
     }
 
-    /// Those that a client has parsed; their keys keep their case.
-    init(_ exporter: ClientExporter) {
+    /// The attributes that a client has parsed; their keys keep their case.
+    init(_ exporter: ClientExporter) throws(UsageError) {
         text = "type=\(exporter.type)"
-        fields = exporter.attributes.sorted { $0.key < $1.key }
+        let nameCount = (exporter.attributes["name"] ?? "").utf8.count { $0 == UInt8(ascii: ",") } + 1
+        guard exporter.attributes.count <= Self.attributesMax, nameCount <= Self.namesMax else {
+            throw error(
+                "it has more than \(Self.attributesMax) attributes or \(Self.namesMax) names: give fewer")
+        }
+        fields = exporter.attributes.sorted { $0.key < $1.key } + [("type", exporter.type)]
+    }
+
+    /// Replaces the values of `keys`.
+    mutating func replace(_ keys: Set<String>, with value: (String) throws -> String) rethrows {
+        fields = try fields.map { keys.contains($0.key) ? ($0.key, try value($0.value)) : $0 }
     }
 
     /// The last value of `key`.
@@ -46,11 +59,6 @@ struct OutputFields {
             throw error("\(key)=\(text) is not a boolean: write true or false")
         }
         return value
-    }
-
-    func refuseRest(ofType type: String) throws(UsageError) {
-        guard let key = fields.first?.key else { return }
-        throw error("the attribute \"\(key)\" is not supported with type=\(type): remove it")
     }
 
     func message(_ sentence: String) -> String { "--output \(text): \(sentence)" }

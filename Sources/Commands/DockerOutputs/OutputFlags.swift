@@ -5,6 +5,8 @@ package struct OutputFlags: Sendable {
     package var outputs: [String] = []
     package var labels: [String] = []
     package var annotations: [String] = []
+    package var provenance: String?
+    package var attestations: [String] = []
     package var push = false
     package var load = false
     package var imageIDFile: String?

@@ -1,24 +1,21 @@
-// The outputs of one `weft docker build`: checked before the build, written after it.
-package import BlobStore
+// The outputs of one image: checked before the build, written after it.
 import CommandSupport
 import Glibc
 package import Images
 package import Linux
 package import Publishing
-package import Stages
 import Synchronization
 import SystemPackage
 
+/// The initializers throw `UsageError` for all that can be refused before the build.
 package struct OutputPlan: Sendable {
     private let request: OutputRequest
-    private let loader: DockerLoader?
+    private let client: (any OutputClient)?
     private let standardOutput = StandardOutputUse()
 
-    /// Throws `UsageError` for all that can be refused before the build. Removes the image ID of an earlier build.
+    /// The outputs of `weft docker build`. Removes the image ID of an earlier build.
     package init(_ flags: OutputFlags, platforms: [Platform]) throws {
-        request = try OutputRequest(flags, platforms: platforms)
-        try DestinationChecks.run(request, isTerminal: isatty(STDOUT_FILENO) == 1)
-        loader = request.outputs.contains { $0.image?.target == .daemon } ? try DockerLoader() : nil
+        try self.init(OutputRequest(flags, platforms: platforms), client: nil)
         guard case .file(let path)? = request.imageIDFile else { return }
         do {
             guard try path.resolvedKind() == .regular else { return }
@@ -26,54 +23,109 @@ package struct OutputPlan: Sendable {
         } catch { throw UsageError("--iidfile: \(error): choose another file") }
     }
 
-    package var warnings: [String] { request.warnings }
+    /// The outputs of a remote client. `options` are those of `dockerfile.v0`.
+    package init(
+        _ exporters: [ClientExporter], options: [String: String], platforms: [Platform], client: any OutputClient
+    ) throws {
+        try self.init(OutputRequest(exporters, options: options, platforms: platforms), client: client)
+    }
+
+    /// One `--output` of `weft export`, for one image. `expand` fills in the placeholders of `name` and `dest`.
+    package init(
+        exporting text: String, defaultName: String, labels: [String: String], platforms: [Platform],
+        expand: (String) throws -> String
+    ) throws {
+        var fields = try OutputFields(text)
+        try fields.replace(["name", "dest"], with: expand)
+        try self.init(
+            OutputRequest(exporting: fields, defaultName: defaultName, labels: labels, platforms: platforms),
+            client: nil)
+    }
+
+    private init(_ request: OutputRequest, client: (any OutputClient)?) throws {
+        self.request = request
+        self.client = client
+        try DestinationChecks.run(request, isTerminal: isatty(STDOUT_FILENO) == 1)
+        if request.outputs.contains(where: { $0.destination == .daemon }) { _ = try DockerLoader() }
+    }
+
+    package var isEmpty: Bool { request.outputs.isEmpty }
+
+    package var warnings: [String] {
+        request.warnings
+            + (request.outputs.contains(where: \.hasProvenance) ? request.build.provenance?.warnings ?? [] : [])
+    }
+
+    package var labelNames: [String] { Array(request.labels.keys) }
 
     package var usesStandardOutput: Bool { request.streams.contains(.standardOutput) }
 
     /// Each once.
     package var pushRepositories: [RepositoryName] {
         var seen: Set<RepositoryName> = []
-        return request.outputs.compactMap(\.image).filter { $0.target == .registry }
-            .flatMap(\.options.names).map(\.repository).filter { seen.insert($0).inserted }
+        return request.outputs.filter { $0.destination == .registry }
+            .flatMap(\.image.names).map(\.repository).filter { seen.insert($0).inserted }
+    }
+
+    /// The files and tags that it writes. Two plans that share one would overwrite each other.
+    package var places: [String] {
+        request.outputs.flatMap { output -> [String] in
+            if let stream = output.stream { return ["\(stream)"] }
+            guard let directory = output.directory else {
+                return output.destination == .registry && output.image.pushesByDigest
+                    ? [] : output.image.names.map(\.normal)
+            }
+            return output.kind.isImage ? output.image.names.map { "\(directory):\($0.target)" } : [directory.string]
+        }
+    }
+
+    /// The archive, or the parts of the layout, that one `--output` names.
+    package static func files(of text: String) -> [String] {
+        guard var fields = try? OutputFields(text) else { return [] }
+        // Names may have placeholders.
+        _ = fields.take("name")
+        var warnings: [String] = []
+        guard let output = try? BuildOutput(fields, warnings: &warnings) else { return [] }
+        if case .file(let path)? = output.stream { return [path.string] }
+        return output.kind.isImage ? output.directory.map(OCILayout.paths) ?? [] : []
     }
 
     /// The last path element of the first name, for logs.
     package var displayName: String? {
-        let names = request.tags + request.outputs.compactMap(\.image).flatMap(\.options.names)
-        return names.first?.repository.path.split(separator: "/").last.map(String.init)
+        (request.tags + request.outputs.flatMap(\.image.names)).first?.repository.path.split(separator: "/").last.map(
+            String.init)
+    }
+
+    /// The name of the progress vertex.
+    package var title: String {
+        var seen: Set<BuildOutput.Kind> = []
+        let kinds = isEmpty ? [.cacheOnly] : request.outputs.map(\.kind).filter { seen.insert($0).inserted }
+        return "exporting to " + kinds.map(\.title).joined(separator: ", ")
     }
 
     /// May be called again if the build starts over.
-    package func write(
-        _ images: [FinishedImage], sourceDate: Int64?, export: ImageExport, store: Store,
-        threads: BlockingThreads
-    ) async throws -> WrittenOutputs {
-        let writer = OutputWriter(
-            images: images, labels: request.labels, sourceDate: sourceDate, export: export, store: store,
-            loader: loader
-        ) { if $0 == .standardOutput { try standardOutput.begin() } }
+    package func write(_ source: OutputSource, through export: ImageExport, threads: BlockingThreads) async throws
+        -> WrittenOutputs
+    {
+        let writer = OutputWriter(source: source, request: request, export: export, client: client) {
+            if $0 == .standardOutput { try standardOutput.begin() }
+        }
         return try await withTaskExecutorPreference(threads) { try await write(with: writer) }
     }
 
+    /// Pushes come first and standard output last: what a reader has got can't be taken back if the build starts over.
     @concurrent private func write(with writer: OutputWriter) async throws -> WrittenOutputs {
-        var (metadata, summary) = (BuildMetadata(), [String]())
-        // Standard output comes last: it can't be taken back if another output makes the build start over.
-        let outputs = request.outputs
-        for output in outputs.filter({ $0.stream != .standardOutput })
-            + outputs.filter({ $0.stream == .standardOutput })
-        {
-            switch output {
-            case .image(let target, let options):
-                let (identity, line) = try await writer.write(target, options)
-                metadata.note(identity, names: options.names, isPushed: target == .registry)
-                summary.append(line)
-            case .files(let target, let splits): summary.append(try await writer.write(target, splitsPlatforms: splits))
-            case .cacheOnly: summary.append("kept the result in the build cache")
-            }
+        func rank(_ output: BuildOutput) -> Int {
+            output.destination == .registry ? 0 : output.stream == .standardOutput ? 2 : 1
         }
-        try await request.imageIDFile?.write(Array((metadata.imageID ?? "").utf8))
-        try await request.metadataFile?.write(metadata.json)
-        return WrittenOutputs(imageID: metadata.imageID, summary: summary)
+        var written = WrittenOutputs()
+        for output in request.outputs.sorted(by: { rank($0) < rank($1) }) {
+            let (identity, line) = try await writer.write(output)
+            written.add(output, identity, summary: line)
+        }
+        try await request.imageIDFile?.write(Array((written.imageID ?? "").utf8))
+        try await request.metadataFile?.write(written.metadata)
+        return written
     }
 }
 

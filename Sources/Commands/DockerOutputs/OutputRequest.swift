@@ -1,4 +1,4 @@
-// What the output flags ask for together, checked without looking at the host.
+// All outputs of one image, checked without looking at the host.
 import CommandSupport
 import GoCompat
 import Images
@@ -9,12 +9,17 @@ struct OutputRequest: Sendable {
     private(set) var outputs: [BuildOutput] = []
     private(set) var labels: [String: String] = [:]
     private(set) var warnings: [String] = []
-    let tags: [ImageReference]
-    let imageIDFile: StreamDestination?
-    let metadataFile: StreamDestination?
+    private(set) var tags: [ImageReference] = []
+    private(set) var imageIDFile: StreamDestination?
+    private(set) var metadataFile: StreamDestination?
+    let build: BuildOutput.Build
+
+    private static let exportersMax = 100
 
     /// - Parameter platforms: empty for the host's own.
     init(_ flags: OutputFlags, platforms: [Platform]) throws(UsageError) {
+        build = BuildOutput.Build(
+            platforms: platforms, isMultiPlatform: platforms.count > 1, provenance: try ProvenanceRequest(flags))
         tags = try ImageOptions.names(flags.tags, of: "--tag")
         imageIDFile = flags.imageIDFile.flatMap { $0.isEmpty ? nil : StreamDestination(path: $0) }
         metadataFile = flags.metadataFile.flatMap { $0.isEmpty ? nil : StreamDestination(path: $0) }
@@ -28,11 +33,50 @@ struct OutputRequest: Sendable {
             annotations += try AnnotationSyntax.annotations(ofFlag: text)
         }
         for output in try Self.outputs(of: flags, warnings: &warnings) {
-            let output = completed(output, annotations)
-            try Self.check(output, platforms: platforms)
+            var output = completed(output, annotations)
+            try output.resolve(for: build)
             if !outputs.contains(output) { outputs.append(output) }
         }
         try checkTogether()
+    }
+
+    /// - Parameter options: those of `dockerfile.v0`.
+    init(_ exporters: [ClientExporter], options: [String: String], platforms: [Platform]) throws(UsageError) {
+        guard exporters.count <= Self.exportersMax else {
+            throw UsageError("the build has \(exporters.count) outputs: give at most \(Self.exportersMax)")
+        }
+        let text = options["multi-platform"] ?? ""
+        guard let isForced = text.isEmpty ? false : goBool(text) else {
+            throw UsageError("multi-platform=\(text) is not a boolean: write true or false")
+        }
+        build = BuildOutput.Build(
+            platforms: platforms, isMultiPlatform: isForced || platforms.count > 1,
+            provenance: try ProvenanceRequest(options: options))
+        for (place, exporter) in exporters.enumerated() {
+            var output = try BuildOutput(OutputFields(exporter), exporter: place, warnings: &warnings)
+            try output.resolve(for: build)
+            outputs.append(output)
+        }
+    }
+
+    /// One `--output` of `weft export`. An archive without a name gets `defaultName`.
+    init(exporting fields: OutputFields, defaultName: String, labels: [String: String], platforms: [Platform])
+        throws(UsageError)
+    {
+        build = BuildOutput.Build(platforms: platforms, isMultiPlatform: platforms.count > 1, provenance: nil)
+        self.labels = labels
+        var output = try BuildOutput(fields, warnings: &warnings)
+        guard output.stream != .standardOutput else {
+            throw fields.error("weft export prints its log on standard output: add dest=FILE")
+        }
+        guard output.destination != .nowhere, output.kind != .image || !output.image.names.isEmpty else {
+            throw fields.error("it exports nothing: write type=registry,name=REPO:TAG")
+        }
+        if output.kind.isImage, output.image.names.isEmpty {
+            output.image.names = try ImageOptions.names([defaultName], of: "--output")
+        }
+        try output.resolve(for: build)
+        outputs = [output]
     }
 
     var streams: [StreamDestination] { outputs.compactMap(\.stream) + [imageIDFile, metadataFile].compactMap(\.self) }
@@ -41,43 +85,29 @@ struct OutputRequest: Sendable {
     private static func outputs(of flags: OutputFlags, warnings: inout [String]) throws(UsageError) -> [BuildOutput] {
         var outputs: [BuildOutput] = []
         for text in flags.outputs where !text.isEmpty {
-            var output = try BuildOutput(text, warnings: &warnings)
-            if flags.push, case .image(.nowhere, let options) = output { output = .image(.registry, options) }
+            var output = try BuildOutput(OutputFields(text), warnings: &warnings)
+            if flags.push, output.kind == .image { output.destination = .registry }
             outputs.append(output)
         }
-        for (isAsked, target) in [(flags.push, BuildOutput.ImageTarget.registry), (flags.load, .daemon)]
-        where isAsked && !outputs.contains(where: { $0.image?.target == target }) {
-            outputs.append(.image(target, ImageOptions()))
+        for (isAsked, text) in [(flags.push, "type=registry"), (flags.load, "type=docker")] where isAsked {
+            let output = try BuildOutput(OutputFields(text), warnings: &warnings)
+            if !outputs.contains(where: { $0.destination == output.destination }) { outputs.append(output) }
         }
         return outputs
     }
 
     /// As in buildx, `--tag` and `--annotation` win over attributes.
     private mutating func completed(_ output: BuildOutput, _ annotations: [ImageAnnotation]) -> BuildOutput {
-        guard case .image(let target, var options) = output else { return output }
+        guard output.kind.isImage else { return output }
+        var output = output
         if !tags.isEmpty {
-            for name in options.names where !tags.contains(name) {
+            for name in output.image.names where !tags.contains(name) {
                 warnings.append("--output name=\(name.text) is ignored, since --tag names the image")
             }
-            options.names = tags
+            output.image.names = tags
         }
-        options.annotations += annotations
-        return .image(target, options)
-    }
-
-    private static func check(_ output: BuildOutput, platforms: [Platform]) throws(UsageError) {
-        guard let (target, options) = output.image else { return }
-        switch target {
-        case .registry where options.names.isEmpty:
-            throw UsageError("the image can't be pushed without a name: add --tag REGISTRY/NAME:TAG")
-        case .daemon, .dockerArchive:
-            guard platforms.count > 1 else { break }
-            throw UsageError(
-                "--load and type=docker take one platform, and \(platforms.count) are built: choose one with "
-                    + "--platform, or use --push or --output type=oci,dest=FILE")
-        default: break
-        }
-        try options.checkAnnotations(platforms: platforms, hasIndex: platforms.count > 1)
+        output.image.annotations += annotations
+        return output
     }
 
     private mutating func checkTogether() throws(UsageError) {
@@ -85,13 +115,13 @@ struct OutputRequest: Sendable {
         for stream in streams where !taken.insert(stream).inserted {
             throw UsageError("two outputs would be written to \(stream): give each a destination of its own")
         }
-        if imageIDFile != nil, outputs.allSatisfy({ $0.image == nil }) {
-            guard outputs.allSatisfy({ $0 == .cacheOnly }) else {
+        if imageIDFile != nil, outputs.allSatisfy({ !$0.kind.isImage }) {
+            guard outputs.allSatisfy({ $0.kind == .cacheOnly }) else {
                 throw UsageError("--iidfile needs an image, and type=local and type=tar write only files: remove it")
             }
             warnings.append("--iidfile will be empty: an image has an ID only when it is an output")
         }
-        if outputs.allSatisfy({ $0.image?.target == .nowhere }) {
+        if outputs.allSatisfy({ $0.kind == .image && $0.destination == .nowhere }) {
             warnings.append(
                 "no output was specified, so the result stays in the build cache only: add --push, --load or --output")
         }

@@ -1,47 +1,55 @@
-// Writes the outputs of one built image.
+// Writes the outputs of one image, on this host or to a remote client.
 import BlobStore
 import Digests
 import Images
 import Layers
 import Publishing
-import Stages
 import SystemPackage
 
 // Safety: sinks get bytes for the length of a call only.
 
 /// Its calls block.
 struct OutputWriter: Sendable {
-    /// One for each platform, at least one.
-    let images: [FinishedImage]
-    let labels: [String: String]
-    let sourceDate: Int64?
+    let source: OutputSource
+    let request: OutputRequest
     let export: ImageExport
-    let store: Store
-    let loader: DockerLoader?
-    /// One platform, too, gets an index or a directory of its own.
-    var isMultiPlatform = false
-    /// Needs an index: `isMultiPlatform`, or several platforms.
-    var attestation: ImageAttestation?
-    /// Gives a file for the top of a platform's files.
-    var addedFile: (@Sendable (FinishedImage) async throws -> (name: String, bytes: [UInt8]))?
+    let client: (any OutputClient)?
     /// Called when nothing but the writing is left to do for a stream.
     let willWrite: @Sendable (StreamDestination) throws -> Void
 
-    /// Gives what the first name stands for, and a line for people.
-    func write(
-        _ target: BuildOutput.ImageTarget, _ options: ImageOptions
-    ) async throws -> (identity: ImageIdentity, summary: String) {
+    /// Gives what an image's first name stands for, and a line for people.
+    func write(_ output: BuildOutput) async throws -> (identity: ImageIdentity?, summary: String) {
+        if output.kind == .cacheOnly { return (nil, "kept the result in the build cache") }
+        return output.kind.isImage ? try await writeImage(output) : (nil, try await writeFiles(output))
+    }
+
+    private func provenance(of output: BuildOutput) -> Provenance? {
+        guard output.hasProvenance, let wanted = request.build.provenance else { return nil }
+        return source.facts.map { Provenance(wanted, facts: $0) }
+    }
+
+    private func sender() throws -> ClientSender {
+        guard let client else { throw PublishingError("the output has no client to be sent to") }
+        return ClientSender(client: client, store: export.store)
+    }
+
+    // MARK: Images
+
+    private func writeImage(_ output: BuildOutput) async throws -> (ImageIdentity?, String) {
+        let (options, names) = (output.image, output.image.names)
         let export = export.compressing(as: options.compression)
-        let content = try await content(for: options, export)
+        let content = try await content(for: output, export)
         let style = ImageStyle(
-            isOCI: options.usesOCITypes ?? false, annotations: options.annotations, attestation: attestation)
-        let names = options.names
+            isOCI: options.usesOCITypes ?? false, annotations: options.annotations,
+            attestation: provenance(of: output)?.attestation(of: names, isArtifact: output.isArtifact))
         let title = names.isEmpty ? "the image" : names.map(DockerArchive.familiar).joined(separator: ", ")
-        func archive(isForDocker: Bool) async throws -> LayoutArchive {
+        let format = output.kind == .docker ? "a Docker archive" : "an OCI archive"
+        func archive() async throws -> LayoutArchive {
             try await LayoutArchive(
-                export.documents(of: content, style: style), names: names, isForDocker: isForDocker, from: export)
+                export.documents(of: content, style: style), names: names, isForDocker: output.kind == .docker,
+                from: export)
         }
-        switch target {
+        switch output.destination {
         case .nowhere: return (try await export.identity(of: content, style: style), "kept \(title) in the build cache")
         case .registry:
             let pushed = try await export.push(content, style: style, to: names, byDigest: options.pushesByDigest)
@@ -51,64 +59,109 @@ struct OutputWriter: Sendable {
             guard let first = pushed.first else { throw PublishingError("the image can't be pushed without a name") }
             return (first, "pushed " + places.joined(separator: ", "))
         case .daemon:
-            let archive = try await archive(isForDocker: true)
-            try await unsafe (loader ?? DockerLoader()).load { try await unsafe archive.write(to: $0) }
+            let archive = try await archive()
+            try await unsafe DockerLoader().load { try await unsafe archive.write(to: $0) }
             return (archive.identity, "loaded \(title) into Docker")
-        case .dockerArchive(let stream), .ociArchive(let stream):
-            let isForDocker = target == .dockerArchive(stream)
-            let archive = try await archive(isForDocker: isForDocker)
+        case .stream(let stream):
+            let archive = try await archive()
             try willWrite(stream)
             try await unsafe stream.write { try await unsafe archive.write(to: $0) }
-            return (archive.identity, "wrote \(title) to \(stream) as \(isForDocker ? "a Docker" : "an OCI") archive")
-        case .ociDirectory(let path):
+            return (archive.identity, "wrote \(title) to \(stream) as \(format)")
+        case .directory(let path):
             let image = try await export.documents(of: content, style: style)
             try path.createDirectory()
             try await OCILayout(export, at: path).write(image, names: names)
             return (image.identity, "wrote \(title) to \(path) as an OCI layout")
+        case .clientStream(let exporter):
+            let archive = try await archive()
+            let metadata = WrittenOutputs.response(archive.identity, names: names.map(\.normal))
+            await export.store.evictor?.makeSpace(for: archive.layerByteCount)
+            try await unsafe sender().sendArchive(to: exporter, metadata: metadata) {
+                try await unsafe archive.write(to: $0)
+            }
+            return (archive.identity, "sent the image to the client as \(format)")
+        case .clientDirectory:
+            let (archive, client) = (try await archive(), try sender().client)
+            try await archive.forEachBlob { try await client.send(blob: $0, read: $1) }
+            return (archive.identity, "sent the image to the client as an OCI layout")
         }
     }
 
-    private func content(for options: ImageOptions, _ export: ImageExport) async throws -> ExportedContent {
+    private func content(for output: BuildOutput, _ export: ImageExport) async throws -> ExportedContent {
         var changes = ImageExport.Changes()
-        changes.labels = labels
-        changes.sourceDate = sourceDate
-        changes.rewritesTimestamps = options.rewritesTimestamps
-        changes.forcesCompression = options.forcesCompression
-        var entries: [(platform: Platform, image: ExportedImage)] = []
-        for image in images.sorted(by: { $0.platform < $1.platform }) {
-            entries.append((image.platform, try await export.image(of: image, with: changes)))
-        }
-        return entries.count == 1 && !isMultiPlatform ? .image(entries[0].image) : .index(entries)
+        changes.labels = request.labels
+        changes.sourceDate = output.sourceDate(otherwise: source.sourceDate)
+        changes.rewritesTimestamps = output.image.rewritesTimestamps
+        changes.forcesCompression = output.image.forcesCompression
+        let entries = try await source.read(export, changes).sorted { $0.platform < $1.platform }
+        let hasIndex = entries.count != 1 || request.build.isMultiPlatform || output.hasProvenance
+        return hasIndex ? .index(entries) : .image(entries[0].image)
     }
 
-    /// Gives a line for people. As in BuildKit, the source date is the time of every file.
-    func write(_ target: BuildOutput.FilesTarget, splitsPlatforms: Bool?) async throws -> String {
-        let files = try await files(splitsPlatforms: splitsPlatforms)
-        switch target {
-        case .archive(let stream):
+    // MARK: Files
+
+    /// As in BuildKit, the source date is the time of every file.
+    private func writeFiles(_ output: BuildOutput) async throws -> String {
+        let (files, date) = (try await files(for: output), output.sourceDate(otherwise: source.sourceDate))
+        func write(into directory: FilePath) throws -> String {
+            let deviceCount = try files.write(into: directory, dated: date)
+            return deviceCount == 0 ? "" : " (device files left out: \(deviceCount))"
+        }
+        switch output.destination {
+        case .stream(let stream):
             try willWrite(stream)
-            try await unsafe stream.write { try unsafe files.writeTar(dated: sourceDate, to: $0) }
+            try await unsafe stream.write { try unsafe files.writeTar(dated: date, to: $0) }
             return "wrote the files to \(stream) as a tar archive"
         case .directory(let path):
             try path.createDirectory()
-            let deviceCount = try files.write(into: path, dated: sourceDate)
-            return "wrote the files to \(path)" + (deviceCount == 0 ? "" : " (device files left out: \(deviceCount))")
+            return try "wrote the files to \(path)" + write(into: path)
+        case .clientStream(let exporter):
+            try await unsafe sender().sendArchive(to: exporter, metadata: [:]) {
+                try unsafe files.writeTar(dated: date, to: $0)
+            }
+            return "sent the files to the client as a tar archive"
+        case .clientDirectory(let exporter):
+            return try await "sent the files to the client" + sender().sendDirectory(to: exporter, write)
+        case .nowhere, .registry, .daemon:
+            throw PublishingError("type=\(output.kind.rawValue) needs a file or a directory")
         }
     }
 
-    func files(splitsPlatforms: Bool?) async throws -> FlatFileSystem {
-        let splitsPlatforms = splitsPlatforms ?? (isMultiPlatform || images.count > 1)
-        let files = try FlatFileSystem(spoolingAt: store.work.temporaryPath("files")) { try Task.checkCancellation() }
-        for image in images {
+    private func files(for output: BuildOutput) async throws -> FlatFileSystem {
+        let images = try await source.read(export, ImageExport.Changes())
+        let isMultiPlatform = request.build.isMultiPlatform || images.count > 1
+        let splitsPlatforms = output.splitsPlatforms ?? isMultiPlatform
+        let files = try emptyFiles()
+        for (platform, image) in images {
+            let name = platform.description.replacing("/", with: "_")
             try await export.addLayers(of: image, to: files)
-            if let file = try await addedFile?(image) { try Self.add(file.name, file.bytes, to: files) }
-            let subdirectory = splitsPlatforms ? image.platform.description.replacing("/", with: "_") : nil
-            guard let path = files.finishImage(in: subdirectory) else { continue }
+            if let provenance = provenance(of: output) {
+                let statement = provenance.statement(about: try await subjects(of: image), for: platform)
+                try Self.add(
+                    isMultiPlatform && !splitsPlatforms ? "provenance.\(name).json" : "provenance.json", statement,
+                    to: files)
+            }
+            guard let path = files.finishImage(in: splitsPlatforms ? name : nil) else { continue }
             throw PublishingError(
-                "\(image.platform) and another platform both have \(path): remove platform-split=false, or give the "
+                "\(platform) and another platform both have \(path): remove platform-split=false, or give the "
                     + "files different names")
         }
         return files
+    }
+
+    /// The regular files of one platform.
+    private func subjects(of image: ExportedImage) async throws -> [Provenance.Subject] {
+        let files = try emptyFiles()
+        try await export.addLayers(of: image, to: files)
+        _ = files.finishImage(in: nil)
+        return try await export.store.withPrivateDirectory { directory in
+            try files.write(into: directory)
+            return try WrittenTree(directory).digests()
+        }
+    }
+
+    private func emptyFiles() throws -> FlatFileSystem {
+        try FlatFileSystem(spoolingAt: export.store.work.temporaryPath("files")) { try Task.checkCancellation() }
     }
 
     private static func add(_ name: String, _ bytes: [UInt8], to files: FlatFileSystem) throws {

@@ -94,6 +94,8 @@ struct Provenance: Sendable {
         switch material {
         case .image(let name, let platform, let digest):
             (ProvenanceNames.packageURL(name, platform), "sha256", digest.hex)
+        case .layout(let name, let platform, let digest):
+            (ProvenanceNames.packageURL(name, platform, type: "oci"), "sha256", digest.hex)
         case .git(let address, let commit):
             (ProvenanceNames.redacted(address), commit.utf8.count == 64 ? "sha256" : "sha1", commit)
         case .download(let address, let digest): (ProvenanceNames.redacted(address), "sha256", digest.hex)

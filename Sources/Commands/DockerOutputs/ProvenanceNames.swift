@@ -11,7 +11,7 @@ enum ProvenanceNames {
     ]
 
     /// With Docker Hub's short names, as in BuildKit (util/purl).
-    static func packageURL(_ image: ImageReference, _ platform: Platform) -> String {
+    static func packageURL(_ image: ImageReference, _ platform: Platform, type: String = "docker") -> String {
         var name = image.repository.description.split(separator: "/")
         if image.repository.registry == RepositoryName.dockerHub {
             name.removeFirst(name.count == 3 && name[1] == "library" ? 2 : 1)
@@ -19,7 +19,7 @@ enum ProvenanceNames {
         let version = (image.tag ?? (image.digest == nil ? "latest" : nil)).map { "@" + $0 } ?? ""
         let digest = image.digest.map { "digest=\($0)&" } ?? ""
         let path = name.joined(separator: "/").replacing("[", with: "%5B").replacing("]", with: "%5D")
-        return "pkg:docker/\(path.replacing(":", with: "%3A"))\(version)?\(digest)platform="
+        return "pkg:\(type)/\(path.replacing(":", with: "%3A"))\(version)?\(digest)platform="
             + platform.description.replacing("/", with: "%2F")
     }
 

@@ -41,6 +41,19 @@ struct ProvenanceRequest: Equatable, Sendable {
         try read(wanted)
     }
 
+    /// The same from `--attest` and its shorthand `--provenance`, which is a boolean or attributes.
+    init?(_ flags: OutputFlags) throws(UsageError) {
+        let shorthand = flags.provenance.map { "type=provenance," + (goBool($0).map { "disabled=\(!$0)" } ?? $0) }
+        var options: [String: String] = [:]
+        for text in flags.attestations + [shorthand].compactMap(\.self) {
+            guard let type = DockerValues.fields(text)?.last(where: { $0.key == "type" })?.value else {
+                throw UsageError("--attest \(text): expected type=provenance[,KEY=VALUE]")
+            }
+            options["attest:" + type] = text
+        }
+        try self.init(options: options)
+    }
+
     private mutating func read(_ attributes: [String: String]) throws(UsageError) {
         var rest = attributes
         let place = "--attest type=provenance"

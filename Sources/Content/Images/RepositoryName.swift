@@ -13,6 +13,8 @@ package struct RepositoryName: Hashable, Sendable, CustomStringConvertible {
 
     /// Stands for a host's own store; no registry can have the name (RFC 2606).
     package static let localStore = "local.invalid"
+    /// The registry of images from OCI layouts. It is never contacted: the build's client has their blobs.
+    package static let layouts = "oci-layout.invalid"
 
     static let scratch = RepositoryName(registry: dockerHub, path: "library/scratch")
 

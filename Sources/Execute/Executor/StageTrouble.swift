@@ -1,5 +1,6 @@
 // A stage that failed through something else than its command's own word: on a node, another try may do.
 import BlobStore
+import Fetching
 import Layers
 import Linux
 import Registry
@@ -32,7 +33,7 @@ package struct StageTrouble: Error, CustomStringConvertible {
     /// Nil for a fault of the stage itself.
     init?(_ error: any Error, _ description: String) {
         switch error {
-        case is RegistryError: cause = .base
+        case is RegistryError, is MissingLayoutBlob: cause = .base
         case let error as LayerError where error.isDiskFull: cause = .fullDisk
         case let error as StoreError where error.isDiskFull: cause = .fullDisk
         case StoreError.corrupt, StoreError.absentBlob: cause = .damage

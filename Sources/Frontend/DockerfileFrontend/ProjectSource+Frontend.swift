@@ -1,4 +1,5 @@
 // Gives the solver the stages of Dockerfile images.
+import BuildInputs
 import Digests
 import DockerfileStages
 import Projects
@@ -69,7 +70,7 @@ extension ProjectSource: Frontend {
         let remote = RemoteImageInputs(images.inputs, image: image)
         let recipe = try await remote?.completing(recipe, bases: bases) ?? recipe
         let lowered = try await lower(recipe, bases, image: image)
-        try await remote?.noteMaterials(of: lowered, bases, from: self.bases, target: recipe.platform)
+        try await docker?.noteMaterials(of: lowered, bases, from: self.bases, images.inputs, target: recipe.platform)
         let stage = lowered.dockerImage(
             titled: Self.title(recipe.image), for: recipe.platform, labels: recipe.image.docker?.labels ?? [:])
         return Expansion(

@@ -1,5 +1,5 @@
 // Opens the images of a project for a coordinator: reads their Dockerfiles, names them, and turns them into stages.
-import BuildInputs
+package import BuildInputs
 import Digests
 package import DockerfileStages
 package import Fetching
@@ -16,6 +16,8 @@ package struct ProjectSource: Sendable {
     let publisher: PublisherInfo
     /// Nil without a git history.
     let recordless: RecordlessCheck?
+    /// Nil for a werf.yaml.
+    let docker: (any DockerBuildInputs)?
 
     /// Rounds of looking for base images: a base's ONBUILD may name others, and theirs again.
     static let baseRoundsMax = 32
@@ -23,8 +25,9 @@ package struct ProjectSource: Sendable {
     package init(
         images: ImageTable, bases: BaseImages, platforms: [ImagePlatforms], hasFromStage: Bool,
         publisher: PublisherInfo,
-        recordless: RecordlessCheck?
+        recordless: RecordlessCheck?, docker: (any DockerBuildInputs)? = nil
     ) {
+        self.docker = docker
         self.images = images
         self.bases = bases
         self.platforms = platforms
@@ -69,9 +72,8 @@ package struct ProjectSource: Sendable {
             if missing.isEmpty { return known }
             for name in missing {
                 let platform = name.platform ?? recipe.platform
-                if name.isLink, let caller = images.inputs.requested?.caller {
-                    known[name] = try await BaseImage(
-                        linking: caller.linkedImage(named: name.name, for: platform, target: recipe.platform))
+                if name.isLink, let docker {
+                    known[name] = try await docker.image(ofContext: name.name, for: platform, target: recipe.platform)
                 } else {
                     known[name] = try await bases.image(named: name.name, for: platform)
                 }

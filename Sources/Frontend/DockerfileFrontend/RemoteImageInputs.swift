@@ -1,8 +1,7 @@
 // The exchange with a remote caller around the lowering of one image.
-package import BuildInputs
+import BuildInputs
 import DockerfileStages
 import Fetching
-import Images
 import Projects
 import Stages
 
@@ -31,31 +30,5 @@ struct RemoteImageInputs {
         recipe.image.secrets = granted?.secrets.map { Secret(id: $0, source: .value("")) } ?? []
         recipe.image.docker?.ssh = granted?.sshAgents.map { SSHSource(id: $0, paths: [$0]) } ?? []
         return recipe
-    }
-
-    func noteMaterials(
-        of lowered: LoweredImage, _ bases: [BaseName: BaseImage], from resolver: BaseImages, target: Platform
-    ) async throws {
-        for (name, base) in bases where !name.isLink {
-            let platform = name.platform ?? target
-            let digest = try await resolver.rootDigest(named: name.name, for: platform)
-            caller.note(.image(base.reference, platform, digest), target: target)
-        }
-        for file in lowered.stages.flatMap(\.work.remoteFiles) {
-            guard let digest = file.content else { continue }
-            caller.note(.download(address: RemoteText.withoutCredentials(file.url), digest), target: target)
-        }
-        for source in lowered.repositories.map(\.source) {
-            caller.note(source.material(at: inputs.commit(of: source)), target: target)
-        }
-    }
-}
-
-extension RepositorySource {
-    package func material(at commit: String?) -> BuildMaterial {
-        let fragment = reference + (subdirectory.isEmpty ? "" : ":" + subdirectory)
-        return .git(
-            address: RemoteText.withoutCredentials(url) + (fragment.isEmpty ? "" : "#" + fragment), commit: commit ?? ""
-        )
     }
 }

@@ -6,7 +6,7 @@ package struct DockerInputs: Sendable, Equatable {
         /// By its name in `ContentSource.directory`.
         case directory(String)
         case image(String)
-        /// The image of another build, by the name that `RemoteInputs.linkedImage` takes.
+        /// An image that is in no registry, by the name that `DockerBuildInputs.image` takes.
         case link(String)
     }
 

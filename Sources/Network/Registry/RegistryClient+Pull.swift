@@ -24,60 +24,16 @@ extension RegistryClient {
         let asked = Asked(what: "get the image \(reference)", host: repository.registry)
         let root = try await manifest(ManifestTarget(reference), of: repository)
         do {
-            switch try root.decoded() {
-            case .image(let manifest): return try await image(manifest, root, root: root.digest, repository)
-            case .index(let index): return try await search(index, for: platform, root: root.digest, repository, asked)
+            let resolver = ImageResolver(repository: repository) {
+                let (fetched, document) = try await self.referenced($0, repository, asked)
+                return (fetched.bytes, document)
+            } config: {
+                try await self.document($0, of: repository)
             }
+            return try await resolver.image(for: platform, at: (root.bytes, root.decoded()), digest: root.digest)
         } catch let error as ImageError {
             throw asked.unusable(error)
         }
-    }
-
-    /// Most manifests and nested indexes that are read in search of one image.
-    private static let indexEntriesReadMax = 32
-
-    /// Depth first, best candidate first. Of an entry that declares no platform, the config's counts.
-    private func search(
-        _ index: ManifestIndex, for platform: Platform, root: BlobDigest, _ repository: RepositoryName, _ asked: Asked
-    ) async throws -> ResolvedImage {
-        var (pending, available) = (index.candidates(for: platform), index.platforms)
-        var count = 0
-        while !pending.isEmpty {
-            count += 1
-            guard count <= Self.indexEntriesReadMax else {
-                throw ImageError.document(
-                    kind: "index",
-                    reason: "\(Self.indexEntriesReadMax) nested indexes and entries without a platform, which is the "
-                        + "limit, gave no image for \(platform): name the image by the digest of its manifest")
-            }
-            let entry = pending.removeFirst()
-            switch try await referenced(entry, repository, asked) {
-            case (_, .index(let nested)):
-                pending = nested.candidates(for: platform) + pending
-                available += nested.platforms
-            case (let fetched, .image(let manifest)):
-                // Signatures and other artifacts declare no platform.
-                guard entry.platform != nil || manifest.config.mediaType.isConfig else { continue }
-                let image = try await image(manifest, fetched, root: root, repository)
-                if entry.platform != nil || platform.distance(to: image.config.platform) != nil { return image }
-                available.append(image.config.platform)
-            }
-        }
-        // A nested index may lack the platform that its entry declares.
-        var listed: Set = [platform]
-        throw ImageError.noSuchPlatform(wanted: platform, available: available.filter { listed.insert($0).inserted })
-    }
-
-    private func image(
-        _ manifest: Manifest, _ fetched: FetchedManifest, root: BlobDigest, _ repository: RepositoryName
-    ) async throws -> ResolvedImage {
-        try manifest.checkIsImage()
-        let configBytes = try await document(manifest.config, of: repository)
-        let config = try ImageConfig(configBytes)
-        try manifest.check(config: config)
-        return ResolvedImage(
-            repository: repository, rootDigest: root, manifest: manifest, manifestBytes: fetched.bytes,
-            manifestDigest: fetched.digest, config: config, configBytes: configBytes)
     }
 
     /// The document that an index names: its type and size have to be what the index says.

@@ -22,6 +22,7 @@ package struct ImageDocuments: Sendable {
 
     static let layoutVersion = Array(#"{"imageLayoutVersion":"1.0.0"}"#.utf8)
     static let referenceKey = "org.opencontainers.image.ref.name"
+    static let fullNameKey = "io.containerd.image.name"
 
     /// - Parameter name: gives the blob that a manifest names for a layer, and where to read it.
     init(
@@ -66,6 +67,6 @@ package struct ImageDocuments: Sendable {
 
     /// As containerd names an image in a layout, and as `docker load` reads it: by its tag, and in full.
     func entry(named name: ImageReference) -> Descriptor {
-        entry(annotatedWith: [Self.referenceKey: name.target, "io.containerd.image.name": name.normal])
+        entry(annotatedWith: [Self.referenceKey: name.target, Self.fullNameKey: name.normal])
     }
 }

@@ -29,7 +29,7 @@ package struct ImageExport: Sendable {
     let client: RegistryClient
     private(set) var blobs: LayerBlobs
 
-    var store: Store { blobs.store }
+    package var store: Store { blobs.store }
 
     package init(
         store: Store, client: RegistryClient, fetcher: LayerFetcher, report: @escaping @Sendable (BuildEvent) -> Void
@@ -63,9 +63,10 @@ package struct ImageExport: Sendable {
         try await blobs.fetcher.bring(image.builtLayers, report: blobs.report)
     }
 
-    package func addLayers(of image: FinishedImage, to files: FlatFileSystem) async throws {
+    package func addLayers(of image: ExportedImage, to files: FlatFileSystem) async throws {
         let layers = image.layers
         let fetched = try await mapBounded(layers, atOnce: Self.layersAtOnce) { try await blobs.fetch($0).blob }
+        await store.evictor?.makeSpace(forUnpacking: fetched.reduce(0) { $0 + $1.size })
         for (layer, blob) in zip(layers, fetched) {
             try await blobs.reading(layer, fetched: blob) {
                 try store.layers.reading($0) { try files.add($0, expecting: layer.diffID) }

@@ -14,6 +14,7 @@ package struct LayoutArchive: Sendable {
     private let isForDocker: Bool
 
     package var identity: ImageIdentity { image.identity }
+    package var layerByteCount: Int64 { image.layers.reduce(0) { $0 + $1.blob.size } }
 
     /// Brings every layer to the store, so that a lost one is noticed before a stream has begun.
     ///
@@ -47,6 +48,23 @@ package struct LayoutArchive: Sendable {
         if isForDocker, let config = image.identity.config { try add("manifest.json", dockerManifest(config).bytes) }
         try add("oci-layout", ImageDocuments.layoutVersion)
         try archive.close()
+    }
+
+    /// Gives the blobs of the layout one by one instead, each after those that it names. Their bytes are not verified.
+    package func forEachBlob(
+        _ take: (Descriptor, @escaping @Sendable (_ offset: Int64, _ count: Int) throws -> [UInt8]) async throws -> Void
+    ) async throws {
+        for (blob, _) in image.layers {
+            let file = try OwnedBlob(export.store.blobs.open(blob.digest))
+            do { try await take(blob, file.read) } catch  where !(error is CancellationError) {
+                // This removes a damaged blob, so that the next build does not fail on it.
+                try export.store.blobs.verify(blob.digest)
+                throw error
+            }
+        }
+        for document in image.documents {
+            try await take(document.descriptor) { Array(document.bytes.dropFirst(Int($0)).prefix($1)) }
+        }
     }
 
     private func dockerManifest(_ config: BlobDigest) -> CanonicalJSON {

@@ -1,6 +1,6 @@
 // A directory of images as the OCI image layout says (image-spec, image-layout.md): oci-layout, index.json, blobs.
 import BlobStore
-import Digests
+package import Digests
 import Glibc
 package import Images
 import Layers
@@ -48,6 +48,29 @@ package struct OCILayout: Sendable {
         var tags: Set<String> = []
         let entries = names.filter { tags.insert($0.target).inserted }.map(image.entry(named:))
         try await write([image], as: names.isEmpty ? [image.entry(annotatedWith: [Self.nameKey: "latest"])] : entries)
+    }
+
+    /// What `write` makes in `directory`, which may hold other files, too.
+    package static func paths(in directory: FilePath) -> [String] {
+        ["oci-layout", "index.json", "blobs"].map { directory.appending($0).string }
+    }
+
+    /// The digest of the image with this tag or full name. As in buildx, a layout's only image stands for any.
+    package static func digest(of name: String, in directory: FilePath) throws -> BlobDigest {
+        guard case .index(let index) = try ManifestDocument(read(directory.appending("index.json")), contentType: nil)
+        else {
+            throw PublishingError("its index.json is not an image index")
+        }
+        let entries = index.manifests
+        let named = [ImageDocuments.fullNameKey, nameKey].flatMap { key in
+            entries.filter { $0.annotations[key] == name }
+        }
+        if let entry = named.first ?? (entries.count == 1 ? entries[0] : nil) { return entry.digest }
+        let known = entries.prefix(10).map { entry in entry.annotations[nameKey].map { ":" + $0 } ?? "@\(entry.digest)"
+        }
+        throw PublishingError(
+            "it has no image \"\(name)\""
+                + (known.isEmpty ? "" : ": end the address in " + known.joined(separator: " or ")))
     }
 
     /// Throws if `write` would refuse what is at `directory`.
@@ -110,7 +133,10 @@ package struct OCILayout: Sendable {
     }
 
     private static func read(_ path: FilePath) throws -> [UInt8] {
-        let file = try FileDescriptor.open(path, .readOnly, options: [.closeOnExec])
+        let file: FileDescriptor
+        do { file = try FileDescriptor.open(path, .readOnly, options: [.closeOnExec, .nonBlocking]) } catch {
+            throw PublishingError("cannot open \(path): \(error)")
+        }
         let blob = OwnedBlob(file)
         let bytes = try blob.read(0, indexBytesMax + 1)
         guard bytes.count <= indexBytesMax else {

@@ -2,18 +2,18 @@
 import Digests
 import Fetching
 import Images
-package import Reports
+import Reports
 import Stages
 
 /// Stages keep their real times, by which cleanup tells their age.
-package struct SourceDate: Sendable {
+struct SourceDate: Sendable {
     /// Since 1970.
     let seconds: Int64
     /// The last stages of the build's images, by tag.
     private let built: [String: StageID]
 
     /// - Parameter records: of all images of the build, since one may be the base of another.
-    package init(seconds: Int64, among records: [ImageRecord]) {
+    init(seconds: Int64, among records: [ImageRecord]) {
         self.seconds = seconds
         let stages = records.flatMap { $0.platforms.isEmpty ? [$0] : $0.platforms }.map(\.facts.id)
         built = Dictionary(stages.map { ($0.description, $0) }) { first, _ in first }

@@ -1,7 +1,7 @@
 // Reads a repo's images for `weft export`: without service labels, and with the user's time and compression.
 import Digests
 package import Fetching
-import Images
+package import Images
 package import Reports
 import Stages
 
@@ -14,21 +14,29 @@ package struct StageExport: Sendable {
         self.export = export
     }
 
-    /// The image of a record, or the images of its platforms.
-    package func content(of record: ImageRecord, adding labels: [String: String], date: SourceDate?) async throws
-        -> ExportedContent
+    /// The same stages through another export.
+    package func through(_ export: ImageExport) -> StageExport { StageExport(of: images, through: export) }
+
+    /// The image of each platform of `record`. A source date always rewrites the timestamps of files.
+    ///
+    /// - Parameter records: those of all images of the build.
+    package func images(of record: ImageRecord, among records: [ImageRecord], with changes: ImageExport.Changes)
+        async throws
+        -> [(platform: Platform, image: ExportedImage)]
     {
+        let date = changes.sourceDate.map { SourceDate(seconds: $0, among: records) }
         guard !record.platforms.isEmpty else {
-            return .image(try await image(of: record.facts.id, adding: labels, date: date))
+            let image = try await image(of: record.facts.id, with: changes, date: date)
+            return [(image.config.platform, image)]
         }
         var images: [(platform: Platform, image: ExportedImage)] = []
         for entry in try IndexedStages(record).entries {
-            images.append((entry.platform, try await image(of: entry.stage, adding: labels, date: date)))
+            images.append((entry.platform, try await image(of: entry.stage, with: changes, date: date)))
         }
-        return .index(images)
+        return images
     }
 
-    private func image(of stage: StageID, adding labels: [String: String], date: SourceDate?) async throws
+    private func image(of stage: StageID, with changes: ImageExport.Changes, date: SourceDate?) async throws
         -> ExportedImage
     {
         let origin = try await images.image(of: stage)
@@ -40,10 +48,12 @@ package struct StageExport: Sendable {
         for layer in try await export.blobs.layers(ofStage: origin) {
             if let date, layers.count >= base.diffIDs.count {
                 layers.append(try await export.blobs.dated(layer, at: date.seconds))
+            } else if changes.forcesCompression {
+                layers.append(try await export.blobs.recompressed(layer))
             } else {
                 layers.append(try await export.blobs.converted(layer))
             }
         }
-        return ExportedImage(config: config, layers: layers, addedLabels: labels)
+        return ExportedImage(config: config, layers: layers, addedLabels: changes.labels)
     }
 }

@@ -7,19 +7,25 @@ package import Stages
 package enum BuildMaterial: Hashable, Sendable {
     /// The digest is what the name stood for: an index or a manifest.
     case image(ImageReference, Platform, BlobDigest)
+    /// The same for an OCI layout, under the name of its build context.
+    case layout(ImageReference, Platform, BlobDigest)
     /// Addresses have no password.
     case git(address: String, commit: String)
     case download(address: String, BlobDigest)
 }
 
+/// What the frontend needs from the driver of a build by Docker's rules.
+package protocol DockerBuildInputs: Sendable {
+    /// The image of a named context that is in no registry: a linked target's, or one in an OCI layout.
+    func image(ofContext name: String, for platform: Platform, target: Platform) async throws -> BaseImage
+    func note(_ material: BuildMaterial, target: Platform)
+}
+
 package protocol RemoteInputs: Sendable {
-    /// The image of the caller's other build that `name` links to, once it is built.
-    func linkedImage(named name: String, for platform: Platform, target: Platform) async throws -> FinishedImage
     /// Has at least the files that `sources` can read. `name` is that of `ContentSource.directory`.
     func directory(_ name: String, sources: [String]) async throws -> DirectorySpec
     func secret(_ id: String) async throws -> [UInt8]?
     func hasSSHAgent(_ id: String) async throws -> Bool
     /// Throws unless this host may fetch the file or repository for the caller.
     func checkFetch(of address: String) throws
-    func note(_ material: BuildMaterial, target: Platform)
 }

@@ -12,7 +12,7 @@ package struct BlobDownloader: Sendable {
     private let caches: CacheRepos?
 
     /// Bytes of one blob that are fetched; a greater one is refused before it fills the disk.
-    private static let blobBytesMax: Int64 = 64 << 30
+    static let blobBytesMax: Int64 = 64 << 30
 
     init(store: Store, registry: RegistryClient, caches: CacheRepos?) {
         self.store = store
@@ -54,6 +54,7 @@ package struct BlobDownloader: Sendable {
     ) async throws -> Bool {
         try store.pins.leaseBlobs([layer.digest])
         if try isHere(layer) { return false }
+        guard image.repository.registry != RepositoryName.layouts else { throw MissingLayoutBlob(digest: layer.digest) }
         guard layer.size <= Self.blobBytesMax else {
             throw BuildingError(
                 "the layer \(layer.digest) of \(image) has \(layer.size) bytes; the limit is "

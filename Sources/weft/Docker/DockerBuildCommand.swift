@@ -62,8 +62,7 @@ struct DockerBuildCommand: AsyncParsableCommand {
         }
         let written: WrittenOutputs
         do {
-            written = try await DockerBuild(request, named: outputs.displayName, environment: environment).run(
-                writing: outputs)
+            written = try await DockerBuild.run(request, writing: outputs, in: environment)
         } catch {
             console.end(failure: "\(error)")
             await environment.close()

@@ -43,7 +43,8 @@ struct DockerInputFlags: ParsableArguments {
 
     @Option(
         help: ArgumentHelp(
-            "A directory, URL or docker-image://IMAGE in place of a name; may be repeated.", valueName: "name=source"))
+            "A directory, URL, docker-image://IMAGE or oci-layout://DIR in place of a name; may be repeated.",
+            valueName: "name=source"))
     var buildContext: [String] = []
 
     @Flag(help: "Run all steps again.")

@@ -25,6 +25,13 @@ struct DockerResultFlags: ParsableArguments {
     @Option(help: ArgumentHelp("Annotation to add; may be repeated.", valueName: "[level:]name=value"))
     var annotation: [String] = []
 
+    @Option(
+        help: ArgumentHelp("Attach SLSA provenance: true, or attributes such as builder-id=URL.", valueName: "fields"))
+    var provenance: String?
+
+    @Option(help: ArgumentHelp("The same as type=provenance[,KEY=VALUE].", valueName: "fields"))
+    var attest: [String] = []
+
     @Option(help: ArgumentHelp("Write the image ID to a file.", valueName: "file"), completion: .file())
     var iidfile: String?
 
@@ -37,6 +44,8 @@ struct DockerResultFlags: ParsableArguments {
         var flags = OutputFlags()
         (flags.tags, flags.outputs, flags.labels, flags.annotations) = (tag, output, label, annotation)
         (flags.push, flags.load, flags.imageIDFile, flags.metadataFile) = (push, load, iidfile, metadataFile)
+        flags.provenance = provenance
+        flags.attestations = attest
         return flags
     }
 }

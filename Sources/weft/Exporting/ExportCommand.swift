@@ -3,9 +3,7 @@ import ArgumentParser
 import BuildDriver
 import CommandSupport
 import Projects
-import Publishing
 import Reports
-import Solver
 
 struct ExportCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
@@ -23,6 +21,7 @@ struct ExportCommand: AsyncParsableCommand {
               weft export backend --tag r.example.com/b:1 --tag r.example.com/b:latest
               weft export backend --output oci:/tmp/backend
               weft export backend worker --output docker-archive:shop.tar
+              weft export --output type=local,dest=/tmp/files/%image%
               weft export backend --tag r.example.com/b:1 --add-label team=harbour
             """)
 
@@ -56,8 +55,9 @@ struct ExportCommand: AsyncParsableCommand {
         let names = try opened.project.select(images, finalOnly: images.isEmpty || build.finalImagesOnly).chosen
         guard !names.isEmpty else { throw UsageError("no final images in \(opened.project.configPath)") }
         for target in targets {
-            try target.check(names, project: opened.project.name)
-            try target.checkPlatforms(of: names.compactMap(opened.project.image(named:)))
+            let warnings = try target.prepare(
+                names.compactMap(opened.project.image(named:)), project: opened.project.name)
+            for warning in warnings { console.show(.warning(warning)) }
         }
         let environment = try BuildEnvironment(
             repo.options, network: network.backendNetwork, compression: build.compressionOptions
@@ -67,13 +67,10 @@ struct ExportCommand: AsyncParsableCommand {
             let dates = try session.sourceDates(of: names)
             let result: BuildResult<[String]> = try await session.build(names, copyingTo: finals.finalRepo) {
                 records, fetcher in
-                let export = try environment.export(of: opened.project, from: fetcher)
-                let jobs = try targets.map { target in
-                    let items = try items(names, records, dates, to: target, opened.project)
-                    return ExportJob(export: export, target: target, labels: labels, items: items)
-                }
-                for job in jobs { try await job.run(in: session) }
-                return jobs.flatMap(\.summary)
+                let job = try ExportJob(names, among: records, dates: dates, labels: labels, in: session, from: fetcher)
+                var summary: [String] = []
+                for target in targets { summary += try await job.write(to: target) }
+                return summary
             }
             let (summary, records) = (try result.value(), result.records)
             console.end()
@@ -98,20 +95,6 @@ struct ExportCommand: AsyncParsableCommand {
         }
         return labels
     }
-
-    private func items(
-        _ names: [String], _ records: [ImageRecord], _ dates: [String: Int64], to target: ExportTarget,
-        _ project: Project
-    ) throws -> [ExportJob.Item] {
-        try names.map { name in
-            guard let record = records.first(where: { $0.name == name }) else {
-                throw UsageError("the image \(name) was not built")
-            }
-            let exported = try target.name(of: name, project: project.name, contentTag: record.facts.tag)
-            let date = dates[name].map { SourceDate(seconds: $0, among: records) }
-            return ExportJob.Item(record, name: exported, date: date)
-        }
-    }
 }
 
 /// Where images go, and what is added to them.
@@ -122,7 +105,8 @@ struct TargetFlags: ParsableArguments {
 
     @Option(
         help: ArgumentHelp(
-            "An OCI layout (oci:DIR[:NAME]) or a tar for docker load (docker-archive:FILE[:REF]); may be repeated.",
+            "An OCI layout (oci:DIR[:NAME]), a tar for docker load (docker-archive:FILE[:REF]), or type=TYPE,... as in "
+                + "weft docker build; may be repeated.",
             valueName: "place"))
     var output: [String] = []
 

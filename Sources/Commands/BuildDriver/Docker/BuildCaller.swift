@@ -1,5 +1,8 @@
 // The caller of a build that `weft docker serve` runs. No path or variable of the server's host counts for it.
 package import BuildInputs
+package import Digests
+package import Images
+package import Stages
 package import SystemPackage
 
 package protocol BuildCaller: RemoteInputs {
@@ -15,6 +18,8 @@ package protocol BuildCaller: RemoteInputs {
     func check(dockerfile: [UInt8], named name: String) throws
     /// Gets a way to look for files in the main context, when the server has fetched that.
     func check(fetchedContext has: (_ path: String) throws -> Bool) throws
-    /// A context that the server fetched; `name` is that of `ContentSource.directory`.
-    func note(context material: BuildMaterial, named name: String)
+    /// The image of the caller's other build that `name` links to, once it is built.
+    func linkedImage(named name: String, for platform: Platform, target: Platform) async throws -> FinishedImage
+    /// Gives a blob of one of the caller's OCI layouts in pieces, unverified.
+    func read(_ blob: BlobDigest, inLayout id: String, _ take: ([UInt8]) throws -> Void) async throws
 }

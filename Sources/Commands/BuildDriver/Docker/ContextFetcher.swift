@@ -2,6 +2,7 @@
 import BuildInputs
 import CommandSupport
 import DockerFlags
+import DockerOutputs
 import DockerfileFrontend
 import DockerfileStages
 import Fetching
@@ -33,15 +34,18 @@ struct ContextFetcher: Sendable {
 
     private let request: DockerBuildRequest
     private let caller: (any BuildCaller)?
+    private let facts: FactCollector
     private let downloads: RemoteFiles
     private let repositories: AddedRepositories
     private let threads: BlockingThreads
     private let variables: [String: String]
 
     init(
-        _ request: DockerBuildRequest, remotes: RemoteCache, caller: (any BuildCaller)?, _ environment: BuildEnvironment
+        _ request: DockerBuildRequest, remotes: RemoteCache, caller: (any BuildCaller)?, facts: FactCollector,
+        _ environment: BuildEnvironment
     ) {
         (self.request, self.caller, downloads, threads) = (request, caller, environment.remotes, environment.threads)
+        self.facts = facts
         variables = environment.variables
         repositories = AddedRepositories(remotes, threads: threads, scratch: downloads.makeDirectory) {
             [report = environment.report] in report(.warning($0))
@@ -95,7 +99,9 @@ struct ContextFetcher: Sendable {
     private func download(_ address: String, as name: String) async throws -> FetchedFile {
         try caller?.checkFetch(of: address)
         let file = try await downloads.file(address, checksum: nil)
-        caller?.note(context: .download(address: RemoteText.withoutCredentials(address), file.digest), named: name)
+        facts.note(
+            context: .download(address: RemoteText.withoutCredentials(address), file.digest),
+            isMain: name == ContentSource.mainDirectory)
         return file
     }
 
@@ -112,7 +118,8 @@ struct ContextFetcher: Sendable {
             token = try await caller?.secret(id)
         }
         let directory = try await repositories.checkOut(source, token: token)
-        caller?.note(context: source.material(at: repositories.commit(of: source)), named: name)
+        facts.note(
+            context: source.material(at: repositories.commit(of: source)), isMain: name == ContentSource.mainDirectory)
         return directory
     }
 

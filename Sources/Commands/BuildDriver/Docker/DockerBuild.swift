@@ -27,24 +27,35 @@ package struct DockerBuild {
     private let request: DockerBuildRequest
     private let displayName: String?
     private let caller: (any BuildCaller)?
+    private let facts: FactCollector
     private let environment: BuildEnvironment
 
     /// - Parameter caller: nil when the user of this process asks.
     package init(
-        _ request: DockerBuildRequest, named name: String?, for caller: (any BuildCaller)? = nil,
+        _ request: DockerBuildRequest, named name: String?, for caller: (any BuildCaller)?, facts: FactCollector,
         environment: BuildEnvironment
     ) {
-        (self.request, displayName, self.caller, self.environment) = (request, name, caller, environment)
+        self.request = request
+        displayName = name
+        self.caller = caller
+        self.facts = facts
+        self.environment = environment
     }
 
     package static func platforms(of request: DockerBuildRequest) -> [Platform] {
         request.platforms.isEmpty ? [BuildHost.platform] : request.platforms
     }
 
-    package func run(writing outputs: OutputPlan) async throws -> WrittenOutputs {
-        try await run(pushingTo: outputs.pushRepositories) { [environment] images, date, export in
+    /// The build of `weft docker build`.
+    package static func run(
+        _ request: DockerBuildRequest, writing outputs: OutputPlan, in environment: BuildEnvironment
+    ) async throws -> WrittenOutputs {
+        let facts = FactCollector(ofCommand: request, labels: outputs.labelNames)
+        let build = DockerBuild(request, named: outputs.displayName, for: nil, facts: facts, environment: environment)
+        return try await build.run(pushingTo: outputs.pushRepositories) { images, date, export in
             try await outputs.write(
-                images, sourceDate: date, export: export, store: environment.store, threads: environment.threads)
+                OutputSource(images, sourceDate: date, facts: facts.finished), through: export,
+                threads: environment.threads)
         }
     }
 
@@ -114,9 +125,10 @@ package struct DockerBuild {
                 "--ssh \(source.id): SSH_AUTH_SOCK is not set. Start an agent, or write --ssh \(source.id)=KEY")
         }
         let git = try GitAccess(for: caller, environment)
-        let opening = Task { [request, caller, environment] in
+        let opening = Task { [request, caller, facts, environment] in
             try await DockerSources(
-                request, from: ContextFetcher(request, remotes: git.clones, caller: caller, environment), caller: caller
+                request, from: ContextFetcher(request, remotes: git.clones, caller: caller, facts: facts, environment),
+                caller: caller
             )
         }
         environment.signals.call { opening.cancel() }
@@ -125,7 +137,9 @@ package struct DockerBuild {
         for name in directories.keys { directories[name]?.onChange = onChange }
         return OpenedProject(
             image(named: sources.dockerfile.name), dockerfile: sources.dockerfile.bytes, directories: directories,
-            sshAgents: git.agents, clones: git.clones, caller: caller)
+            sshAgents: git.agents, clones: git.clones, caller: caller,
+            docker: ContextImages(contexts: request.namedContexts, caller: caller, facts: facts, host: environment.host)
+        )
     }
 
     private func image(named dockerfile: String) -> DockerfileImage {
@@ -144,7 +158,7 @@ package struct DockerBuild {
         for (name, address) in request.namedContexts {
             switch address {
             case .image(let reference): contexts[name] = .image(reference)
-            case .link: contexts[name] = .link(name)
+            case .link, .layout: contexts[name] = .link(name)
             case .files: contexts[name] = .directory(name)
             }
         }

@@ -30,7 +30,8 @@ struct FullDiskRetry {
     private func wasFull(_ error: any Error) -> Bool {
         let store = environment.store
         if store.freeSpace.shortageCount > shortagesBefore { return true }
-        let wasShort = store.evictor?.statistics.shortSamples != shortSamplesBefore || store.freeBytes < Self.unsampledBytes
+        let wasShort =
+            store.evictor?.statistics.shortSamples != shortSamplesBefore || store.freeBytes < Self.unsampledBytes
         return wasShort && "\(error)".lowercased().contains("no space")
     }
 }
