@@ -235,18 +235,22 @@ def test_the_buildx_server_gets_its_values(world):
         networkPolicy={'enabled': True, 'from': callers, 'egress': [registries]})
     deployment, service, policy = (objects[kind]['spec'] for kind in ('Deployment', 'Service', 'NetworkPolicy'))
     pod = deployment['template']
-    (server, cleanup), volumes = pod['spec']['containers'], {volume['name']: volume for volume in pod['spec']['volumes']}
+    [server], volumes = pod['spec']['containers'], {volume['name']: volume for volume in pod['spec']['volumes']}
     assert (deployment['replicas'], deployment['strategy']['type']) == (1, 'Recreate')
     assert pod['spec']['automountServiceAccountToken'] is False and pod['spec']['nodeSelector']['kubernetes.io/arch'] == 'arm64'
     assert server['args'][-3:] == ['--allow-fetch=*', '--allow-fetch=[::1]:8080', '--insecure-registry']
     assert variables(pod)['WEFT_MESH_JOIN'] == 'weft.builds.svc.cluster.local:6000' and variables(pod)['NOTE'] == ODD
     assert server['env'][0]['valueFrom']['secretKeyRef'] == {'name': 'weft-ci', 'key': 'identity'}
     assert [volumes[name]['secret']['secretName'] for name in ('identity', 'tls')] == ['weft-ci', 'served']
-    assert 'ephemeral' in volumes['data'] and cleanup['args'][-1] == '--budget=3GiB' and cleanup['args'][-2] in server['args']
+    assert 'ephemeral' in volumes['data'] and '--store-budget=3GiB' in server['args']
     assert service['selector'] == policy['podSelector']['matchLabels'] == pod['metadata']['labels']
     assert service['ports'] == [{'name': 'buildx', 'port': 443, 'targetPort': server['ports'][0]['name']}]
     assert policy['ingress'] == [{'from': callers, 'ports': [{'port': server['ports'][0]['containerPort']}]}]
     assert policy['egress'][2:] == [registries]
+
+
+def test_the_buildx_server_ignores_the_released_cleanup_resources(world):
+    assert buildx_objects(world, cleanupResources={'requests': {'cpu': '10m'}}) == buildx_objects(world)
 
 
 def test_a_new_identity_restarts_the_buildx_server(world):

@@ -121,12 +121,10 @@ buildx:
   storage:
     size: ''
     class: ''
-  # The store is shrunk to this size every five minutes. Leave room for running builds in `storage.size`.
+  # The server evicts its cache above this size. Leave room for running builds in `storage.size`.
   storeBudget: 10GiB
   resources:
     requests: {cpu: 500m, memory: 1Gi}
-  cleanupResources:
-    requests: {cpu: 10m, memory: 64Mi}
   affinity: {}
   nodeSelector: {}
   tolerations: []
