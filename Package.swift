@@ -296,7 +296,7 @@ let modules: [Target] = [
             "Dashboard", "Digests", "DockerFlags", "DockerOutputs", "Enrollment", "Executor", "Fetching", "FileTrees",
             "GoCompat", "Gossip", "HelmValues", "HostChecks", "ImageSpecFrontend", "Images", "Kubernetes", "LedgerRPC",
             "Ledgers", "Linux", "LockServer", "MeshAccess", "MeshAdmin", "MeshProtocol", "MeshSetup", "NodeDaemon",
-            "NodeState", "PKI", "PeerConnections", "Projects", "Publishing", "Registry", "RegistryCleanup", "Reports",
+            "NodeState", "PKI", "PeerConnections", "Projects", "Registry", "RegistryCleanup", "Reports",
             "SSH", "Sandbox", "Settings", "Solver", "Stages", "StapelStages", "TLS", "Tasks", "Templates", "Transport",
             "VoterSupervisor", .arguments, .logging, .system,
         ],

@@ -41,14 +41,14 @@ import Testing
 
 @Suite struct `Variables of werf` {
     @Test func `WERF_HOME goes before the flag`() {
-        #expect(NodeParts.homeDirectory("/flag", ["WERF_HOME": "/variable", "HOME": "/h"]) == "/variable")
-        #expect(NodeParts.homeDirectory("/flag", ["WERF_HOME": "", "HOME": "/h"]) == "/flag")
-        #expect(NodeParts.homeDirectory(nil, ["HOME": "/h"]) == "/h/.werf")
+        #expect(BuildEnvironment.homeDirectory("/flag", ["WERF_HOME": "/variable", "HOME": "/h"]) == "/variable")
+        #expect(BuildEnvironment.homeDirectory("/flag", ["WERF_HOME": "", "HOME": "/h"]) == "/flag")
+        #expect(BuildEnvironment.homeDirectory(nil, ["HOME": "/h"]) == "/h/.werf")
     }
 
     @Test func `the version of staged Dockerfiles is one of two`() throws {
         func version(_ text: String?) throws -> Bool {
-            try NodeParts.isSecondVersion(text.map { ["WERF_STAGED_DOCKERFILE_VERSION": $0] } ?? [:])
+            try BuildEnvironment.isSecondVersion(text.map { ["WERF_STAGED_DOCKERFILE_VERSION": $0] } ?? [:])
         }
         #expect(try !version(nil) && !version("") && !version("v1") && version("v2"))
         let error = #expect(throws: UsageError.self) { try version("v3") }

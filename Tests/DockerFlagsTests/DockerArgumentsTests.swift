@@ -50,7 +50,7 @@ import Testing
     }
 
     @Test(arguments: [
-        "--provenance=true", "--provenance=mode=max", "--sbom=1", "--attest=type=sbom,disabled=false", "--check",
+        "--sbom=1", "--check",
         "--allow=security.insecure --allow=network.host", "--ulimit=nofile=9", "--disable-content-trust=false",
     ])
     func `refuses a flag by name`(flags: String) throws {

@@ -124,12 +124,24 @@ import Testing
     }
 
     @Test(arguments: [
-        ("app", "needs a name"), ("a=oci-layout://d", "oci-layout:// is not supported"), ("a=target:b", "of bake"),
+        ("app", "needs a name"), ("a=oci-layout://d", "not a directory"), ("a=oci-layout://:1", "has no path"),
+        ("a=oci-layout://app@sha256:12", "is not a digest"), ("a=target:b", "of bake"),
         ("a=-", "standard input"), ("A=.", "lower case"), ("a=docker-image://B", "lower case"),
         ("a=", "not a directory"),
     ])
     func `refuses a named context`(text: String, message: String) {
         #expect(failure { $0.buildContexts = [text] }.contains(message))
+    }
+
+    @Test(arguments: [
+        ("a", "a", "latest", false), ("/a:b/c:1.2", "/a:b/c", "1.2", false), ("a:b/c", "a:b/c", "latest", false),
+        ("job@2/a:v", "job@2/a", "v", true), ("a@shared:v", "a@shared", "v", false), ("a", "a", "latest", true),
+    ])
+    func `splits the address of a layout`(text: String, place: String, tag: String, hasDigest: Bool) throws {
+        let digest = "sha256:" + String(repeating: "a", count: 64)
+        let address = try LayoutAddress("oci-layout://" + text + (hasDigest ? "@" + digest : ""), role: "")
+        #expect(address.place == place && address.tag == tag)
+        #expect(address.digest.map { "\($0)" } == (hasDigest ? digest : nil))
     }
 
     @Test func `reads the stages that skip the cache`() throws {

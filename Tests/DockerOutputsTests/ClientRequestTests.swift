@@ -34,7 +34,7 @@ import Testing
     }
 
     @Test(arguments: [
-        (exporter("moby"), "type is unknown"), (exporter("local", ["mode": "delete"]), "mode=delete"),
+        (exporter("moby"), "type=moby is unknown"), (exporter("local", ["mode": "delete"]), "mode=delete"),
         (exporter("image", ["push": "true"]), "without a name"),
         (exporter("image", ["push": "maybe"]), "not a boolean"),
         (exporter("image", ["push": "true", "push-by-digest": "true", "name": "a:1"]), "a:1 has one"),

@@ -50,6 +50,7 @@ import Testing
         ("type=tar,\"dest=a", "not valid CSV"), ("type=local", "add dest="), ("type=local,dest=-", "add dest="),
         ("type=oci,tar=false", "add dest="), ("type=oci,tar=maybe", "not a boolean"),
         ("type=registry,name=a:1,push-by-digest=true", "a:1 has one"),
+        ("type=image,dest=a", "writes no file"), ("type=oci,push=true", "can't be pushed"),
         ("type=docker,context=other", "DOCKER_CONTEXT"), ("type=registry", "without a name"),
         ("type=image,name=A/B", "--output name"), ("type=oci,compression=xz", "compression=xz is unknown"),
         ("type=oci,compression-level=x", "not a number"), ("type=oci,annotation-top.a=b", "level \"top\" is unknown"),

@@ -112,5 +112,4 @@ package struct BuildRepos: Sendable {
         }
         return BaseImages(registry: client, own: own)
     }
-
 }

@@ -150,8 +150,9 @@ package struct BuildSession {
         if backend.isVerified, outcome.failure == nil {
             outcome.verification = await verify(coordinator, backend.fetcher, backend.note)
         }
-        explainMisses(outcome, reading.images)
-        remember(outcome, reading.images)
+        let history = InputHistory(opened: opened, environment: environment)
+        history.explainMisses(outcome, reading.images)
+        if mode == .build { history.remember(outcome, reading.images) }
         learned.add(outcome.durations)
         if let terminal {
             await flags.introspection.conclude(&outcome, coordinator, terminal, backend.fetcher, environment)

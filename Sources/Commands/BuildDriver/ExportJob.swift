@@ -2,11 +2,14 @@
 import CommandSupport
 import DockerOutputs
 package import Fetching
+import FoundationEssentials
+import Git
 import Images
 import Projects
 import Publishing
 package import Reports
 import Stages
+import SystemPackage
 
 package struct ExportJob: Sendable {
     private struct Item {
@@ -80,6 +83,12 @@ package struct ExportJob: Sendable {
 
     private func write(_ item: Item, as plan: OutputPlan) async throws -> [String] {
         for repository in plan.pushRepositories { try session.waitOutOutages(of: repository) }
+        // The next command then knows the files as weft's own, and not as changes of the project.
+        let current = FilePath(FileManager.default.currentDirectoryPath)
+        let files = session.opened.git.map {
+            OutputFiles(plan.files.map { current.pushing(FilePath($0)) }, in: $0.repository)
+        }
+        defer { files?.record() }
         let source = OutputSource(sourceDate: item.sourceDate) {
             try await stages.through($0).images(of: item.record, among: records, with: $1)
         }

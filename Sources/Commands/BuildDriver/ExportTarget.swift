@@ -65,29 +65,43 @@ package enum ExportTarget: Sendable {
     {
         guard case .attributes(let text) = self else { return nil }
         return try OutputPlan(
-            exporting: text, defaultName: name(of: image.name, project: project, contentTag: contentTag),
+            exporting: text,
+            defaultName: (
+                Self.defaultName(image.name, project: project), Slug.tag(image.name.isEmpty ? project : image.name)
+            ),
             labels: labels,
             platforms: image.platforms
         ) { try Self.template($0, of: "--output").text(TagTemplate.Values(image: image.name, contentTag: contentTag)) }
     }
 
     /// Refuses what it can before anything is built, and gives warnings.
-    package func prepare(_ images: [ProjectImage], project: String) throws -> [String] {
-        let plans = try images.compactMap {
-            try plan(for: $0, project: project, contentTag: TagTemplate.contentTagStub, labels: [:])
-        }
-        if plans.isEmpty { try check(images.map(\.name), project: project) }
-        try checkPlatforms(of: images)
+    package static func prepare(_ targets: [ExportTarget], for images: [ProjectImage], project: String) throws
+        -> [String]
+    {
         var taken: [String: String] = [:]
-        for (image, plan) in zip(images, plans) {
-            for place in plan.places {
-                guard let other = taken.updateValue(image.name, forKey: place), other != image.name else { continue }
-                throw UsageError(
-                    "the images \(other) and \(image.name) would both be written to \(place): add %image% to dest, or to the "
-                        + "tag in name")
+        var warnings: [String] = []
+        for target in targets {
+            try target.checkPlatforms(of: images)
+            guard case .attributes = target else {
+                try target.check(images.map(\.name), project: project)
+                continue
+            }
+            for (number, image) in images.enumerated() {
+                // Images with the same content-based tag are the same image.
+                let tag = "\(number)" + TagTemplate.contentTagStub.dropFirst("\(number)".count)
+                let plan = try target.plan(for: image, project: project, contentTag: tag, labels: [:])
+                if number == 0 { warnings += plan?.warnings ?? [] }
+                for place in Set(plan?.places ?? []).sorted() {
+                    guard let other = taken.updateValue(image.name, forKey: place) else { continue }
+                    throw UsageError(
+                        other == image.name
+                            ? "two outputs would be written to \(place): give each a destination of its own"
+                            : "the images \(other) and \(image.name) would both be written to \(place): add %image% to "
+                                + "dest, or to the tag in name")
+                }
             }
         }
-        return plans.first?.warnings ?? []
+        return warnings
     }
 
     // MARK: Names

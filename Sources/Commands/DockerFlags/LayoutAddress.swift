@@ -8,18 +8,14 @@ package struct LayoutAddress: Sendable, Equatable {
     /// A directory of this host, or a remote caller's id for one of its own.
     package var place: String
     package private(set) var tag = "latest"
-    /// It goes before the tag.
+    /// It overrides the tag.
     package private(set) var digest: BlobDigest?
 
     /// - Parameter role: what the text is, for errors.
     package init(_ text: String, role: String) throws {
         var rest = text.dropFirst(Self.scheme.count)
-        if let at = rest.lastIndex(of: "@"), rest[at...].contains(":"), rest[at...].hasPrefix("@sha"),
-            !rest[at...].contains("/")
-        {
-            guard rest[at...].hasPrefix("@sha256:"),
-                let parsed = BlobDigest(hex: rest[at...].dropFirst("@sha256:".count))
-            else {
+        if let at = rest.lastIndex(of: "@"), rest[at...].hasPrefix("@sha256:"), !rest[at...].contains("/") {
+            guard let parsed = BlobDigest(hex: rest[at...].dropFirst("@sha256:".count)) else {
                 throw UsageError("\(role) \(rest[at...]) is not a digest: write @sha256: and 64 hexadecimal digits")
             }
             digest = parsed

@@ -1,6 +1,7 @@
 // One output with the types, attributes and defaults of buildx's exporters, from a command line or a remote client.
 import CommandSupport
 import Images
+import Publishing
 import SystemPackage
 
 struct BuildOutput: Equatable, Sendable {
@@ -80,6 +81,7 @@ struct BuildOutput: Equatable, Sendable {
         // Compose sends `push` with type=docker, too.
         let pushes = try fields.takeBool("push") ?? (type == "registry")
         if pushes, kind != .image {
+            guard exporter != nil else { throw fields.error("it can't be pushed: add an output of type=registry") }
             warnings.append(fields.message("push=true is ignored: add an output of type=registry"))
         }
         if try fields.takeBool("registry.insecure") == true {
@@ -96,6 +98,12 @@ struct BuildOutput: Equatable, Sendable {
 
     var stream: StreamDestination? { if case .stream(let stream) = destination { stream } else { nil } }
     var directory: FilePath? { if case .directory(let path) = destination { path } else { nil } }
+
+    /// The archive, or the parts of the layout, that it writes on this host.
+    var files: [String] {
+        if case .file(let path)? = stream { return [path.string] }
+        return kind.isImage ? directory.map(OCILayout.paths) ?? [] : []
+    }
 
     func sourceDate(otherwise build: Int64?) -> Int64? { sourceDate ?? build }
 
@@ -134,7 +142,12 @@ struct BuildOutput: Equatable, Sendable {
         -> Destination
     {
         if exporter != nil { _ = fields.take { $0 == "dest" || $0 == "context" } }
-        guard kind != .image, kind != .cacheOnly else { return kind == .image && pushes ? .registry : .nowhere }
+        guard kind != .image, kind != .cacheOnly else {
+            guard fields.take("dest") == nil else {
+                throw fields.error("it writes no file: remove dest, or use type=oci")
+            }
+            return kind == .image && pushes ? .registry : .nowhere
+        }
         let isDirectory = kind.isImage ? try fields.takeBool("tar") == false : kind == .local
         if let exporter { return isDirectory ? .clientDirectory(exporter) : .clientStream(exporter) }
         // Ignoring it would load the image into another daemon.

@@ -46,5 +46,4 @@ extension Store {
         defer { try? TreeRemoval.remove(path) }
         return try await body(path)
     }
-
 }

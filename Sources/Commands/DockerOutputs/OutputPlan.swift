@@ -32,7 +32,8 @@ package struct OutputPlan: Sendable {
 
     /// One `--output` of `weft export`, for one image. `expand` fills in the placeholders of `name` and `dest`.
     package init(
-        exporting text: String, defaultName: String, labels: [String: String], platforms: [Platform],
+        exporting text: String, defaultName: (repository: String, layoutTag: String), labels: [String: String],
+        platforms: [Platform],
         expand: (String) throws -> String
     ) throws {
         var fields = try OutputFields(text)
@@ -72,8 +73,8 @@ package struct OutputPlan: Sendable {
         request.outputs.flatMap { output -> [String] in
             if let stream = output.stream { return ["\(stream)"] }
             guard let directory = output.directory else {
-                return output.destination == .registry && output.image.pushesByDigest
-                    ? [] : output.image.names.map(\.normal)
+                if output.destination == .daemon { return output.image.names.map { $0.normal + " in Docker" } }
+                return output.image.pushesByDigest ? [] : output.image.names.map(\.normal)
             }
             return output.kind.isImage ? output.image.names.map { "\(directory):\($0.target)" } : [directory.string]
         }
@@ -85,10 +86,10 @@ package struct OutputPlan: Sendable {
         // Names may have placeholders.
         _ = fields.take("name")
         var warnings: [String] = []
-        guard let output = try? BuildOutput(fields, warnings: &warnings) else { return [] }
-        if case .file(let path)? = output.stream { return [path.string] }
-        return output.kind.isImage ? output.directory.map(OCILayout.paths) ?? [] : []
+        return (try? BuildOutput(fields, warnings: &warnings))?.files ?? []
     }
+
+    package var files: [String] { request.outputs.flatMap(\.files) }
 
     /// The last path element of the first name, for logs.
     package var displayName: String? {

@@ -59,8 +59,11 @@ struct OutputRequest: Sendable {
         }
     }
 
-    /// One `--output` of `weft export`. An archive without a name gets `defaultName`.
-    init(exporting fields: OutputFields, defaultName: String, labels: [String: String], platforms: [Platform])
+    /// One `--output` of `weft export`. In a directory, which images may share, the default tag tells them apart.
+    init(
+        exporting fields: OutputFields, defaultName: (repository: String, layoutTag: String), labels: [String: String],
+        platforms: [Platform]
+    )
         throws(UsageError)
     {
         build = BuildOutput.Build(platforms: platforms, isMultiPlatform: platforms.count > 1, provenance: nil)
@@ -73,7 +76,8 @@ struct OutputRequest: Sendable {
             throw fields.error("it exports nothing: write type=registry,name=REPO:TAG")
         }
         if output.kind.isImage, output.image.names.isEmpty {
-            output.image.names = try ImageOptions.names([defaultName], of: "--output")
+            let tag = output.directory == nil ? "latest" : defaultName.layoutTag
+            output.image.names = try ImageOptions.names([defaultName.repository + ":" + tag], of: "--output")
         }
         try output.resolve(for: build)
         outputs = [output]

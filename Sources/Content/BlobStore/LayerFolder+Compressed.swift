@@ -13,7 +13,6 @@ extension LayerFolder {
         let layer = try LayerWriter(times: times, checkpoint: checkpoint)
             .writeCompressed(upper, to: writer.file, cores: cores)
         guard !layer.summary.isEmpty else { return nil }
-        try pins.leaseBlobs([layer.blob])
         try writer.finish(as: layer.blob)
         let blob = CompressedBlob(
             digest: layer.blob, byteCount: layer.blobByteCount, compressor: CompressionSetting.standard.compressor)

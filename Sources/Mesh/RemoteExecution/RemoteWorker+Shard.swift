@@ -28,11 +28,12 @@ extension RemoteWorker {
             while let open = progress.open {
                 do {
                     try requireVersion(of: open, at: node)
+                    try await bases.sendLayouts(to: self, desk, report)
                     let order = try await prepared(open, desk, progress, tell, report)
                     let outcome = try await hand(order, progress, desk, report)
                     // Those before it are made by now.
                     if case .unsupplied = outcome, let next = progress.open?.first, !bases.areSent(for: next.stage) {
-                        bases.noteSent(for: next.stage, pulledFrom: try await sendBases(of: next, report))
+                        try await bases.send(for: next, to: self, report)
                     } else {
                         try outcome.check()
                     }

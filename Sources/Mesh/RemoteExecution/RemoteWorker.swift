@@ -107,22 +107,6 @@ package struct RemoteWorker: WorkerLink {
         return try await desk.remembered(StepQuery(steps: [], buildClass: build.buildClass, caches: query)).caches
     }
 
-    /// What the stage stands on that this client may fetch and the node may not: bases, and stages of the repo. Credentials
-    /// do not travel, bytes do. Returns from where this client pulled the parent, if it had to.
-    func sendBases(
-        of order: StageOrder, _ report: @escaping @Sendable (BuildEvent) -> Void
-    ) async throws -> BaseSource? {
-        func sendBase(_ content: StageContent) async throws -> BaseSource? {
-            guard !build.fetcher.isLocal(content.root), let image = try await build.fetcher.image(of: content) else {
-                return nil
-            }
-            return try await provide(image, report)
-        }
-        let source = try await sendBase(order.parent)
-        for content in order.sources.values { _ = try await sendBase(content) }
-        return source
-    }
-
     /// Sends the layers of an image that the node lacks. Those of a registry's image are fetched if need be.
     @discardableResult
     package func provide(_ image: BaseImage, _ report: @escaping @Sendable (BuildEvent) -> Void) async throws

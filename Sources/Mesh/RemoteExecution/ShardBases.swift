@@ -1,5 +1,8 @@
-// Where the bases of a shard's stages came from: the node pulled them, or the client did and sent them.
+// Sends a node the bases of a shard that it cannot pull, and tells where each base came from.
+import Digests
 import Fetching
+import Images
+import MeshProtocol
 import Reports
 import Solver
 import Stages
@@ -14,7 +17,37 @@ final class ShardBases: Sendable {
 
     func areSent(for stage: StageIndex) -> Bool { sent.withLock { $0.keys.contains(stage) } }
 
-    func noteSent(for stage: StageIndex, pulledFrom source: BaseSource?) { sent.withLock { $0[stage] = .some(source) } }
+    /// Sends the bases and repo stages of `order`, which the node could not pull. It gets their bytes, never credentials.
+    func send(for order: StageOrder, to worker: RemoteWorker, _ report: @escaping @Sendable (BuildEvent) -> Void)
+        async throws
+    {
+        func send(_ content: StageContent) async throws -> BaseSource? {
+            guard !fetcher.isLocal(content.root), let image = try await fetcher.image(of: content) else { return nil }
+            return try await worker.provide(image, report)
+        }
+        let source = try await send(order.parent)
+        for content in order.sources.values { _ = try await send(content) }
+        sent.withLock { $0[order.stage] = .some(source) }
+    }
+
+    /// Sends the images of OCI layouts ahead of an order: an older node would wait for their registry.
+    func sendLayouts(to worker: RemoteWorker, _ desk: NodeDesk, _ report: @escaping @Sendable (BuildEvent) -> Void)
+        async throws
+    {
+        var seen: Set<BlobDigest> = []
+        let contents = shard.flatMap { ($0.work.needsNothingBelow ? [] : [$0.parent]) + $0.sources.values }
+        for case .base(let image) in contents.map(\.root)
+        where image.reference.repository.registry == RepositoryName.layouts
+            && seen.insert(image.manifestDigest).inserted
+        {
+            // A node that is asked for a layer without a blob fetches it from its peers.
+            let layers = zip(image.manifest.layers, image.config.diffIDs).map {
+                ShippedLayer(diffID: $1, blob: nil, byteCount: $0.size, holders: [])
+            }
+            _ = try await desk.lacking(NeedsQuery(objects: [], layers: layers))
+            try await worker.provide(image, report)
+        }
+    }
 
     /// A node gets a stage of the repo like any other base image, so it can only say whether it pulled.
     func withSource(_ progress: StageProgress) -> StageProgress {

@@ -72,5 +72,4 @@ package struct ImageResolver {
             repository: repository, rootDigest: root, manifest: manifest, manifestBytes: bytes,
             manifestDigest: digest, config: config, configBytes: configBytes)
     }
-
 }

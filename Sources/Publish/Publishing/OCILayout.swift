@@ -4,6 +4,7 @@ package import Digests
 import Glibc
 package import Images
 import Layers
+import Linux
 package import SystemPackage
 
 // Safety: paths are passed to system calls for the length of the call only.
@@ -33,8 +34,8 @@ package struct OCILayout: Sendable {
         self.directory = directory
     }
 
-    /// Adds `entries` to the layout, which is made where there is none; an image of the same name is replaced. Whoever
-    /// reads meanwhile sees the index before or after: it is written last.
+    /// Adds `entries` to the layout, which is made where there is none; an image of the same name is replaced. The
+    /// index is replaced last and atomically, so readers never see half an image.
     package func write(_ entries: [Entry]) async throws {
         var images: [ImageDocuments] = []
         for entry in entries {
@@ -57,11 +58,7 @@ package struct OCILayout: Sendable {
 
     /// The digest of the image with this tag or full name. As in buildx, a layout's only image stands for any.
     package static func digest(of name: String, in directory: FilePath) throws -> BlobDigest {
-        guard case .index(let index) = try ManifestDocument(read(directory.appending("index.json")), contentType: nil)
-        else {
-            throw PublishingError("its index.json is not an image index")
-        }
-        let entries = index.manifests
+        let entries = try entries(ofIndex: directory.appending("index.json"))
         let named = [ImageDocuments.fullNameKey, nameKey].flatMap { key in
             entries.filter { $0.annotations[key] == name }
         }
@@ -77,12 +74,22 @@ package struct OCILayout: Sendable {
     package static func check(_ directory: FilePath) throws { _ = try knownIndex(in: directory) }
 
     private func write(_ images: [ImageDocuments], as added: [Descriptor]) async throws {
-        let before = try Self.knownIndex(in: directory)
-        for path in [directory, directory.appending("blobs"), blobs] { try Self.makeDirectory(path) }
+        try Self.check(directory)
+        try Self.makeDirectory(directory)
+        // The marker comes before any other file, or another writer would refuse the directory.
+        let marker = directory.appending("oci-layout")
+        try? FileDescriptor.open(
+            marker, .writeOnly, options: [.create, .exclusiveCreate, .closeOnExec], permissions: .ownerReadWrite
+        ).close()
+        try write(ImageDocuments.layoutVersion, to: marker)
+        for path in [directory.appending("blobs"), blobs] { try Self.makeDirectory(path) }
         for image in images { try await writeBlobs(of: image) }
         let names = Set(added.map { $0.annotations[Self.nameKey] })
-        let kept = before.filter { !names.contains($0.annotations[Self.nameKey] ?? "") }
-        try write(ImageDocuments.layoutVersion, to: directory.appending("oci-layout"))
+        // Not every file system has locks.
+        let lock = try? Flock(directory: blobs)
+        try? lock?.wait()
+        defer { lock?.release() }
+        let kept = try Self.knownIndex(in: directory).filter { !names.contains($0.annotations[Self.nameKey] ?? "") }
         try write(
             ManifestIndex(mediaType: .ociIndex, manifests: kept + added).encoded().bytes,
             to: directory.appending("index.json"))
@@ -91,20 +98,20 @@ package struct OCILayout: Sendable {
     private var blobs: FilePath { directory.appending("blobs").appending("sha256") }
 
     private func writeBlobs(of content: ImageDocuments) async throws {
-        for (blob, layer) in content.layers where !exists(blob.digest) {
+        for (blob, layer) in content.layers where !exists(blob) {
             let file = try await export.blobs.open(layer)
             let output = try OutputFile(blobs.appending(blob.digest.hex))
             try PackedBlob.copy(blob, file) { try output.append($0) }
             try output.finish()
         }
-        for document in content.documents where !exists(document.digest) {
+        for document in content.documents where !exists(document.descriptor) {
             try write(document.bytes, to: blobs.appending(document.digest.hex))
         }
     }
 
-    private func exists(_ digest: BlobDigest) -> Bool {
+    private func exists(_ blob: Descriptor) -> Bool {
         var status = stat()
-        return unsafe stat(blobs.appending(digest.hex).string, &status) == 0
+        return unsafe stat(blobs.appending(blob.digest.hex).string, &status) == 0 && status.st_size == blob.size
     }
 
     private func write(_ bytes: [UInt8], to path: FilePath) throws {
@@ -126,10 +133,14 @@ package struct OCILayout: Sendable {
         }
         let path = directory.appending("index.json")
         guard unsafe stat(path.string, &status) == 0 else { return [] }
-        guard case .index(let index) = try ManifestDocument(Self.read(path), contentType: nil) else {
-            throw PublishingError("\(path) is not an image index")
-        }
-        return index.manifests
+        return try entries(ofIndex: path)
+    }
+
+    private static func entries(ofIndex path: FilePath) throws -> [Descriptor] {
+        do {
+            if case .index(let index) = try ManifestDocument(read(path), contentType: nil) { return index.manifests }
+        } catch let error as ImageError { throw PublishingError("\(path): \(error)") }
+        throw PublishingError("\(path) is not an image index")
     }
 
     private static func read(_ path: FilePath) throws -> [UInt8] {

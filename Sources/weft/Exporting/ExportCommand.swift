@@ -54,10 +54,9 @@ struct ExportCommand: AsyncParsableCommand {
         defer { opened.recordOutputs() }
         let names = try opened.project.select(images, finalOnly: images.isEmpty || build.finalImagesOnly).chosen
         guard !names.isEmpty else { throw UsageError("no final images in \(opened.project.configPath)") }
-        for target in targets {
-            let warnings = try target.prepare(
-                names.compactMap(opened.project.image(named:)), project: opened.project.name)
-            for warning in warnings { console.show(.warning(warning)) }
+        let chosen = names.compactMap(opened.project.image(named:))
+        for warning in try ExportTarget.prepare(targets, for: chosen, project: opened.project.name) {
+            console.show(.warning(warning))
         }
         let environment = try BuildEnvironment(
             repo.options, network: network.backendNetwork, compression: build.compressionOptions

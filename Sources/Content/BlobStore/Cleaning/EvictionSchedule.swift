@@ -1,4 +1,4 @@
-// Decides when a node evicts, and whether its disk counts as full.
+// Decides when a node or a server evicts, and whether its disk counts as full.
 
 /// Times are since any fixed moment.
 struct EvictionSchedule: Sendable {

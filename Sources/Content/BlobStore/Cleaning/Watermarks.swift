@@ -1,4 +1,4 @@
-// When a node begins to evict, and how far it goes (Storage.md#eviction-on-a-node).
+// When eviction begins, and how far it goes (Storage.md#eviction-on-a-node).
 
 /// Of a file system.
 struct DiskSpace: Hashable, Sendable {

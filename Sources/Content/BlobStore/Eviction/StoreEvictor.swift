@@ -52,9 +52,11 @@ package final class StoreEvictor: Sendable {
         for store: Store, budget: Int64?, reserve: Int64,
         clean: @escaping @Sendable (CleaningRequest) throws -> CleaningReport?
     ) {
-        (self.store, self.budget, self.reserve) = (store, budget, reserve)
+        (self.store, self.budget, self.reserve) = (
+            store, budget.map { min($0, Disk.countMax) }, min(reserve, Disk.countMax)
+        )
         self.clean = clean
-        state = Mutex(State(schedule: EvictionSchedule(reserve: reserve)))
+        state = Mutex(State(schedule: EvictionSchedule(reserve: self.reserve)))
         store.attach(self)
     }
 

@@ -1,4 +1,4 @@
-// After a build: what its digests were made of is kept for `weft explain`.
+// Compares the inputs of a build's digests with those of the last build, and keeps them for `weft explain`.
 import BlobStore
 import BuildRecords
 import Digests
@@ -7,7 +7,10 @@ import Reports
 import Solver
 import Stages
 
-extension BuildSession {
+struct InputHistory {
+    let opened: OpenedProject
+    let environment: BuildEnvironment
+
     /// Tells the build's record which inputs changed since this host's last build. Only their labels: values may be secret.
     func explainMisses(_ outcome: BuildOutcome, _ images: [ImageRequest]) {
         guard let recorder = environment.recordTap.current else { return }
@@ -33,7 +36,7 @@ extension BuildSession {
 
     /// A build is done whether or not this works.
     func remember(_ outcome: BuildOutcome, _ images: [ImageRequest]) {
-        guard outcome.failure == nil, !flags.checkBuiltImages else { return }
+        guard outcome.failure == nil else { return }
         do {
             let memory = try BuildMemory(root: environment.store.root, project: opened.project.name)
             var tags = memory.tags()
