@@ -53,6 +53,14 @@ private func disk(free: Int64) -> DiskSpace { DiskSpace(totalBytes: 1 << 50, fre
         #expect(schedule.isDue(disk(free: 300), now: .seconds(60)))
     }
 
+    @Test func `measures a stale size again, in at most a tenth of the time`() {
+        var schedule = EvictionSchedule(reserve: 100)
+        schedule.finish(.init(disk: disk(free: 500)), startedAt: .zero, now: .seconds(2))
+        schedule.isSizeStale = true
+        #expect(
+            !schedule.isDue(disk(free: 500), now: .seconds(21)) && schedule.isDue(disk(free: 500), now: .seconds(22)))
+    }
+
     @Test func `backs off after a run that could not help, until the reserve is reached`() {
         let schedule = schedule(after: .init(disk: disk(free: 200), freeBytesAtHigh: 300))
         #expect(!schedule.isDue(disk(free: 150), now: .zero) && schedule.isDue(disk(free: 150), now: .seconds(1)))

@@ -20,7 +20,7 @@ from docker_world import SERIALS, STAMP
 from full_disk import disk
 from mesh_world import CLIENT, Mesh, within
 from services import wait_until
-from tiers import long, slow
+from tiers import slow, very_long
 from world import RUN_SECONDS_MAX, need
 
 MIB = 1 << 20
@@ -68,9 +68,10 @@ def check_builds_pass(world, count, mesh=None):
     assert_all_is_freed(world, server)
 
 
-def cleanup(world, server):
+def cleanup(world, server, *flags):
     """The report; None if the server was evicting."""
-    done = subprocess.run([world.program, 'host', 'cleanup', '--budget=0B', '--json', f'--backend-storage-path={server.store}'],
+    done = subprocess.run([world.program, 'host', 'cleanup', '--budget=0B', '--json', *flags,
+                           f'--backend-storage-path={server.store}'],
                           env=world.environment(), capture_output=True, text=True, timeout=RUN_SECONDS_MAX)
     if 'another cleanup' in done.stderr:
         return None
@@ -88,6 +89,8 @@ def file_sizes(server):
 
 
 def assert_all_is_freed(world, server, *kinds):
+    # A context is released with the client's session, whose end the server sees after the client has exited.
+    wait_until(lambda: (plan := cleanup(world, server, '--dry-run')) and not plan['kept'].get('pinned'), 'nothing is pinned')
     report = wait_until(lambda: cleanup(world, server), 'a cleanup runs')
     assert not any(report['kept'].values()) and report['freed'].keys() >= set(kinds), report
     assert not (large := [path for path, size in file_sizes(server).items() if size > MIB // 2]), large
@@ -137,12 +140,12 @@ def test_callers_of_a_mesh_write_three_times_the_disk(world):
     check_builds_pass(world, 18, Mesh(world, 'a'))
 
 
-@long
+@very_long
 def test_200_builds_on_a_disk_for_five_images(world):
     check_builds_pass(world, 200)
 
 
-@long
+@very_long
 def test_200_builds_of_a_mesh_on_a_disk_for_five_images(world):
     check_builds_pass(world, 200, Mesh(world, 'ab'))
 
@@ -231,7 +234,6 @@ def test_failed_and_cancelled_builds_leave_nothing(world):
         build = start_blocked(buildx, buildx.directory(steps + BLOCKING, files))
         build.signal(number)
         build.finish()
-        wait_until(lambda: (report := cleanup(world, server)) and not report['kept'].get('pinned'), 'nothing is pinned')
         assert_all_is_freed(world, server)
     assert not (left := set(Path(server.store).glob('run/*/*')) - idle), left
 

@@ -57,7 +57,7 @@ def test_the_socket_has_one_owner_and_goes_with_the_server(world):
 def work_files(server):
     """Of the server's work area, without the cache of contexts."""
     [area] = areas(server.store)
-    return {name for name in os.listdir(f'{server.store}/run/{area}') if not name.startswith('context-')}
+    return {name for name in os.listdir(f'{server.store}/run/{area}') if not name.startswith('sent-files-')}
 
 
 def test_a_client_that_goes_away_leaves_no_step_and_no_files(world):
@@ -157,7 +157,7 @@ def assert_builds_are_freed(server, buildx):
     for _ in range(2):
         assert buildx.image(directory)['/file'].data == b'text'
     [area] = areas(server.store)
-    wait_until(lambda: not list(Path(server.store, 'run', area).glob('context-*')), 'the packs are gone')
+    wait_until(lambda: not list(Path(server.store, 'run', area).glob('sent-files-*')), 'the packs are gone')
 
 
 def test_a_build_that_has_ended_holds_no_files(world):

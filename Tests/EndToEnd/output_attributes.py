@@ -134,11 +134,19 @@ def test_export_writes_each_output_for_each_image(world):
 def test_export_refuses_collisions_and_standard_output_before_the_build(world):
     project, registry = two_images(world), world.registry()
     for output, says in [
-            *((f'type={kind},dest=../out', '%image%') for kind in ('oci', 'oci,tar=false', 'local', 'tar')),
+            *((f'type={kind},dest=../out', '%image%') for kind in ('oci', 'oci,tar=false,name=%image%', 'local', 'tar')),
             (f'type=registry,name={registry.host}/app:1', '%image%'), ('type=registry', 'name='),
             ('type=tar,dest=-', 'standard output'), ('type=oci', 'standard output')]:
         world.fails(project, 'export', f'--repo={registry.host}/stages', f'--output={output}', says=says)
     assert registry.tags('stages') == [] and not Path(world.path('out')).exists()
+
+
+def test_exports_into_one_layout_are_tagged_by_image(world):
+    project = two_images(world)
+    for name in 'api', 'web':
+        world.weft(project, 'export', name, '--output=type=oci,tar=false,dest=../out')
+    entries = json.loads(Path(world.path('out'), 'index.json').read_text())['manifests']
+    assert [entry['annotations']['org.opencontainers.image.ref.name'] for entry in entries] == ['api', 'web']
 
 
 def test_export_refuses_two_outputs_with_one_destination(world):

@@ -1,5 +1,6 @@
 // One bare clone in the cache of remotes: what it has, and fetching into it.
 import FileTrees
+import Glibc
 import Linux
 import SystemPackage
 
@@ -155,6 +156,26 @@ struct RemoteClone: Sendable {
     }
 
     private func fetch(_ arguments: [String]) throws {
-        try withFetchLock(directory) { try git.fetch(["--update-shallow"] + arguments, from: url, in: host.workTree) }
+        try withFetchLock(directory) {
+            do { try git.fetch(["--update-shallow"] + arguments, from: url, in: host.workTree) } catch {
+                // A repository's clones may belong to another user, and only git writes to them.
+                if !host.isRepository { try? removeUnfinishedObjects() }
+                throw error
+            }
+        }
+    }
+
+    /// git leaves what a failed fetch has written, which may be what filled the disk.
+    private func removeUnfinishedObjects() throws {
+        let flags = O_RDONLY | O_DIRECTORY | O_NOFOLLOW
+        let objects = try Kernel.open(FileName(directory.appending("objects").string), flags: flags)
+        let children = try Kernel.names(in: objects).lazy.compactMap { try? Kernel.open($0, at: objects, flags: flags) }
+        func sweep(_ parent: Handle) throws {
+            for name in try Kernel.names(in: parent) where name.content.starts(with: "tmp_".utf8) {
+                try? Kernel.remove(name, at: parent)
+            }
+        }
+        try sweep(objects)
+        for child in children { try sweep(child) }
     }
 }

@@ -19,10 +19,14 @@ package struct StepMemory: Sendable {
         for step in steps {
             found[step] = scope.keys(of: step).lazy.compactMap { kept($0, for: scope) }.first
         }
-        // What is told of stays for a while; a layer that was cleaned away makes its step unknown.
+        noteUse(found.keys.flatMap(scope.keys))
+        // The lease comes before the check: a step whose layer was evicted is a cache miss.
         try? store.pins.leaseLayers(found.values.compactMap { $0.step.layer?.diffID })
         return found.filter { step in hasLayer(of: step.value.step) }
     }
+
+    /// A record is evicted by its own age, so it must count as used as long as its layer does.
+    private func noteUse(_ keys: [StageDigest]) { store.pins.noteUse(keys.map { ItemName(.step, $0.hex) }) }
 
     private func kept(_ key: StageDigest, for scope: StepScope) -> StatedStep? {
         store.steps.read(key).flatMap { StatedStep(record: $0) }
@@ -57,6 +61,7 @@ package struct StepMemory: Sendable {
 
     /// Keeps a result that this node stands for under each of `keys`.
     func keep(_ step: RememberedStep, as keys: [StageDigest], by scope: StepScope) throws {
+        noteUse(keys)
         for key in keys {
             try remember(StatedStep(step, statement(of: step, as: key, by: scope)), as: key, by: scope)
         }

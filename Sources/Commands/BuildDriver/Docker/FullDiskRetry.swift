@@ -1,10 +1,11 @@
 // Gives a server's build a second attempt when it wrote faster than eviction freed space.
 import BlobStore
+import CommandSupport
 import Reports
 
 struct FullDiskRetry {
     private let environment: BuildEnvironment
-    private let shortagesBefore: Int
+    private var shortagesBefore: Int
     private let shortSamplesBefore: Int?
     private var isUsed = false
 
@@ -17,12 +18,17 @@ struct FullDiskRetry {
         shortSamplesBefore = environment.store.evictor?.statistics.shortSamples
     }
 
-    /// True at most once, after all that no running build uses was evicted.
-    mutating func prepare(after error: any Error) async -> Bool {
-        guard !isUsed, let evictor = environment.store.evictor, wasFull(error) else { return false }
+    /// True at most once, after all that no running build uses was evicted. Throws if the disk was full again.
+    mutating func prepare(after error: any Error) async throws -> Bool {
+        guard let evictor = environment.store.evictor, wasFull(error) else { return false }
+        guard !isUsed else {
+            throw UsageError(
+                "\(error) (the server's disk was full even without its cache: give it a larger one)")
+        }
         isUsed = true
         environment.report(.warning("the server's disk was full: evicting its cache, and starting over"))
         await evictor.evictEverything()
+        shortagesBefore = environment.store.freeSpace.shortageCount
         return true
     }
 

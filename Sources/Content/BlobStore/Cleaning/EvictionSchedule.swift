@@ -29,6 +29,9 @@ struct EvictionSchedule: Sendable {
     private(set) var last: Outcome?
     private var endedAt = Duration.zero
     private var backoff = Duration.zero
+    private var lastLength = Duration.zero
+    /// Free space no longer tells the store's size, as when temporary files have gone. The next run measures it.
+    var isSizeStale = false
     /// Since when every run has ended below the reserve.
     private var shortSince: Duration?
 
@@ -43,11 +46,15 @@ struct EvictionSchedule: Sendable {
     func isDue(_ disk: DiskSpace, now: Duration) -> Bool {
         guard let last, now - endedAt < Self.idleInterval else { return true }
         if !disk.has(reserve), shortSince == nil { return true }
+        if isSizeStale, now - endedAt >= max(lastLength * Self.backoffFactor, Self.backoffRange.lowerBound) {
+            return true
+        }
         return (last.isExceeded(by: disk) || !disk.has(reserve)) && now - endedAt >= backoff
     }
 
     mutating func finish(_ outcome: Outcome, startedAt: Duration, now: Duration) {
         (last, endedAt) = (outcome, now)
+        lastLength = now - startedAt
         shortSince = outcome.disk.has(reserve) ? nil : shortSince ?? now
         let least = outcome.isExceeded(by: outcome.disk) || shortSince != nil ? Self.backoffRange.lowerBound : .zero
         let pause = min(max((now - startedAt) * Self.backoffFactor, least), Self.backoffRange.upperBound)

@@ -119,6 +119,7 @@ package final class StoreEvictor: Sendable {
     /// Pins have ended, so the backoff after a run that freed nothing no longer applies. Gives the run, if one is needed.
     @discardableResult
     package func noteRelease() -> Int? {
+        if budget != nil { state.withLock { $0.schedule.isSizeStale = true } }
         let disk = store.space
         return state.withLock { $0.schedule.last?.isExceeded(by: disk) == true } ? requestRun() : nil
     }
@@ -164,6 +165,7 @@ package final class StoreEvictor: Sendable {
             if !disk.has(reserve) { state.statistics.shortSamples += 1 }
             guard state.requested > state.started || state.schedule.isDue(disk, now: now) else { return nil }
             state.started += 1
+            state.schedule.isSizeStale = false
             defer { state.wantsEverything = false }
             return state.wantsEverything ? .everything : .watermarks(incoming: state.incomingBytes)
         }
@@ -187,8 +189,12 @@ package final class StoreEvictor: Sendable {
     }
 
     private func perform(_ request: CleaningRequest) -> EvictionSchedule.Outcome {
-        let report: CleaningReport?
-        do { report = try clean(request) } catch { return EvictionSchedule.Outcome(disk: store.space) }
+        var report: CleaningReport?
+        // A retry depends on this run, so it waits for another process's cleanup. Each call waits a little for the lock.
+        let deadline = now + (request.eviction == .everything ? EvictionSchedule.recoveryTimeout : .zero)
+        do {
+            repeat { report = try clean(request) } while report == nil && now < deadline && !Task.isCancelled
+        } catch { return EvictionSchedule.Outcome(disk: store.space) }
         let disk = store.space
         // Another process is cleaning the store.
         guard let report else { return EvictionSchedule.Outcome(disk: disk, freeBytesAtHigh: .max, mayRecover: true) }
