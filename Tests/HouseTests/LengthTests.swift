@@ -9,7 +9,7 @@ import Testing
     static let oversized: [String: Int] = [
         "BlobExchange.PeerLayers": 513,
         "BlobStore.LayerFolder": 432,
-        "BuildDriver.BuildSession": 522,
+        "BuildDriver.BuildSession": 489,
         "DockerfileStages.DockerfileLowering": 870,
         "Executor.NodeRunner": 632,
         "Git.Repository": 426,
