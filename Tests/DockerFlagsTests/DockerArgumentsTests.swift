@@ -49,6 +49,11 @@ import Testing
         #expect(arguments.warnings == [])
     }
 
+    @Test(arguments: ["--provenance=true", "--provenance=mode=max", "--attest=type=sbom,disabled=false"])
+    func `passes a requested attestation on`(flag: String) throws {
+        #expect(try DockerArguments([flag, "."]).canonical == [flag, "--", "."])
+    }
+
     @Test(arguments: [
         "--sbom=1", "--check",
         "--allow=security.insecure --allow=network.host", "--ulimit=nofile=9", "--disable-content-trust=false",

@@ -31,7 +31,9 @@ import Testing
             (#"type=local,"dest=a,""b""""#, .directory(#"a,"b""#)),
         ]
         for (text, target) in files {
-            #expect(try request(text).outputs.filter { !$0.kind.isImage }.map(\.destination) == [target])
+            let outputs = try request(text).outputs
+            #expect(outputs.map(\.destination) == [target] && outputs.map(\.splitsPlatforms) == [nil])
+            #expect(outputs.allSatisfy { $0.kind == ($0.directory == nil ? .tar : .local) })
         }
         let images: [(String, BuildOutput.Destination)] = [
             ("type=registry,name=a", .registry), ("type=image,name=a,push=true", .registry), ("type=image", .nowhere),
@@ -41,7 +43,10 @@ import Testing
             ("type=docker,tar=false,dest=d", .directory("d")),
         ]
         for (text, target) in images {
-            #expect(try request(text).outputs.filter(\.kind.isImage).map(\.destination) == [target])
+            let outputs = try request(text).outputs
+            let kind: BuildOutput.Kind =
+                text.hasPrefix("type=docker") ? .docker : text.hasPrefix("type=oci") ? .oci : .image
+            #expect(outputs.map(\.destination) == [target] && outputs.map(\.kind) == [kind])
         }
     }
 
@@ -107,7 +112,10 @@ import Testing
             #expect(try request("type=oci") { $0.provenance = text }.outputs.map(\.hasProvenance) == [isWanted])
         }
         #expect(try request { $0.attestations = ["type=provenance,builder-id=ci"] }.build.provenance?.builderID == "ci")
-        for (text, reason) in [("mode=min", "expected type="), ("type=sbom", "provenance only")] {
+        for (text, reason) in [
+            ("mode=min", "expected type="), ("type=sbom", "provenance only"),
+            ("type=sbom,disabled=false", "provenance only"),
+        ] {
             #expect(await failure { _ = try request { $0.attestations = [text] } }.contains(reason))
         }
     }
