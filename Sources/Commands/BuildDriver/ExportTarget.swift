@@ -67,7 +67,7 @@ package enum ExportTarget: Sendable {
         return try OutputPlan(
             exporting: text,
             defaultName: (
-                Self.defaultName(image.name, project: project), Slug.tag(image.name.isEmpty ? project : image.name)
+                Self.defaultName(image.name, project: project), Self.defaultTag(image.name, project: project)
             ),
             labels: labels,
             platforms: image.platforms
@@ -115,11 +115,15 @@ package enum ExportTarget: Sendable {
         case .archive(_, nil), .attributes:
             return try checked(Self.defaultName(image, project: project) + ":latest").normal
         case .layout(_, let template?): return template.text(values)
-        case .layout(_, nil): return Slug.tag(image.isEmpty ? project : image)
+        case .layout(_, nil): return Self.defaultTag(image, project: project)
         }
     }
 
     func reference(_ name: String) throws -> ImageReference { try checked(name) }
+
+    private static func defaultTag(_ image: String, project: String) -> String {
+        Slug.tag(image.isEmpty ? project : image)
+    }
 
     /// The image's own name where a repository may have it.
     private static func defaultName(_ image: String, project: String) -> String {

@@ -42,14 +42,15 @@ package struct InputCopies: Sendable {
         deinit { for path in paths { Disk.noteUse(path) } }
     }
 
-    /// The directories that may hold items of `kind`, from the root.
-    func directories(of kind: ItemKind) -> [String] {
+    /// All entries of the directories that hold items of `kind`. A work area may go while it is listed.
+    func candidates(of kind: ItemKind) -> [ItemName] {
         func children(_ parent: String) -> [String] {
             let names = (try? Directory(store.root.appending(parent)).names()) ?? []
             return names.map { parent + "/" + String(decoding: $0, as: UTF8.self) }
         }
-        return kind == .context
-            ? children("run") : [Self.clones] + children(Self.callers).map { $0 + "/" + Self.clones }
+        let directories =
+            kind == .context ? children("run") : [Self.clones] + children(Self.callers).map { $0 + "/" + Self.clones }
+        return directories.flatMap(children).map { ItemName(kind, $0) }
     }
 
     static func isName(_ item: ItemName) -> Bool {

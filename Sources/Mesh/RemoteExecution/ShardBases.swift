@@ -11,6 +11,7 @@ import Synchronization
 final class ShardBases: Sendable {
     private let shard: [StageOrder]
     private let fetcher: LayerFetcher
+    private let areLayoutsSent = Atomic(false)
     private let sent = Mutex<[StageIndex: BaseSource?]>([:])
 
     init(_ shard: [StageOrder], _ fetcher: LayerFetcher) { (self.shard, self.fetcher) = (shard, fetcher) }
@@ -30,10 +31,11 @@ final class ShardBases: Sendable {
         sent.withLock { $0[order.stage] = .some(source) }
     }
 
-    /// Sends the images of OCI layouts ahead of an order: an older node would wait for their registry.
+    /// Sends the images of OCI layouts once, ahead of the first order: an older node would wait for their registry.
     func sendLayouts(to worker: RemoteWorker, _ desk: NodeDesk, _ report: @escaping @Sendable (BuildEvent) -> Void)
         async throws
     {
+        guard !areLayoutsSent.load(ordering: .relaxed) else { return }
         var seen: Set<BlobDigest> = []
         let contents = shard.flatMap { ($0.work.needsNothingBelow ? [] : [$0.parent]) + $0.sources.values }
         for case .base(let image) in contents.map(\.root)
@@ -47,6 +49,7 @@ final class ShardBases: Sendable {
             _ = try await desk.lacking(NeedsQuery(objects: [], layers: layers))
             try await worker.provide(image, report)
         }
+        areLayoutsSent.store(true, ordering: .relaxed)
     }
 
     /// A node gets a stage of the repo like any other base image, so it can only say whether it pulled.

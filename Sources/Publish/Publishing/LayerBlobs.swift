@@ -26,8 +26,8 @@ struct LayerBlobs: Sendable {
         case .stored(let blob): return (blob, false)
         case .built(let byteCount):
             try await fetcher.bring([LayerName(diffID: layer.diffID, byteCount: byteCount)], report: report)
-            if store.layers.record(of: layer.diffID)?.blobs.isEmpty == true {
-                await store.evictor?.makeSpace(for: byteCount)
+            if let evictor = store.evictor, store.layers.record(of: layer.diffID)?.blobs.isEmpty == true {
+                await evictor.makeSpace(for: byteCount)
             }
             return (try await compress(layer.diffID, as: compression), false)
         case .image(let blob, let image):

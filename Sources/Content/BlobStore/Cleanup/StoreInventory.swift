@@ -38,14 +38,8 @@ struct StoreInventory {
         }
     }
 
-    /// A work area may go at any moment.
     private func listCopies(_ kind: ItemKind, _ item: (ItemName, FilePath) -> StoredItem?) -> [StoredItem] {
-        InputCopies(store).directories(of: kind).flatMap { directory in
-            ((try? Directory(store.root.appending(directory)).names()) ?? []).compactMap { last in
-                let name = ItemName(kind, directory + "/" + String(decoding: last, as: UTF8.self))
-                return places.path(of: name).flatMap { item(name, $0) }
-            }
-        }
+        InputCopies(store).candidates(of: kind).compactMap { name in places.path(of: name).flatMap { item(name, $0) } }
     }
 
     private func file(_ name: ItemName, _ path: FilePath) -> StoredItem? {

@@ -112,14 +112,17 @@ package final class StoreEvictor: Sendable {
 
     /// Before a server's build: builds may follow each other faster than the disk is sampled.
     package func catchUp() async {
-        guard let run = noteRelease() else { return }
+        guard let run = requestRunIfExceeded() else { return }
         await wait { state, _ in state.finished >= run }
     }
 
-    /// Pins have ended, so the backoff after a run that freed nothing no longer applies. Gives the run, if one is needed.
-    @discardableResult
-    package func noteRelease() -> Int? {
+    /// Pins have ended, so the backoff after a run that freed nothing no longer applies.
+    package func noteRelease() {
         if budget != nil { state.withLock { $0.schedule.isSizeStale = true } }
+        _ = requestRunIfExceeded()
+    }
+
+    private func requestRunIfExceeded() -> Int? {
         let disk = store.space
         return state.withLock { $0.schedule.last?.isExceeded(by: disk) == true } ? requestRun() : nil
     }
