@@ -82,6 +82,19 @@ private struct Broken: Error, Equatable {}
         await #expect(throws: Body.Failure.self) { _ = try await body.next() }
     }
 
+    // The reader runs inside `write`, as it seems to when the writer's thread is preempted there.
+    @Test(arguments: [1, Body.roomMax + 1], [true, false])
+    func `a write that its reader overtakes fails only if the piece was discarded`(count: Int, reads: Bool) async {
+        let body = Body()
+        _ = body.pull {
+            if reads { _ = body.pull(orCall: {}) }
+            body.abandon()
+        }
+        let succeeded = (try? await body.write([UInt8](repeating: 1, count: count))) != nil
+        #expect(succeeded == reads)
+        await #expect(throws: Body.Failure.self) { try await body.write([1]) }
+    }
+
     @Test func `cancelling ends a reader and a writer that wait`() async {
         for waitsToRead in [true, false] {
             let body = Body()

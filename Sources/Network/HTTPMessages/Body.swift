@@ -1,10 +1,10 @@
-// A body on its way: pieces of bytes from one writer to one reader, with as much between them as `roomMax` and no more.
+// A streamed HTTP body: a bounded queue of pieces from one writer to one reader.
 package import HTTPTypes
 import Synchronization
 
-/// The way of back-pressure: `write` waits while more than `roomMax` bytes are unread, and whoever moves bytes over a
-/// connection credits its peer only for what the reader took. The end may be an error; a reader that goes away ends the
-/// writer, too. Whoever moves bytes into a body for a reader holds it weakly: a reader that lets go of it has gone away.
+/// For back-pressure, `write` waits while more than `roomMax` bytes are unread, and a connection credits its peer only for
+/// what the reader took. A body may end with an error, and writes fail once the reader has closed it. A connection holds an
+/// incoming body weakly, so a reader closes it by dropping its last reference.
 package final class Body: Sendable {
     /// Unread bytes above which a writer waits.
     package static let roomMax = 512 << 10
@@ -56,6 +56,8 @@ package final class Body: Sendable {
         var reader = Reader.none
         var writers: [CheckedContinuation<Void, Never>] = []
         var isAbandoned = false
+        /// The reader closed the body while it had unread pieces.
+        var hasDiscarded = false
         var trailers: HTTPFields?
 
         var isFull: Bool { pieces.byteCount > roomMax && !isAbandoned }
@@ -103,7 +105,8 @@ package final class Body: Sendable {
         return reader != nil
     }
 
-    /// Adds a piece, and waits until there is room. Throws when nobody reads any more, or the task is cancelled.
+    /// Adds a piece, and waits until there is room. Throws when the reader closes the body without having taken the piece,
+    /// or the task is cancelled.
     package func write(_ piece: [UInt8]) async throws {
         try Task.checkCancellation()
         guard offer(piece) else { throw Failure.broken("the reader closed it") }
@@ -115,7 +118,8 @@ package final class Body: Sendable {
             }
             try Task.checkCancellation()
         }
-        if state.withLock({ $0.isAbandoned }) { throw Failure.broken("the reader closed it") }
+        // A closed body alone is no failure: the peer may have answered this piece and ended the stream by now.
+        if state.withLock({ $0.hasDiscarded }) { throw Failure.broken("the reader closed it") }
     }
 
     private func waitForRoom(_ continuation: CheckedContinuation<Void, Never>) {
@@ -236,6 +240,7 @@ package final class Body: Sendable {
             guard !state.isAbandoned else { return (0, false, .none) }
             state.isAbandoned = true
             let thrownAway = state.pieces.clear()
+            state.hasDiscarded = thrownAway > 0
             guard case .open = state.end else { return (thrownAway, false, .none) }
             return (thrownAway, true, state.takeReader())
         }
