@@ -1,4 +1,5 @@
 """A step finds in a cache mount what the steps that it depends on wrote there, on one host and on a mesh."""
+import concurrent.futures
 import glob
 import itertools
 import json
@@ -15,6 +16,7 @@ from image_contents import ImageReader
 from images import HandMade, shell_layer
 from mesh_world import Mesh
 from released_world import older_binary, running
+from services import wait_until
 from stapel_images import stapel
 from stapel_mesh import ALLOWED, served
 from stapel_mounts import KEPT
@@ -33,6 +35,10 @@ SERIALS = itertools.count()
 def states(run):
     """What the log says of each mount, without the details of a move."""
     return re.findall(r'^\S+  weft: cache mount /kept: (warm|empty|moved)', run.all, re.MULTILINE)
+
+
+def failed_fetches(mesh):
+    return [line for node in mesh.nodes.values() for line in re.findall('cache mount fetch failed.*', node.log)]
 
 
 def build(builder, directory, *flags):
@@ -219,7 +225,34 @@ def test_steps_that_build_on_one_writer_spread(world):
     directory = builder.directory(f'FROM BASE AS common\n{COMPILE}{branches}FROM scratch\n{copies}', {'source': 'made'})
     run, found = build(builder, directory)
     assert contents(found, '/out') == dict.fromkeys('012', b'made')
-    assert sorted(states(run)) == ['empty', 'moved', 'moved', 'warm'] and 'STOPPED' not in run.all, run
+    assert sorted(states(run)) == ['empty', 'moved', 'moved', 'warm'] and 'STOPPED' not in run.all, (
+        f'{run}\n{failed_fetches(mesh)}')
+
+
+@long
+def test_a_node_logs_why_it_could_not_fetch_a_copy(world):
+    """One client's step uses the only copy, and its node's only slot, until the other client's fetch has failed."""
+    mesh = Mesh(world, 'ab', capacity={'slots': 1, 'memory': '1GiB', 'reserve': '1MiB'})
+    builder = on_nodes(world, mesh, mesh.registry())
+    files = {'lock': 'ours', 'source': ''}
+    holding = builder.directory(f'{RESTORE}{RUN} touch /kept/held && while [ -e /kept/held ]; do sleep 0.1; done\n', files)
+    reading = builder.directory(RESTORE + COPY_OUT, files)
+
+    def markers():
+        return [path for node in mesh.nodes.values() for path in glob.glob(f'{node.store}/caches/*/held')]
+
+    with concurrent.futures.ThreadPoolExecutor(2) as pool:
+        holder = pool.submit(builder.with_empty_store().build, holding)
+        wait_until(markers, 'a step uses the copy')
+        reader = pool.submit(build, builder, reading)
+        try:
+            wait_until(lambda: failed_fetches(mesh), 'a fetch has failed')
+        finally:
+            os.remove(*markers())
+        holder.result()
+        run, found = reader.result()
+    assert 'a running step is using it' in failed_fetches(mesh)[0], failed_fetches(mesh)
+    assert found['/program'].data == b'ours', run
 
 
 @long

@@ -29,22 +29,25 @@ package struct CacheFetcher: CachePeers {
     }
 
     package func fetch(_ request: CacheRequest, from node: String, into caches: HostCaches) async throws -> Int64 {
-        guard let place = nodes().first(where: { $0.name == node }) else {
-            throw CacheUnavailable("it has left the mesh")
-        }
         let start = ContinuousClock.now
-        let bytes = try await Deadline.within(Self.transferTimeMax, otherwise: Self.timeout) {
-            try await transfer(request, from: place.address, into: caches)
+        do {
+            let bytes = try await Deadline.within(Self.transferTimeMax, otherwise: Self.timeout) {
+                try await transfer(request, from: node, into: caches)
+            }
+            logger.info(
+                "cache mount received",
+                metadata: ["peer": "\(node)", "bytes": "\(bytes)", "took": "\(start.duration(to: .now))"])
+            return bytes
+        } catch let error where !Task.isCancelled {
+            logger.info("cache mount fetch failed", metadata: ["peer": "\(node)", "reason": "\(error)"])
+            throw error
         }
-        logger.info(
-            "cache mount received",
-            metadata: ["peer": "\(node)", "bytes": "\(bytes)", "took": "\(start.duration(to: .now))"])
-        return bytes
     }
 
-    private func transfer(_ request: CacheRequest, from address: PeerAddress, into caches: HostCaches) async throws
-        -> Int64
-    {
+    private func transfer(_ request: CacheRequest, from node: String, into caches: HostCaches) async throws -> Int64 {
+        guard let address = nodes().first(where: { $0.name == node })?.address else {
+            throw CacheUnavailable("it has left the mesh")
+        }
         let outgoing = Body()
         defer { outgoing.finish() }
         try await outgoing.write(frame: CacheTransfer(request).encoded)
