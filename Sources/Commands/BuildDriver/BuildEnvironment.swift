@@ -10,6 +10,8 @@ package import Projects
 package import Publishing
 import Registry
 package import Reports
+import Settings
+import Solver
 
 /// No field has a default, so each initializer must decide it: a served build inherits nothing from its server by omission.
 package struct BuildEnvironment: Sendable {
@@ -29,6 +31,8 @@ package struct BuildEnvironment: Sendable {
     let recordTap: RecordTap
     /// Nil in a command's own build.
     let siblings: BuildServer.Shared?
+    /// The build's number in `siblings.freshSteps`.
+    private let number: Int
     private let compression: CompressionSetting?
 
     /// The environment of a command, on a host of its own. It must be closed.
@@ -50,6 +54,7 @@ package struct BuildEnvironment: Sendable {
         backendNetwork = BackendNetwork(network, variables)
         signals = StopSignals()
         siblings = nil
+        number = 0
         host = try BuildHost(flags, runtime: variables["WEFT_OCI_RUNTIME"], report: report)
         obstacle = host.obstacle
         // What may throw comes first: a client must be closed.
@@ -72,7 +77,7 @@ package struct BuildEnvironment: Sendable {
     }
 
     /// The environment of one of a server's builds. Its registry client must be shut down.
-    init(servedBy server: BuildServer, for caller: BuildServer.Caller) throws {
+    init(servedBy server: BuildServer, for caller: BuildServer.Caller, number: Int) throws {
         let flags = server.flags(for: caller)
         host = server.host
         variables = [:]
@@ -84,6 +89,7 @@ package struct BuildEnvironment: Sendable {
         backendNetwork = nil
         signals = caller.stop
         siblings = server.shared
+        self.number = number
         obstacle = caller.isConfined ? "steps of callers over tcp:// run on nodes only" : host.obstacle
         var configuration = Self.registries(flags) { report(.warning($0)) }
         configuration.credentials = caller.credentials
@@ -112,13 +118,34 @@ package struct BuildEnvironment: Sendable {
 
     /// Nil where the build has no mesh.
     package func openMesh() throws -> MeshClient? {
-        let client = try MeshClient.open(flags.mesh, host.logger) { [report] in report(.warning($0)) }
-        guard client != nil || !flags.requireMesh else {
+        try meshSettings().map { try MeshClient($0, host.logger, warn: warn) }
+    }
+
+    /// Runs `body` while this process is connected to the mesh. Nil where the build has none.
+    func withMesh<Value: Sendable>(_ body: @escaping @Sendable (MeshConnection) async throws -> Value) async throws
+        -> Value?
+    {
+        guard let siblings else { return try await openMesh().map(MeshConnection.init)?.run(body) }
+        guard let settings = try meshSettings() else { return nil }
+        return try await siblings.connection.run(settings, host.logger, warn: warn, body)
+    }
+
+    /// In a server, the result shares the steps that ignore the cache with the other builds.
+    func sharing(_ worker: any WorkerLink, on node: String, fetch: @escaping FreshStepWorker.Fetch) -> any WorkerLink {
+        guard let steps = siblings?.freshSteps else { return worker }
+        return FreshStepWorker(worker: worker, node: node, steps: steps, build: number, fetch: fetch)
+    }
+
+    private var warn: MeshClient.Warning { { [report] in report(.warning($0)) } }
+
+    private func meshSettings() throws -> ClientSettings? {
+        let settings = try SettingsFile.client(option: flags.mesh, unfit: warn)
+        guard settings != nil || !flags.requireMesh else {
             throw UsageError(
                 "--require-mesh: this build has no usable mesh config. Name one with --mesh FILE or $WEFT_MESH, or put "
                     + "it at ~/.weft/mesh.yaml")
         }
-        return client
+        return settings
     }
 
     /// For a build without a mesh.

@@ -5,7 +5,8 @@ import Stages
 
 package struct BuildOptions: Sendable {
     package var parallel: Bool
-    package var parallelTasksLimit: Int
+    /// Nil unless the user has set it.
+    package var parallelTasksLimit: Int?
     package var keepGoing: Bool
     package var checkBuiltImages: Bool
     package var finalImagesOnly: Bool
@@ -16,7 +17,7 @@ package struct BuildOptions: Sendable {
     package var introspection = IntrospectionOptions()
 
     package init(
-        parallel: Bool, parallelTasksLimit: Int, keepGoing: Bool, checkBuiltImages: Bool, finalImagesOnly: Bool,
+        parallel: Bool, parallelTasksLimit: Int?, keepGoing: Bool, checkBuiltImages: Bool, finalImagesOnly: Bool,
         publishTimeout: String, noCache: Bool = false, noCacheFilter: [String] = []
     ) {
         self.parallel = parallel
@@ -32,6 +33,12 @@ package struct BuildOptions: Sendable {
     package static let preview = BuildOptions(
         parallel: true, parallelTasksLimit: 0, keepGoing: false, checkBuiltImages: false, finalImagesOnly: false,
         publishTimeout: "1m")
+
+    /// Stages at once on each node of a mesh; nil for as many as it has slots.
+    var nodeLimit: Int? { parallel ? parallelTasksLimit.flatMap { $0 > 0 ? $0 : nil } : 1 }
+
+    /// The same on this host, where werf's default applies.
+    var hostLimit: Int? { parallel && parallelTasksLimit == nil ? 5 : nodeLimit }
 
     func publishPatience() throws -> Duration {
         guard let span = TimeSpan(publishTimeout) else {

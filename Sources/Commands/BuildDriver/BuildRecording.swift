@@ -75,7 +75,7 @@ struct BuildRecording {
         let names = targets.map(\.displayName)
         recorder = BuildRecorder(
             summary, images: zip(names, targets).map { ImageEntry(name: $0, needs: $1.needs.map { names[$0] }) },
-            mask: mask, clock: links.system.clock, backlog: { mesh.nodes.backlog },
+            mask: mask, clock: links.system.clock, backlog: { mesh.workers.backlog },
             spool: { unused.removeLast() })
         replicator = RecordReplicator(
             recorder, nodes: { mesh.nodes.recordKeepers }, call: links.recordCall,
@@ -92,7 +92,7 @@ struct BuildRecording {
         }
         var outcome: BuildOutcome
         do {
-            async let _: Void = replicator.run()
+            async let _: Void = replicator.run { [mesh] in mesh.slowdown }
             outcome = try await build()
         } catch {
             await finish(failure: "\(error)")

@@ -3,10 +3,10 @@ import BlobStore
 package import CommandSupport
 import Fetching
 import Linux
+import MeshAccess
 package import Registry
 import RemoteExecution
 package import Reports
-import Solver
 
 package struct BuildServer: Sendable {
     /// What one build brings with it.
@@ -28,9 +28,11 @@ package struct BuildServer: Sendable {
         }
     }
 
-    /// What the builds share on a mesh.
+    /// What the builds share.
     struct Shared: Sendable {
-        let stealing = WorkStealing()
+        let connection = SharedConnection()
+        let olderNodes = ThrottledWorker.Limits()
+        let freshSteps = FreshSteps()
         let signedSteps = SignedSteps()
     }
 
@@ -53,7 +55,9 @@ package struct BuildServer: Sendable {
 
     package func run<Value>(for caller: Caller, _ build: (BuildEnvironment) async throws -> Value) async throws -> Value
     {
-        let environment = try BuildEnvironment(servedBy: self, for: caller)
+        let number = shared.freshSteps.begin()
+        defer { shared.freshSteps.end(number) }
+        let environment = try BuildEnvironment(servedBy: self, for: caller, number: number)
         host.retryNetworks()
         // The build's stop handler holds its environment, which holds the handler.
         defer { caller.stop.call {} }

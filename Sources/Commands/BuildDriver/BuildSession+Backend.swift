@@ -34,6 +34,8 @@ struct BuildBackend {
     var noteHolders: @Sendable ([String], BlobDigest) -> Void = { _, _ in }
     /// `work.cachePaths` of the client's config.
     var cachePaths: [String] = []
+    /// As `BuildRequest.chainsSteps`.
+    var chainsSteps = true
 }
 
 extension BuildSession {
@@ -43,24 +45,28 @@ extension BuildSession {
     /// eight would limit the build to about ten images a second.
     private static let meshTransfersMax = 32
 
-    private static var slots: Int {
-        max(4, min(ProcessInfo.processInfo.activeProcessorCount, CgroupLimits.own.cores ?? .max) * 2)
+    private var slots: Int {
+        flags.hostLimit ?? max(4, min(ProcessInfo.processInfo.activeProcessorCount, CgroupLimits.own.cores ?? .max) * 2)
     }
 
     func withBackend(
         _ reading: Reading, _ mode: BuildRequest.Mode,
         _ body: @escaping @Sendable (BuildBackend) async throws -> BuildOutcome
     ) async throws -> BuildOutcome {
-        let client = try environment.openMesh()
-        if let client { return try await client.run { try await withMesh(client, reading, mode, body) } }
+        if let outcome = try await environment.withMesh({ try await withMesh($0, reading, mode, body) }) {
+            return outcome
+        }
         if mode == .build { try environment.requireLocalExecution() }
         let fetcher = try environment.fetcher(opened.project)
         let (runner, repo) = (
             environment.host.runner(reading.sources.inputs, fetcher), try environment.repos.repo(opened, fetcher)
         )
+        let worker = environment.sharing(Worker(runner: runner), on: "") { layer, _ in
+            try await fetcher.bring([layer]) { _ in }
+        }
         let here = NodeArrival(
-            id: BuildMachine.ownNode, name: "", capacity: .init(run: limit ?? Self.slots, transfer: Self.transfersMax),
-            worker: Worker(runner: runner), platforms: HostPlatforms.detect())
+            id: BuildMachine.ownNode, name: "", capacity: .init(run: slots, transfer: Self.transfersMax),
+            worker: worker, platforms: HostPlatforms.detect())
         return try await body(
             BuildBackend(
                 fetcher: fetcher, repo: repo, nodes: Coordinator.Nodes([here]),
@@ -69,15 +75,15 @@ extension BuildSession {
     }
 
     private func withMesh(
-        _ client: MeshClient, _ reading: Reading, _ mode: BuildRequest.Mode,
+        _ connection: MeshConnection, _ reading: Reading, _ mode: BuildRequest.Mode,
         _ body: @escaping @Sendable (BuildBackend) async throws -> BuildOutcome
     ) async throws -> BuildOutcome {
-        let (mesh, inputs) = (MeshBuild(client, environment), reading.sources.inputs)
-        defer { mesh.nodes.end() }
+        let (mesh, client, inputs) = (MeshBuild(connection, environment), connection.client, reading.sources.inputs)
+        defer { mesh.workers.end() }
         let fetcher = try environment.fetcher(opened.project, elsewhere: mesh.layers, uploads: mesh.uploads)
         let runner = environment.host.runner(inputs, fetcher)
-        let nodes = try await mesh.join(
-            Worker(runner: runner), slots: limit ?? Self.slots,
+        let nodes = try mesh.join(
+            Worker(runner: runner), slots: slots,
             transfers: environment.repos.isLocal ? Self.transfersMax : Self.meshTransfersMax,
             fetcher, inputs, hasStapel: reading.sources.hasStapel, isDryRun: mode.isPlan)
         // An agent that happens to be there must not fail a step that older nodes run without one.
@@ -101,20 +107,19 @@ extension BuildSession {
             importChecksums: try importChecksums(mode, repo, fetcher, runner, remote: hashing),
             patchChecker: patchChecker(mode, fetcher, runner, remote: checking),
             isVerified: verifies || client.settings.verifies, note: mesh.note,
-            noteHolders: { mesh.layers.note($0, have: $1) }, cachePaths: client.settings.cachePaths)
+            noteHolders: { mesh.layers.note($0, have: $1) }, cachePaths: client.settings.cachePaths,
+            chainsSteps: environment.siblings == nil || !mesh.nodes.hasOlderNodes)
         if environment.repos.lockPlace.isMesh, mode == .build { try await mesh.requireLocks() }
         async let _: Void = mesh.reportOutages()
         async let _: Void = mesh.look(at: mode == .build ? ledger : nil)
-        return try await mesh.nodes.watched {
-            let outcome =
-                if mode == .build, let recording = BuildRecording(mesh, opened, reading.images.map(\.target)) {
-                    try await recording.run { try await body(backend) }
-                } else {
-                    try await body(backend)
-                }
-            if !environment.signals.isStopped { await repo?.summaries?.share() }
-            if let repo, ledger != nil, mode == .build, outcome.failure == nil { await mesh.sweep(repo) }
-            return outcome
-        }
+        let outcome =
+            if mode == .build, let recording = BuildRecording(mesh, opened, reading.images.map(\.target)) {
+                try await recording.run { try await body(backend) }
+            } else {
+                try await body(backend)
+            }
+        if !environment.signals.isStopped { await repo?.summaries?.share() }
+        if let repo, ledger != nil, mode == .build, outcome.failure == nil { await mesh.sweep(repo) }
+        return outcome
     }
 }

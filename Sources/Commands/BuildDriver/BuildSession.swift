@@ -54,7 +54,7 @@ package struct BuildSession {
         if !environment.repos.isLocal { try waitOutOutages(of: environment.repos.repository()) }
         if let meta = environment.repos.others.meta { try waitOutOutages(of: meta) }
         let sshWarnings = flags.checkBuiltImages ? [] : reading.sources.prepareSSH()
-        if opened.project.hasRepo { environment.report(.planned(sets: reading.sets, limit: limit)) }
+        if opened.project.hasRepo { environment.report(.planned(sets: reading.sets, limit: flags.hostLimit)) }
         for warning in reading.sources.dockerfiles.warnings + sshWarnings + reading.specs.warnings {
             environment.report(.warning(warning))
         }
@@ -168,11 +168,11 @@ package struct BuildSession {
         _ deliver: BuildDelivery = .nothing
     ) throws -> Coordinator {
         var request = BuildRequest(
-            targets: reading.images.map(\.target), mode: mode, tasksLimit: limit, keepsGoing: flags.keepGoing,
+            targets: reading.images.map(\.target), mode: mode, tasksLimit: flags.nodeLimit, keepsGoing: flags.keepGoing,
             runsAhead: backend.nodes.expectsOthers, durations: durations,
             retries: mode.isPlan ? 0 : BuildRequest.retriesMax, repo: environment.repos.name(of: opened.project),
             beganAt: Clock.milliseconds())
-        (request.workerWait, request.chainsSteps) = (backend.nodes.workerWait, backend.nodes.stealing == nil)
+        (request.workerWait, request.chainsSteps) = (backend.nodes.workerWait, backend.chainsSteps)
         let start = ContinuousClock.now
         var world = Coordinator.World(
             frontend: try frontend(reading, mode, on: backend),
@@ -210,11 +210,5 @@ package struct BuildSession {
                         + "requires a registry: use --repo, or another type")
             }
         }
-    }
-
-    /// Stages at once: werf's limit, one with --no-parallel, as many as make sense without a limit.
-    var limit: Int? {
-        guard flags.parallel else { return 1 }
-        return flags.parallelTasksLimit > 0 ? flags.parallelTasksLimit : nil
     }
 }

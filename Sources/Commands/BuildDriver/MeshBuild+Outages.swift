@@ -21,8 +21,8 @@ extension MeshBuild {
     func waitForWorker() async throws {
         guard let wait = workerWait, case .noCapacity = nodes.outage else { return }
         environment.report(.warning("an image's files must be read on a node: \(wait)"))
-        nodes.countWaiting(1)
-        defer { nodes.countWaiting(-1) }
+        workers.countWaiting(1)
+        defer { workers.countWaiting(-1) }
         let deadline = ContinuousClock.now + wait.limit
         while case .noCapacity = nodes.outage {
             guard .now < deadline else { throw UsageError(wait.timeout) }
@@ -56,7 +56,7 @@ extension MeshBuild {
     /// Reports each outage that begins during the build, until the task is cancelled.
     func reportOutages() async {
         var reported = nodes.outage?.summary
-        while (try? await Task.sleep(for: Self.outageInterval)) != nil {
+        while (try? await Task.sleep(for: Self.outageInterval * slowdown)) != nil {
             let outage = nodes.outage
             defer { reported = outage?.summary }
             guard let outage, outage.summary != reported else { continue }

@@ -32,6 +32,7 @@ import Tasks
 struct MeshBuild {
     let client: MeshClient
     let nodes: MeshNodes
+    let workers: BuildNodes
     let layers: PeerLayers
     let uploads: MeshUploads
     let environment: BuildEnvironment
@@ -41,17 +42,17 @@ struct MeshBuild {
     /// Of the build, as nodes know it.
     var name: String { summary.id }
 
-    init(_ client: MeshClient, _ environment: BuildEnvironment) {
-        let logger = environment.host.logger
+    /// The factor by which the build polls less often, so that a server's many builds cost about as much as 16.
+    var slowdown: Int { max(nodes.buildCount / 16, 1) }
+
+    init(_ connection: MeshConnection, _ environment: BuildEnvironment) {
+        let (client, nodes, logger) = (connection.client, connection.nodes, environment.host.logger)
         self.client = client
         self.environment = environment
         summary = BuildSummary(
             owner: client.links.system.name, buildClass: client.settings.buildClass, nonce: UUID().uuidString)
-        let nodes = MeshNodes(
-            client.links, join: client.join, buildClass: client.settings.buildClass,
-            allowsEmulation: client.settings.emulates
-        ) { try await Task.sleep(for: $0) }
         self.nodes = nodes
+        workers = BuildNodes(nodes, build: summary.id)
         layers = PeerLayers(
             store: environment.store, links: client.links, threads: environment.threads, nodes: { nodes.holders },
             beliefs: AskedBeliefs(client.links) { nodes.holders }, distrust: Distrust(logger: logger), logger: logger)
@@ -64,8 +65,11 @@ struct MeshBuild {
     func join(
         _ own: any WorkerLink, slots: Int, transfers: Int, _ fetcher: LayerFetcher, _ inputs: InputTable,
         hasStapel: Bool, isDryRun: Bool
-    ) async throws -> Coordinator.Nodes {
-        let nodes = nodes
+    ) throws -> Coordinator.Nodes {
+        let own = environment.sharing(own, on: "") { [layers] layer, holder in
+            layers.note([holder], have: layer.diffID)
+            try await fetcher.bring([layer]) { _ in }
+        }
         let build = remoteBuild(fetcher, inputs)
         let (work, ownSlots) =
             environment.obstacle == nil ? (workHere, min(slots, client.settings.slots)) : (.never, 0)
@@ -84,17 +88,25 @@ struct MeshBuild {
         } else {
             standby.capacity.run = 0
         }
-        nodes.whenAlone(work == .auto ? (alone: here, withOthers: standby) : nil)
-        let arrivals = await nodes.start { [note = self.note] in
-            NotingWorker(worker: RemoteWorker(build, at: $0), note: note)
+        workers.whenAlone(work == .auto ? (alone: here, withOthers: standby) : nil)
+        let arrivals = workers.start { [environment, layers, note = self.note] node in
+            let remote = RemoteWorker(build, at: node.address)
+            var worker: any WorkerLink = NotingWorker(worker: remote, note: note)
+            if let limits = environment.siblings?.olderNodes,
+                build.links.system.protocolVersion(of: node.name) ?? .max < ProtocolVersion.slotOffers
+            {
+                worker = ThrottledWorker(worker: worker, node: node.name, limits: limits)
+            }
+            return environment.sharing(worker, on: node.name) { layer, holder in
+                layers.note([holder], have: layer.diffID)
+                try await remote.provide(layer, from: holder)
+            }
         }
         try checkOutage(isDryRun: isDryRun)
-        let first = nodes.own ?? (work == .always ? here : standby)
-        var all = Coordinator.Nodes([first] + arrivals, changes: nodes.changes) { try await Task.sleep(for: $0) }
-        all.noteBacklog = nodes.reportDemand(of: name) { [siblings = environment.siblings] in
-            siblings?.stealing.buildCount ?? 0 > 1
-        }
-        (all.workerWait, all.stealing) = (workerWait, environment.siblings?.stealing)
+        let first = workers.own ?? (work == .always ? here : standby)
+        var all = Coordinator.Nodes([first] + arrivals, changes: workers.changes) { try await Task.sleep(for: $0) }
+        all.noteDemand = workers.note
+        all.workerWait = workerWait
         return all
     }
 
@@ -105,9 +117,7 @@ struct MeshBuild {
             nodeName: { [nodes] in nodes.name(of: $0) }, newName: { UUID().uuidString.lowercased() },
             buildClass: client.settings.buildClass, verdicts: client.verdicts,
             sshExchange: { try inputs.sshExchange($0) })
-        (build.signedSteps, build.movesSuppliedOrders) = (
-            environment.siblings?.signedSteps, environment.siblings != nil
-        )
+        build.signedSteps = environment.siblings?.signedSteps
         return build
     }
 

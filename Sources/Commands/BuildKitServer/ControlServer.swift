@@ -3,7 +3,6 @@ import BlobStore
 package import BuildDriver
 import CommandSupport
 import GRPC
-import Glibc
 import Logging
 import MeshAccess
 import NodeDaemon
@@ -15,7 +14,6 @@ import Transport
 package struct ControlServer: Sendable {
     /// Between two readings of the TLS files.
     private static let reloadInterval = Duration.seconds(30)
-    private static let descriptorsWanted: rlim_t = 65_536
 
     private let evictor: StoreEvictor
     private let options: ServerOptions
@@ -36,8 +34,8 @@ package struct ControlServer: Sendable {
 
     /// - Parameter ready: gets the command that makes this server a builder of buildx, once it listens.
     package func run(ready: @escaping @Sendable (_ command: String) -> Void) async throws {
-        Self.raiseDescriptorLimit()
-        // Each build opens the mesh anew; a config that none could use is refused here.
+        DescriptorLimit.raise()
+        // Each build reads the config anew; one that none could use is refused here.
         let mesh = try environment.openMesh()
         if mesh == nil { try environment.requireLocalExecution() }
         try environment.store.pins.declareComplete()
@@ -75,16 +73,6 @@ package struct ControlServer: Sendable {
         let running = Task { await listener.run() }
         environment.signals.call { running.cancel() }
         await running.value
-    }
-
-    /// Each target of bake holds a session and connections of its own, and shells often start with a soft limit of 1,024.
-    private static func raiseDescriptorLimit() {
-        let resource = __rlimit_resource_t(RLIMIT_NOFILE.rawValue)
-        var limit = rlimit()
-        // Safety: the calls only read and fill in `limit`.
-        guard unsafe getrlimit(resource, &limit) == 0 else { return }
-        limit.rlim_cur = max(limit.rlim_cur, min(limit.rlim_max, descriptorsWanted))
-        _ = unsafe setrlimit(resource, &limit)
     }
 
     private func reload(_ tls: CurrentTLSContext, from gate: CallerGate, _ mesh: MeshClient) async {

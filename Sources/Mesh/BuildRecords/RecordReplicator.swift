@@ -46,11 +46,15 @@ package final class RecordReplicator: Sendable {
     }
 
     /// Runs until it is cancelled.
-    package func run() async {
+    ///
+    /// - Parameter slowdown: the factor by which the interval is longer now. Heartbeats limit it to 10.
+    package func run(slowdown: @escaping @Sendable () -> Int = { 1 }) async {
         await withDiscardingTaskGroup { group in
             for slot in 0..<Self.replicaCount {
                 group.addTask {
-                    while (try? await self.recorder.clock.sleep(Self.interval)) != nil { _ = await self.catchUp(slot) }
+                    while (try? await self.recorder.clock.sleep(Self.interval * min(slowdown(), 10))) != nil {
+                        _ = await self.catchUp(slot)
+                    }
                 }
             }
         }

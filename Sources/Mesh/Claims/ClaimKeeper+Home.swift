@@ -59,7 +59,8 @@ extension ClaimKeeper {
     package func release(_ releases: ClaimReleases, from node: String) {
         tell(
             releases.releases.map {
-                .released(Claimant(node: node, number: $0.number), $0.key, isMade: $0.isMade)
+                let claimant = Claimant(node: node, number: $0.number)
+                return $0.isMoved ? .moved(claimant, $0.key) : .released(claimant, $0.key, isMade: $0.isMade)
             })
     }
 

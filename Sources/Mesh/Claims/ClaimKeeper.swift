@@ -92,9 +92,12 @@ package final class ClaimKeeper: Sendable {
     ///   - waits: called once, when it can't begin at once: because of a node, or of a home that is new.
     ///   - take: the result that a node has; nil when it has none, or it does not fit.
     ///   - build: `isMade`: this node remembers the result. It is not begun after a cancellation.
+    ///   - follows: called whenever the home says that another build holds the claim.
+    ///   - isMoved: whether the value of `build` means that the step moves to another node with its claim.
     package func once<Value: Sendable>(
         _ want: ClaimWant, waits: (String?) -> Void = { _ in }, take: (String) async throws -> Value?,
-        build: () async -> (value: Value, isMade: Bool)
+        build: () async -> (value: Value, isMade: Bool), follows: () -> Void = {},
+        isMoved: (Value) -> Bool = { _ in false }
     ) async throws -> Value {
         var order = ClaimOrder(number: state.withLock { $0.newNumber() }, want: want, at: world.clock.now())
         defer { end(order) }
@@ -106,6 +109,7 @@ package final class ClaimKeeper: Sendable {
             case .ask(let time):
                 event = try await ask(&order, time)
                 if let holder = order.noteWaiting(event) { waits(holder) }
+                if case .answered(.held) = event { follows() }
             case .pause(let time):
                 try await world.clock.sleep(time)
                 event = .waited
@@ -120,6 +124,7 @@ package final class ClaimKeeper: Sendable {
                 begin(&order, isGranted: isGranted)
                 let (value, isMade) = await build()
                 order.isMade = isMade
+                order.isMoved = isMoved(value)
                 return value
             }
             action = order.wait.step(event, at: world.clock.now())
@@ -202,7 +207,7 @@ package final class ClaimKeeper: Sendable {
     private func end(_ order: ClaimOrder) {
         guard order.isHeld || order.isOpen else { return }
         let release = ClaimRelease(
-            number: order.number, key: order.want.key, isMade: order.isHeld && order.isMade)
+            number: order.number, key: order.want.key, isMade: order.isHeld && order.isMade, isMoved: order.isMoved)
         change { $0.hold(.ended(release)) }
     }
 

@@ -86,6 +86,7 @@ struct ClaimOrder: Sendable {
     var isOpen = false
     var isHeld = false
     var isMade = false
+    var isMoved = false
     private var isWaiting = false
 
     init(number: UInt64, want: ClaimWant, at now: Duration) {

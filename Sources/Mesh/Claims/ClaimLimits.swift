@@ -4,7 +4,7 @@ package struct ClaimLimits: Sendable {
     /// Stages that are claimed or waited for at one home.
     package var claimsMax = 100_000
     /// Orders that wait for one claim.
-    package var waitersMax = 1_000
+    package var waitersMax = 10_000
     /// Orders that hold one claim beside each other: copies, and those that two homes granted.
     package var holdersMax = 16
     /// Results of which a home knows who has them.
@@ -15,6 +15,8 @@ package struct ClaimLimits: Sendable {
     package var viewsMax = 16
     /// A claim that is not refreshed for so long is dead; so is the wish of one who does not ask again.
     package var deadAfter = Duration.seconds(6)
+    /// The claim of a recalled step stays with its build for so long, while the next node fetches the inputs.
+    package var moveTime = Duration.seconds(15)
     /// A new home of a digest grants nothing for so long: who holds it comes forward meanwhile.
     package var settleTime = Duration.seconds(3)
     /// A result of which nobody has to be told again.

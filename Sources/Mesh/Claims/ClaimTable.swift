@@ -14,6 +14,8 @@ package struct ClaimTable: Sendable {
         /// A holder lives. One that this home does not know of comes forward.
         case refreshed(Claimant, ClaimWant)
         case released(Claimant, ClaimKey, isMade: Bool)
+        /// The holder's step moves to another node. A waiter that got the claim might be on a busy node, too.
+        case moved(Claimant, ClaimKey)
         case viewed(Homes)
         /// Needed every now and then: see `ClaimLimits.pauseMax`.
         case tick
@@ -28,6 +30,7 @@ package struct ClaimTable: Sendable {
         let build: String
         let isCopy: Bool
         var seenAt: Duration
+        var isMoving = false
     }
 
     struct Waiter: Sendable {
@@ -78,6 +81,7 @@ package struct ClaimTable: Sendable {
             return effects
         case .released(let claimant, let key, let isMade):
             return expire([key]) + release(claimant, key, isMade: isMade)
+        case .moved(let claimant, let key): return expire([key]) + move(claimant, key)
         case .viewed(let homes): return view(homes)
         case .tick: return expire(Array(entries.keys))
         }
@@ -117,6 +121,11 @@ package struct ClaimTable: Sendable {
         if let node = results[key], !want.refusesResults, !want.isCopy {
             drop(waiter: claimant, key)
             return tell(.made(at: node))
+        }
+        if let place = entry.holders.firstIndex(where: { $0.isMoving && $0.build == want.build }) {
+            entries[key]?.holders[place] = Holder(claimant: claimant, build: want.build, isCopy: false, seenAt: now)
+            drop(waiter: claimant, key)
+            return tell(.granted)
         }
         if want.isCopy || entry.holders.contains(where: { $0.build == want.build }) {
             return tell(hold(claimant, want, isCopy: true) ? .granted : .full)
@@ -190,6 +199,15 @@ package struct ClaimTable: Sendable {
         guard hold(claimant, want, isCopy: want.isCopy) else { return }
         counts.registered += 1
         if !want.isCopy, holders.contains(where: { !$0.isCopy && $0.build != want.build }) { counts.rivals += 1 }
+    }
+
+    /// The next node may have asked, or even finished, before this arrives.
+    private mutating func move(_ claimant: Claimant, _ key: ClaimKey) -> [Effect] {
+        guard holders(of: key) == [claimant], results[key] == nil else { return release(claimant, key, isMade: false) }
+        ended.add(Ended(claimant: claimant, key: key), true, at: now)
+        entries[key]?.holders[0].isMoving = true
+        entries[key]?.holders[0].seenAt = now + limits.moveTime - limits.deadAfter
+        return []
     }
 
     private mutating func release(_ claimant: Claimant, _ key: ClaimKey, isMade: Bool) -> [Effect] {

@@ -12,7 +12,7 @@ import SystemPackage
 package import TLS
 import Tasks
 
-package struct MeshClient {
+package struct MeshClient: Sendable {
     package typealias Warning = @Sendable (String) -> Void
 
     package let settings: ClientSettings
@@ -37,7 +37,7 @@ package struct MeshClient {
         return try MeshClient(settings, logger, warn: warn)
     }
 
-    init(_ settings: ClientSettings, _ logger: Logger, warn: @escaping Warning) throws {
+    package init(_ settings: ClientSettings, _ logger: Logger, warn: @escaping Warning) throws {
         self.settings = settings
         self.warn = warn
         let authority = try AuthorityCertificate(file: FilePath(settings.authority))

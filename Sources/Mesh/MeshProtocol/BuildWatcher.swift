@@ -1,7 +1,8 @@
-// The coordinator's ear: it hears what the stages of its build say on other nodes.
+// The client's actor to which a node sends the events of one request.
 package import Distributed
 package import RPC
 package import Reports
+package import Scheduling
 package import Stages
 
 package distributed actor BuildWatcher {
@@ -13,12 +14,14 @@ package distributed actor BuildWatcher {
     private let hear: @Sendable (BuildEvent) -> Void
     private let began: @Sendable (StageTitle) -> Void
     private let made: @Sendable (StageResult) -> Void
+    private let waits: @Sendable (Scheduler.Wait) -> Void
     private let forwarding: SSHForwarding?
     private let shell: Shell?
 
     package init(
         actorSystem: MeshSystem, hear: @escaping @Sendable (BuildEvent) -> Void,
         began: @escaping @Sendable (StageTitle) -> Void, made: @escaping @Sendable (StageResult) -> Void,
+        waits: @escaping @Sendable (Scheduler.Wait) -> Void = { _ in },
         forwarding: SSHForwarding? = nil, shell: Shell? = nil
     ) {
         self.forwarding = forwarding
@@ -26,6 +29,7 @@ package distributed actor BuildWatcher {
         self.hear = hear
         self.began = began
         self.made = made
+        self.waits = waits
         self.actorSystem = actorSystem
     }
 
@@ -37,11 +41,13 @@ package distributed actor BuildWatcher {
         _ name: String, on system: MeshSystem, forwarding: SSHForwarding? = nil, shell: Shell? = nil,
         hear: @escaping @Sendable (BuildEvent) -> Void,
         began: @escaping @Sendable (StageTitle) -> Void = { _ in },
-        made: @escaping @Sendable (StageResult) -> Void = { _ in }
+        made: @escaping @Sendable (StageResult) -> Void = { _ in },
+        waits: @escaping @Sendable (Scheduler.Wait) -> Void = { _ in }
     ) -> BuildWatcher {
         MeshSystem.$actorName.withValue(name) {
             BuildWatcher(
-                actorSystem: system, hear: hear, began: began, made: made, forwarding: forwarding, shell: shell)
+                actorSystem: system, hear: hear, began: began, made: made, waits: waits, forwarding: forwarding,
+                shell: shell)
         }
     }
 
@@ -52,6 +58,7 @@ package distributed actor BuildWatcher {
             if case .stageStarted(let title) = event { began(title) } else { hear(event) }
         }
         for result in events.made { made(result) }
+        if let wait = events.wait { waits(wait) }
     }
 
     package distributed func terminal(_ request: TerminalRequest) async throws -> TerminalReply {

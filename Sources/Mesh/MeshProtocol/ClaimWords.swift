@@ -99,10 +99,13 @@ package struct ClaimRelease: Hashable, Sendable {
     package let key: ClaimKey
     /// The node has the result, and remembers it.
     package let isMade: Bool
+    /// The step was recalled, and its build is about to claim it from another node.
+    package let isMoved: Bool
 
-    package init(number: UInt64, key: ClaimKey, isMade: Bool) {
+    package init(number: UInt64, key: ClaimKey, isMade: Bool, isMoved: Bool = false) {
         self.number = number
         self.key = key
         self.isMade = isMade
+        self.isMoved = isMoved
     }
 }

@@ -1,6 +1,7 @@
 // What a stage says, on its way to the one who watches it: in order, a batch at a time, and never more than a bound.
 import RPC
 package import Reports
+package import Scheduling
 package import Stages
 import Synchronization
 
@@ -22,6 +23,9 @@ package final class EventQueue: Sendable {
         var events: ArraySlice<BuildEvent> = []
         /// Results are not dropped while somebody listens: a shard has few.
         var made: [StageResult] = []
+        /// A change that was not sent yet. It is about the stage after those in `made`.
+        var wait: Scheduler.Wait?
+        var recall: (@Sendable () -> Void)?
         var byteCount = 0
         var output = OutputCounts()
         /// Lines that were dropped since the last event that waits.
@@ -74,10 +78,24 @@ package final class EventQueue: Sendable {
         let reader = state.withLock { state -> CheckedContinuation<Void, Never>? in
             guard !state.isFinished, !state.isDeaf else { return nil }
             state.made.append(result)
+            state.wait = nil
             return state.takeReader()
         }
         reader?.resume()
     }
+
+    /// - Parameter recall: takes the stage out of the node's queue.
+    package func setWait(_ wait: Scheduler.Wait, recall: (@Sendable () -> Void)?) {
+        let reader = state.withLock { state -> CheckedContinuation<Void, Never>? in
+            guard !state.isFinished, !state.isDeaf else { return nil }
+            state.wait = wait
+            state.recall = recall
+            return state.takeReader()
+        }
+        reader?.resume()
+    }
+
+    func recall() { state.withLock { $0.recall }?() }
 
     /// What comes now may be dropped: whoever can wait does. Never while nobody listens.
     package var isFull: Bool {
@@ -127,7 +145,7 @@ package final class EventQueue: Sendable {
     private func next() async -> StageEvents? {
         while true {
             let (batch, isFinished) = state.withLock { (take(&$0), $0.isFinished || $0.isDeaf) }
-            if !batch.events.isEmpty || !batch.made.isEmpty { return batch }
+            if !batch.events.isEmpty || !batch.made.isEmpty || batch.wait != nil { return batch }
             if isFinished { return nil }
             await wait()
         }
@@ -136,7 +154,8 @@ package final class EventQueue: Sendable {
     private func wait() async {
         await withCheckedContinuation { reader in
             let isReady = state.withLock { state -> Bool in
-                guard state.events.isEmpty, state.made.isEmpty, !state.isFinished, !state.isDeaf else { return true }
+                guard state.events.isEmpty, state.made.isEmpty, state.wait == nil, !state.isFinished, !state.isDeaf
+                else { return true }
                 state.reader = reader
                 return false
             }
@@ -160,7 +179,7 @@ package final class EventQueue: Sendable {
             batch += state.events
             (state.events, state.byteCount) = ([], 0)
             defer { state.made = [] }
-            return StageEvents(batch, made: state.made)
+            return StageEvents(batch, made: state.made, wait: state.wait.take())
         }
         return StageEvents(batch)
     }

@@ -11,6 +11,8 @@ package distributed actor NodeDesk {
     package static let name = MeshAddress.nodeActor
 
     private let services: any NodeServices
+    /// The running calls of `perform`, by their watchers.
+    private var shards: [MeshAddress: EventQueue] = [:]
 
     package init(services: any NodeServices, actorSystem: MeshSystem) {
         self.services = services
@@ -116,6 +118,8 @@ package distributed actor NodeDesk {
             id: MeshAddress(node: caller, actor: order.watcher), using: actorSystem)
         let events = EventQueue(
             of: order.order.title, sshAgents: ForwardedAgents(watcher: watcher, call: IncomingCall.current))
+        shards[watcher.id] = events
+        defer { shards[watcher.id] = nil }
         return await withDiscardingTaskGroup(returning: ShardOutcome.self) { [services] group in
             group.addTask { [clock = actorSystem.clock] in
                 await events.deliver { batch in try await Self.whenNotBusy(clock) { try await watcher.heard(batch) } }
@@ -123,6 +127,20 @@ package distributed actor NodeDesk {
             let outcome = await services.perform(order, events: events)
             events.finish()
             return outcome
+        }
+    }
+
+    /// Ends the caller's `perform` with `recalled` if its step is queued, and otherwise does nothing.
+    package distributed func recall(_ request: RecallRequest) async throws {
+        shards[MeshAddress(node: try caller().name, actor: request.watcher)]?.recall()
+    }
+
+    /// The call lasts as long as the request and the reservation: cancelling it ends either.
+    package distributed func offerSlot(_ request: SlotRequest) async throws {
+        let peer = try caller()
+        let taker = try SlotTaker.resolve(id: MeshAddress(node: peer.name, actor: request.taker), using: actorSystem)
+        await services.offerSlot(request, to: peer) {
+            (try? await taker.offered().build).flatMap { $0.isEmpty ? nil : $0 }
         }
     }
 
@@ -167,6 +185,8 @@ extension NodeDesk {
         target(
             "node.perform/1", "C7performyAA12ShardOutcomeVAA12ShippedOrderVYaKFTE", [.node, .client],
             .seconds(24 * 60 * 60)),
+        target("node.recall/1", "C6recallyyAA13RecallRequestVYaKFTE", [.node, .client], .seconds(30)),
+        target("node.offerSlot/1", "C9offerSlotyyAA0F7RequestVYaKFTE", [.node, .client], .seconds(24 * 60 * 60)),
         target("node.claim/1", "C5claimyAA12ClaimAnswersVAA0F5QueryVYaKFTE", [.node], .seconds(10))
             .inlined(on: NodeDesk.self) { try await $0.claim($1.decodeNextArgument()) },
         target("node.refreshClaims/1", "C13refreshClaimsyyAA12ClaimRefreshVYaKFTE", [.node], .seconds(10))

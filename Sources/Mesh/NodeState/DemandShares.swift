@@ -1,29 +1,31 @@
-// What a client tells each node of its build: a share of its backlog, and how many slots it has on the others.
+// What a client tells each node: a share of its backlog, and how many slots its build has on the others.
 package import MeshProtocol
 
+/// A process with several builds reports their sum, under the name of the oldest.
 package struct DemandShares: Sendable {
-    private let build: String
-    /// Ready stages that were not sent to any node.
-    package var backlog = 0
-    /// Other work that waits for a worker.
-    var waiting = 0
-    /// Nodes would hold freed slots idle for one target of a bake, against its others that have a step elsewhere.
-    var hasSiblings = false
-    /// By node that accepted its last report: the slots that the build had there.
+    /// By node that accepted the last report: the slots that the build had there.
     private var running: [String: Int] = [:]
+    /// By node, the build that it was last told of.
+    private var reported: [String: String] = [:]
 
-    package init(build: String) { self.build = build }
+    package init() {}
 
-    /// The shares of all nodes add up to the backlog.
-    package func report(to node: String) -> BuildDemand {
+    /// The reports to send in order. The shares of all nodes add up to the backlog.
+    ///
+    /// - Parameter builds: oldest first.
+    package mutating func reports(to node: String, of builds: [(name: String, backlog: Int)]) -> [BuildDemand] {
+        guard let build = builds.first?.name else { return [] }
         let others = running.filter { $0.key != node }
-        let (share, rest) = (backlog + waiting).quotientAndRemainder(dividingBy: others.count + 1)
+        let (share, rest) = builds.reduce(0) { $0 + $1.backlog }.quotientAndRemainder(dividingBy: others.count + 1)
         let position = others.keys.count { $0 < node }
         // The others do not leave it a share until it has answered once.
         let isCounted = running[node] != nil
-        return BuildDemand(
+        let demand = BuildDemand(
             build: build, backlog: isCounted ? share + (position < rest ? 1 : 0) : 0,
-            runningElsewhere: hasSiblings ? 0 : others.values.reduce(0, +))
+            runningElsewhere: builds.count > 1 ? 0 : others.values.reduce(0, +))
+        guard let ended = reported.updateValue(build, forKey: node), ended != build else { return [demand] }
+        // A node keeps a report while the connection lasts.
+        return [BuildDemand(build: ended, backlog: 0, runningElsewhere: 0), demand]
     }
 
     /// - Parameter answer: nil for a node that is lost or did not accept the report.

@@ -1,10 +1,12 @@
 // What a client last heard of one node.
 import MeshProtocol
 import Scheduling
+import Solver
 import Stages
 
 struct KnownNode {
     let number: Scheduler.NodeID
+    let name: String
     var address: PeerAddress
     var isPresent = false
     /// Why it takes no work; nil when it does.
@@ -18,9 +20,35 @@ struct KnownNode {
     /// The node that took over its results.
     var successor = ""
     var hasSlots = true
+    var capacity = Scheduler.NodeCapacity(run: 0, transfer: 0)
+    /// Where in the list of builds the next report of its load begins.
+    var cursor = 0
 
-    mutating func update(from card: NodeCard) {
-        (dashboardURL, interpreters, hasSlots) = (card.dashboardURL, card.interpreters, card.slots > 0)
-        (classes, successor) = (card.classSlots.map(\.buildClass), card.successor)
+    /// Gives whether more than its load has changed for a scheduler.
+    mutating func update(from answer: NodeDiscovery.Answer, for buildClass: String, allowsEmulation: Bool) -> Bool {
+        let (card, before) = (answer.card, self)
+        address = answer.address
+        isPresent = true
+        refusal = card.refusal(of: buildClass)
+        version = answer.version
+        interpreters = card.interpreters
+        platforms = allowsEmulation ? card.platforms : card.platforms?.withoutEmulation
+        classes = card.classSlots.map(\.buildClass)
+        dashboardURL = card.dashboardURL
+        successor = card.successor
+        hasSlots = card.slots > 0
+        capacity = Scheduler.NodeCapacity(
+            run: refusal == nil ? card.slots(of: buildClass) : 0, transfer: 0, memory: card.memoryBytes,
+            busy: before.capacity.busy, versions: ProtocolVersion.oldest...version, capabilities: interpreters.rawValue)
+        capacity.offersSlots = version >= ProtocolVersion.slotOffers
+        defer { capacity.busy = card.orders(inSlotsOf: buildClass) }
+        return !before.isPresent
+            || (capacity, platforms, address) != (before.capacity, before.platforms, before.address)
+    }
+
+    func arrival(_ makeWorker: (NodePlace) -> any WorkerLink) -> NodeArrival {
+        NodeArrival(
+            id: number, name: name, capacity: capacity, worker: makeWorker(NodePlace(name: name, address: address)),
+            platforms: platforms)
     }
 }

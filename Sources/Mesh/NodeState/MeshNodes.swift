@@ -1,21 +1,20 @@
-// The nodes that work for a client's build: found through any of them, watched until the build's end.
+// The nodes of a client's mesh: found through any of them, and polled once for all builds of the process.
 import MeshProtocol
 import RPC
 import Scheduling
-package import Solver
+import Solver
 import Stages
 import Synchronization
 
-/// Numbers the nodes, makes their workers, and tells the coordinator which join and leave.
+/// Numbers the nodes, and tells each `BuildNodes` which join and leave. It does so under its lock, to keep the order.
 package final class MeshNodes: Sendable {
     private struct State {
         var nodes: [String: KnownNode] = [:]
         /// The coordinator's own process is 0.
         var next: UInt32 = 1
-        var makeWorker: (@Sendable (PeerAddress) -> any WorkerLink)?
-        var own: (alone: NodeArrival, withOthers: NodeArrival)?
-        /// Nil where nodes get no reports.
-        var demand: DemandShares?
+        /// Oldest first.
+        var builds: [BuildNodes] = []
+        var demand = DemandShares()
 
         var coverage: MeshCoverage {
             nodes.values.filter { $0.isPresent && $0.refusal == nil }.reduce(into: MeshCoverage()) {
@@ -23,16 +22,19 @@ package final class MeshNodes: Sendable {
             }
         }
 
-        var ownArrival: NodeArrival? { own.map(coverage.remainder) }
-
-        /// The same, if it is another than it was with `before`.
-        func ownArrival(after before: MeshCoverage) -> NodeArrival? { before == coverage ? nil : ownArrival }
+        func tellCoverage(changedFrom before: MeshCoverage) {
+            let now = coverage
+            if now != before { for build in builds { build.tell(now) } }
+        }
     }
 
     private typealias Answer = NodeDiscovery.Answer
 
     /// The time between two polls.
     private static let lookInterval = Duration.seconds(1)
+    /// The builds that one poll tells of a node's load, in turns. Offers correct the placements of the others. Each has
+    /// its turn within 8 polls, as a build that the node has refused waits for it.
+    private static func loadListeners(of builds: Int) -> Int { min(builds, max(16, builds / 8 + 1)) }
 
     private let links: any NodeLinks
     private let discovery: NodeDiscovery
@@ -40,8 +42,7 @@ package final class MeshNodes: Sendable {
     private let allowsEmulation: Bool
     private let sleep: @Sendable (Duration) async throws -> Void
     private let state = Mutex(State())
-    package let changes: AsyncStream<NodeChange>
-    private let sender: AsyncStream<NodeChange>.Continuation
+    let slotRequests: SlotRequests
 
     package init(
         _ links: any NodeLinks, join: [PeerAddress], buildClass: String, allowsEmulation: Bool = true,
@@ -52,8 +53,7 @@ package final class MeshNodes: Sendable {
         self.buildClass = buildClass
         self.allowsEmulation = allowsEmulation
         self.sleep = sleep
-        // Changes of membership; the coordinator takes each at once.
-        (changes, sender) = AsyncStream.makeStream(bufferingPolicy: .unbounded)
+        slotRequests = SlotRequests(links.system, buildClass: buildClass)
     }
 
     package func name(of number: UInt32) -> String? {
@@ -90,47 +90,34 @@ package final class MeshNodes: Sendable {
         state.withLock { $0.nodes.values.filter { $0.isPresent && !$0.dashboardURL.isEmpty }.map(\.dashboardURL).min() }
     }
 
-    /// Ready stages that were not sent to any node.
-    package var backlog: Int { state.withLock { $0.demand?.backlog ?? 0 } }
-
-    /// Adds work other than stages to the backlog that nodes are told.
-    package func countWaiting(_ change: Int) { state.withLock { $0.demand?.waiting += change } }
-
     package var hasNodeWithoutSlots: Bool { state.withLock { $0.nodes.values.contains { !$0.hasSlots } } }
 
-    /// What the coordinator's own process takes on when no node is left, and when there is one again.
-    package func whenAlone(_ own: (alone: NodeArrival, withOthers: NodeArrival)?) { state.withLock { $0.own = own } }
+    /// Whether a present node lacks `ProtocolVersion.slotOffers`.
+    package var hasOlderNodes: Bool {
+        state.withLock { $0.nodes.values.contains { $0.isPresent && !$0.capacity.offersSlots } }
+    }
 
-    /// The coordinator's own process beside the nodes that are there now; nil unless `whenAlone` was told.
-    package var own: NodeArrival? { state.withLock { $0.ownArrival } }
+    package var buildCount: Int { state.withLock { $0.builds.count } }
 
-    /// Reports to the nodes from now on; the result is to be told the build's backlog whenever it may have changed.
-    ///
-    /// - Parameter hasSiblings: whether the process runs other builds at the moment.
-    package func reportDemand(of build: String, hasSiblings: @escaping @Sendable () -> Bool = { false })
-        -> @Sendable (Int) -> Void
-    {
-        state.withLock { $0.demand = DemandShares(build: build) }
-        return { backlog in
-            let hasSiblings = hasSiblings()
-            self.state.withLock { state in
-                state.demand?.backlog = backlog
-                state.demand?.hasSiblings = hasSiblings
-            }
+    var coverage: MeshCoverage { state.withLock { $0.coverage } }
+
+    /// Gives the present nodes, in the order of their names.
+    func subscribe(_ build: BuildNodes) -> [KnownNode] {
+        state.withLock { state in
+            state.builds.append(build)
+            return state.nodes.values.filter(\.isPresent).sorted { $0.name < $1.name }
         }
     }
 
-    /// The nodes that answer at once, also those that take no work; empty when none does.
-    package func start(_ makeWorker: @escaping @Sendable (PeerAddress) -> any WorkerLink) async -> [NodeArrival] {
+    func unsubscribe(_ build: BuildNodes) { state.withLock { $0.builds.removeAll { $0 === build } } }
+
+    /// Finds the nodes that answer at once. Called once, before `watched`.
+    package func discover() async {
         links.hear { [weak self] in self?.lose($0.name, $0.reason) }
-        state.withLock { $0.makeWorker = makeWorker }
         // One that is reached at two addresses has answered twice.
         let answers = Dictionary(await discovery.firstAnswers(ask).map { ($0.name, $0) }) { $1 }
-        return answers.sorted { $0.key < $1.key }.compactMap { meet($0.value) }
+        for (_, answer) in answers.sorted(by: { $0.key < $1.key }) { meet(answer) }
     }
-
-    /// Drops the workers, which refer back to this object.
-    package func end() { state.withLock { ($0.makeWorker, $0.own) = (nil, nil) } }
 
     /// Runs `body` while the mesh is watched.
     package func watched<Value: Sendable>(_ body: @escaping @Sendable () async throws -> Value) async throws -> Value {
@@ -150,50 +137,49 @@ package final class MeshNodes: Sendable {
     }
 
     /// Watches until the task is cancelled.
-    package func run() async {
+    private func run() async {
         await withDiscardingTaskGroup { group in
+            group.addTask { await self.slotRequests.run { self.name(of: $0.raw) } }
             while (try? await sleep(Self.lookInterval)) != nil {
                 for (address, listsMembers) in discovery.beginPolls(present: holders.map(\.address)) {
                     group.addTask {
                         let answer = await self.ask(address, listsMembers: listsMembers)
                         self.discovery.endPoll(of: address)
                         guard let answer else { return }
-                        self.tell(answer)
+                        self.meet(answer)
                         await self.report(to: answer)
                     }
                 }
             }
             group.cancelAll()
         }
-        sender.finish()
-    }
-
-    private func tell(_ answer: Answer) {
-        if let arrival = meet(answer, tellsOwn: true) { sender.yield(.joined(arrival)) }
     }
 
     private func report(to node: Answer) async {
-        guard node.version >= BuildDemand.version, let demand = state.withLock({ $0.demand?.report(to: node.name) })
-        else { return }
-        let slots = try? await node.desk.report(demand)
-        state.withLock { state in
-            if state.nodes[node.name]?.isPresent == true { state.demand?.note(slots, from: node.name) }
+        guard node.version >= BuildDemand.version else { return }
+        let reports = state.withLock { state in
+            state.demand.reports(to: node.name, of: state.builds.map { ($0.build, $0.reportedBacklog) })
+        }
+        for report in reports {
+            let slots = try? await node.desk.report(report)
+            state.withLock { if $0.nodes[node.name]?.isPresent == true { $0.demand.note(slots, from: node.name) } }
         }
     }
 
     // MARK: Joining and leaving
 
     private func lose(_ name: String, _ reason: String) {
-        let changes = state.withLock { state -> [NodeChange] in
-            guard let known = state.nodes[name], known.isPresent else { return [] }
+        state.withLock { state in
+            guard let known = state.nodes[name], known.isPresent else { return }
             let before = state.coverage
             state.nodes[name]?.isPresent = false
-            state.demand?.note(nil, from: name)
-            let handover = state.nodes[known.successor].map { NodeChange.handedOver(known.number, to: $0.number) }
-            let own = state.ownArrival(after: before).map(NodeChange.joined)
-            return [handover, .left(known.number, .lost, reason: reason), own].compactMap(\.self)
+            state.demand.note(nil, from: name)
+            for build in state.builds {
+                if let heir = state.nodes[known.successor] { build.tell(.handedOver(known.number, to: heir.number)) }
+                build.tell(.left(known.number, .lost, reason: reason))
+            }
+            state.tellCoverage(changedFrom: before)
         }
-        for change in changes { sender.yield(change) }
     }
 
     /// Nil when no node answers there.
@@ -205,43 +191,27 @@ package final class MeshNodes: Sendable {
         }
     }
 
-    /// Gives the arrival of a node that takes work at every poll, since the coordinator may have dropped it meanwhile. A node
-    /// that takes none arrives once, for its step cache.
-    private func meet(_ answer: Answer, tellsOwn: Bool = false) -> NodeArrival? {
-        let met = note(answer, tellsOwn: tellsOwn)
+    private func meet(_ answer: Answer) {
+        state.withLock { note(answer, in: &$0) }
         // The link may have closed before the node was noted, and `lose` then ignored it.
-        guard links.system.linkedNodes.contains(answer.name) else {
-            lose(answer.name, "its connection closed during setup")
-            return nil
-        }
-        return met
+        if !links.system.linkedNodes.contains(answer.name) { lose(answer.name, "its connection closed during setup") }
     }
 
-    private func note(_ answer: Answer, tellsOwn: Bool) -> NodeArrival? {
-        let card = answer.card
-        let refusal = card.refusal(of: buildClass)
-        let platforms = allowsEmulation ? card.platforms : card.platforms?.withoutEmulation
-        let (number, isNew, drains, makeWorker, own) = state.withLock { state in
-            let (before, isNew) = (state.coverage, state.nodes[answer.name] == nil)
-            if isNew { state.next += 1 }
-            var known =
-                state.nodes[answer.name] ?? KnownNode(number: Scheduler.NodeID(state.next - 1), address: answer.address)
-            let drains = known.isPresent && refusal != nil && known.refusal == nil
-            (known.address, known.platforms) = (answer.address, platforms)
-            (known.isPresent, known.refusal, known.version) = (true, refusal, answer.version)
-            known.update(from: card)
-            state.nodes[answer.name] = known
-            return (known.number, isNew, drains, state.makeWorker, state.ownArrival(after: before))
+    /// A node that takes work arrives again and again, since a coordinator may have dropped it meanwhile. A node that takes
+    /// none arrives once, for its step cache.
+    private func note(_ answer: Answer, in state: inout State) {
+        let (coverage, before) = (state.coverage, state.nodes[answer.name])
+        var node = before ?? KnownNode(number: Scheduler.NodeID(state.next), name: answer.name, address: answer.address)
+        if before == nil { state.next += 1 }
+        let isChanged = node.update(from: answer, for: buildClass, allowsEmulation: allowsEmulation)
+        let listeners = isChanged ? state.builds.count : Self.loadListeners(of: state.builds.count)
+        node.cursor += listeners
+        state.nodes[answer.name] = node
+        if let refusal = node.refusal, let before, before.isPresent, before.refusal == nil {
+            for build in state.builds { build.tell(.left(node.number, .draining, reason: refusal)) }
         }
-        if let refusal, drains { sender.yield(.left(number, .draining, reason: refusal)) }
-        if let own, tellsOwn { sender.yield(.joined(own)) }
-        let slots = refusal == nil ? card.slots(of: buildClass) : 0
-        guard let makeWorker, slots > 0 || isNew else { return nil }
-        return NodeArrival(
-            id: number, name: answer.name,
-            capacity: .init(
-                run: slots, transfer: 0, memory: card.memoryBytes, busy: card.orders(inSlotsOf: buildClass),
-                versions: ProtocolVersion.oldest...answer.version, capabilities: card.interpreters.rawValue),
-            worker: makeWorker(answer.address), platforms: platforms)
+        state.tellCoverage(changedFrom: coverage)
+        guard node.capacity.run > 0 || before == nil else { return }
+        for turn in node.cursor - listeners..<node.cursor { state.builds[turn % state.builds.count].tell(node) }
     }
 }

@@ -1,6 +1,7 @@
 // How far a shard is that another node works on: what is made, and what the next stages stand on.
 package import MeshProtocol
 package import Reports
+package import Scheduling
 package import Solver
 package import Stages
 import Synchronization
@@ -10,6 +11,7 @@ package final class ShardProgress: Sendable {
     private struct State {
         var layers: [StageIndex: LayerName?] = [:]
         var count = 0
+        var wait = Scheduler.Wait.nothing
         var begun: Set<StageTitle> = []
     }
 
@@ -40,6 +42,15 @@ package final class ShardProgress: Sendable {
         if state.withLock({ $0.begun.insert(title).inserted }) { progress(.began(title)) }
     }
 
+    /// Reports what the first stage of `open` waits for.
+    package func setWait(_ wait: Scheduler.Wait, recall: StageRecall? = nil) {
+        state.withLock { state in
+            guard state.count < shard.count, wait != .nothing || state.wait != .nothing else { return }
+            state.wait = wait
+            progress(.waiting(state.count, wait, recall: recall))
+        }
+    }
+
     /// What the node is given next: the first stages of `open`, as they were sent.
     package func part(_ orders: [ShippedOrder]) -> Part {
         Part(progress: self, first: state.withLock { $0.count }, orders: orders)
@@ -51,6 +62,7 @@ package final class ShardProgress: Sendable {
             let order = order.order.filled(by: state.layers)
             try check(result, order)
             state.count += 1
+            state.wait = .nothing
             state.layers[order.stage] = .some(result.layer)
             progress(.made(number, result))
         }

@@ -1,4 +1,5 @@
 // Who may run on a node next: a value, fair between builds.
+import Digests
 import MeshProtocol
 import Scheduling
 
@@ -8,6 +9,8 @@ import Scheduling
 ///
 /// A build's next step arrives a moment after its last one ended, when a large build already waits. So a freed slot is held
 /// for its build for `Scheduler.slotHold`, against builds that have more slots and against no others.
+///
+/// A slot that no step here waits for is offered to a client whose step is queued elsewhere (MeshInternals.md#slot-offers).
 package struct SlotQueue: Sendable {
     package typealias Ticket = UInt64
 
@@ -16,6 +19,7 @@ package struct SlotQueue: Sendable {
         let build: String
         /// Bytes.
         var memory: Int64
+        let isFinal: Bool
     }
 
     private struct Hold: Sendable {
@@ -25,6 +29,7 @@ package struct SlotQueue: Sendable {
         let end: Int
     }
 
+    private let node: String
     private let slots: Int
     private let memory: Int64
     private var running: [Ticket: Waiter] = [:]
@@ -32,6 +37,7 @@ package struct SlotQueue: Sendable {
     private var last: Ticket = 0
     /// Oldest first; no more than there are free slots.
     private var holds: [Hold] = []
+    private var offers = SlotOffers()
     private var ticks = 0
     private var runningElsewhere: [String: Int] = [:]
 
@@ -41,28 +47,35 @@ package struct SlotQueue: Sendable {
     /// Orders that may wait; more are refused.
     package static let waitersMax = NodeCard.waitersMax
 
-    /// - Parameter memory: bytes.
-    package init(slots: Int, memory: Int64 = .max) { (self.slots, self.memory) = (slots, memory) }
+    /// - Parameters:
+    ///   - memory: bytes.
+    ///   - node: seeds the order of equal requests.
+    package init(slots: Int, memory: Int64 = .max, node: String = "") {
+        self.slots = slots
+        self.memory = memory
+        self.node = node
+    }
 
     package var runningCount: Int { running.count }
     package var waitingCount: Int { waiters.count }
 
     package func runningCount(of build: String) -> Int { running.values.count { $0.build == build } }
 
-    /// Nil when too many wait already.
-    package mutating func enter(_ build: String, memory: Int64 = 0) -> Ticket? {
+    /// Nil when too many wait already. The slot of a step that `isFinal` is not held.
+    package mutating func enter(_ build: String, memory: Int64 = 0, isFinal: Bool = false) -> Ticket? {
         guard waiters.count < Self.waitersMax else { return nil }
         last += 1
-        waiters.append(Waiter(ticket: last, build: build, memory: memory))
+        waiters.append(Waiter(ticket: last, build: build, memory: memory, isFinal: isFinal))
         return last
     }
 
-    /// Whether it runs, or waits, or was heard of at all; it is over now.
+    /// Ends a step or a request, in whatever state it is.
     package mutating func leave(_ ticket: Ticket) {
-        if let ended = running.removeValue(forKey: ticket), ticks > 0 {
+        if let ended = running.removeValue(forKey: ticket), ticks > 0, !ended.isFinal {
             holds.append(Hold(build: ended.build, memory: ended.memory, end: ticks + Self.holdTicks))
         }
         waiters.removeAll { $0.ticket == ticket }
+        offers.remove(ticket)
     }
 
     /// Once every `tickInterval`. A queue that gets no ticks holds no slots.
@@ -74,41 +87,100 @@ package struct SlotQueue: Sendable {
         self.runningElsewhere = runningElsewhere
     }
 
-    /// Those that run from now on.
+    /// The steps that run from now on, and the requests that are offered a slot.
     package mutating func grant() -> [Ticket] {
+        guard running.count < slots, !waiters.isEmpty || offers.count > 0 else { return [] }
         var granted: [Ticket] = []
-        var counts = running.values.reduce(into: runningElsewhere) { $0[$1.build, default: 0] += 1 }
+        for offer in offers.offered where offer.build != nil {
+            guard let index = waiters.firstIndex(where: { $0.build == offer.build }) else { continue }
+            offers.remove(offer.ticket)
+            if let ticket = start(index, keeping: []) { granted.append(ticket) }
+        }
+        var counts = slotsByBuild
         func rank(_ waiter: Waiter) -> (Int, Ticket) { (counts[waiter.build] ?? 0, waiter.ticket) }
         while running.count < slots, let next = waiters.indices.min(by: { rank(waiters[$0]) < rank(waiters[$1]) }) {
-            var waiter = waiters[next]
-            let kept = holds(against: waiter.build, counts)
-            let taken = running.values.map(\.memory) + kept.map { holds[$0].memory }
-            let free = taken.reduce(memory, -)
-            guard taken.count < slots, taken.isEmpty || waiter.memory <= free else { break }
-            if let own = holds.lastIndex(where: { $0.build == waiter.build }) {
-                // A COPY between two RUN steps keeps their memory for the build.
-                if waiter.memory == 0 { waiter.memory = min(holds[own].memory, free) }
-                holds.remove(at: own)
-            } else if running.count + holds.count >= slots,
-                let lost = holds.indices.first(where: { !kept.contains($0) })
-            {
-                holds.remove(at: lost)
-            }
-            waiters.remove(at: next)
-            running[waiter.ticket] = waiter
-            counts[waiter.build, default: 0] += 1
-            granted.append(waiter.ticket)
+            let build = waiters[next].build
+            guard let ticket = start(next, keeping: holds(against: counts[build] ?? 0, counts)) else { break }
+            counts[build, default: 0] += 1
+            granted.append(ticket)
+        }
+        while waiters.isEmpty, running.count + offers.offered.count < slots {
+            let before = self
+            guard let ticket = offers.offerNext(where: { before.isIdle(for: $0, counts) }) else { break }
+            granted.append(ticket)
         }
         return granted
     }
 
-    /// Indices of the holds whose builds would go before `build` if their next steps were waiting.
-    private func holds(against build: String, _ counts: [String: Int]) -> [Int] {
-        let limit = counts[build] ?? 0
-        var counts = counts
-        return holds.indices.filter { index in
-            counts[holds[index].build, default: 0] += 1
-            return counts[holds[index].build, default: 0] <= limit
+    private var slotsByBuild: [String: Int] {
+        running.values.reduce(into: runningElsewhere) { $0[$1.build, default: 0] += 1 }
+    }
+
+    /// The bytes that are free beside the running steps and `others`; nil when no slot is, or too little for `need`.
+    private func freeMemory(for need: Int64, beside others: [Int64]) -> Int64? {
+        let taken = running.values.map(\.memory) + others
+        let free = taken.reduce(memory) { max($0, 0) - $1 }
+        return taken.count < slots && (taken.isEmpty || need <= free) ? free : nil
+    }
+
+    /// Nil when the waiter does not fit beside the holds with the indices `kept`.
+    private mutating func start(_ index: Int, keeping kept: [Int]) -> Ticket? {
+        var waiter = waiters[index]
+        guard let free = freeMemory(for: waiter.memory, beside: kept.map { holds[$0].memory } + offers.reserved) else {
+            return nil
         }
+        if let own = holds.lastIndex(where: { $0.build == waiter.build }) {
+            // A COPY between two RUN steps keeps their memory for the build.
+            if waiter.memory == 0 { waiter.memory = min(holds[own].memory, free) }
+            holds.remove(at: own)
+        } else if running.count + holds.count >= slots, let lost = holds.indices.first(where: { !kept.contains($0) }) {
+            holds.remove(at: lost)
+        }
+        waiters.remove(at: index)
+        running[waiter.ticket] = waiter
+        return waiter.ticket
+    }
+
+    /// Indices of the holds whose builds would go before one with `limit` slots if their next steps were waiting.
+    private func holds(against limit: Int, _ counts: [String: Int]) -> [Int] {
+        var held: [String: Int] = [:]
+        return holds.indices.filter { index in
+            let build = holds[index].build
+            held[build, default: 0] += 1
+            return counts[build, default: 0] + held[build, default: 0] <= limit
+        }
+    }
+
+    // MARK: Offers
+
+    /// Asks for an idle slot for a build that has `running` slots. Nil when there are too many requests.
+    package mutating func request(running: Int, memory: Int64 = 0) -> Ticket? {
+        guard offers.count < Self.waitersMax else { return nil }
+        last += 1
+        let lot = UInt64(BlobDigest(of: Array("\(node) \(last)".utf8)).hex.prefix(15), radix: 16) ?? 0
+        offers.add(SlotOffers.Request(ticket: last, running: running, memory: memory, lot: lot))
+        return last
+    }
+
+    /// Whether an offered slot was freed by a step whose successor is probably about to arrive.
+    package var expectsSteps: Bool { running.count + holds.count + offers.offered.count > slots }
+
+    /// Reserves the offered slot. False when a step has taken it meanwhile: the request then waits again.
+    package mutating func reserve(_ ticket: Ticket) -> Bool {
+        guard var request = offers.remove(ticket) else { return false }
+        request.isReserved = waiters.isEmpty && isIdle(for: request, slotsByBuild)
+        offers.add(request)
+        return request.isReserved
+    }
+
+    /// The next step of `build` gets the reserved slot.
+    package mutating func accept(_ ticket: Ticket, for build: String) { offers.accept(ticket, for: build) }
+
+    /// Any step that arrives may take the accepted slot from now on. It is still offered to no other client.
+    package mutating func endReservation(_ ticket: Ticket) { offers.endReservation(ticket) }
+
+    private func isIdle(for request: SlotOffers.Request, _ counts: [String: Int]) -> Bool {
+        let held = holds(against: request.running, counts).map { holds[$0].memory }
+        return freeMemory(for: request.memory, beside: held + offers.offered.map(\.memory)) != nil
     }
 }

@@ -1,6 +1,7 @@
-// What a stage says, to all who wait for it: each hears it under the title that it knows the stage by.
+// Sends a stage's events to all requests that wait for it, each under that request's title.
 package import MeshProtocol
 package import Reports
+package import Scheduling
 import Stages
 import Synchronization
 
@@ -28,6 +29,8 @@ package final class StageVoice: Sendable {
         var hearings: [Hearing] = []
         var lines = LastLines()
         var hasBegun = false
+        var wait = Scheduler.Wait.nothing
+        var recall: (@Sendable () -> Void)?
 
         mutating func add(_ listener: Listener, from start: Int) {
             hearings.append(Hearing(listener: listener, start: start, others: listener.events.output.taken))
@@ -44,6 +47,16 @@ package final class StageVoice: Sendable {
             guard !state.hasBegun else { return }
             state.hasBegun = true
             for listener in state.hearings.map(\.listener) { listener.events.add(.stageStarted(listener.title)) }
+        }
+    }
+
+    /// - Parameter recall: takes the stage out of the node's queue.
+    package func setWait(_ wait: Scheduler.Wait, recall: (@Sendable () -> Void)? = nil) {
+        state.withLock { state in
+            guard state.wait != wait else { return }
+            state.wait = wait
+            state.recall = recall
+            for hearing in state.hearings { hearing.listener.events.setWait(wait, recall: recall) }
         }
     }
 
@@ -74,6 +87,7 @@ package final class StageVoice: Sendable {
             let (lines, lostCount) = state.hearings.isEmpty ? state.lines.unheard : (lines: [], lostCount: 0)
             state.add(listener, from: state.lines.count - lines.count)
             if state.hasBegun { listener.events.add(.stageStarted(listener.title)) }
+            if state.wait != .nothing { listener.events.setWait(state.wait, recall: state.recall) }
             if lostCount > 0 {
                 let text = "\(listener.title): \(lostCount) log lines dropped while the connection was down"
                 listener.events.add(.warning(text))

@@ -30,7 +30,7 @@ final class MemoryAdmission: Sendable {
         _ execute: () async throws -> StageResult
     ) async throws -> StageResult? {
         guard order.order.work.runsProgram, let meter = limits.meter else {
-            return try await admission.run(order.build, execute)
+            return try await admission.run(order.build, isFinal: order.order.isFinal, voice: voice, execute)
         }
         let key = Self.key(of: order)
         let hasClassLimit = (limits.memory ?? total) < total
@@ -38,12 +38,15 @@ final class MemoryAdmission: Sendable {
         var kills = 0
         while true {
             do {
-                var result = try await admission.run(order.build, memory: reserved, execute)
+                // A killed step stays here: another node would not know how much to reserve.
+                var result = try await admission.run(
+                    order.build, memory: reserved, isFinal: order.order.isFinal, voice: kills == 0 ? voice : nil,
+                    execute)
                 result?.peakMemory = learn(from: meter, key).peak
                 return result
             } catch {
                 let reading = learn(from: meter, key)
-                if error is CancellationError { throw error }
+                if error is CancellationError || error is StageRecalled { throw error }
                 if reading.exceededLimit != nil, !hasClassLimit { throw tooSmall(error) }
                 kills += 1
                 let more = peaks.withLock { $0.reservation(afterKills: kills, reserved: reserved, peak: reading.peak) }

@@ -10,10 +10,8 @@ import Solver
 import Stages
 
 extension NodeHost {
-    /// A stage that waits for another's has begun, to its coordinator: no other node would have it sooner.
     func noteWaiting(_ order: StageOrder, for node: String?, _ voice: StageVoice) {
         logger.info("stage waiting for another build", metadata: ["stage": "\(order.title)", "peer": "\(node ?? "")"])
-        voice.begin()
         guard let node else { return }
         voice.add(.detail("\(order.title) is being built on \(node) for another build"))
     }

@@ -110,13 +110,12 @@ extension NodeHost {
         }
         guard let claims = surroundings.claims, let want = order.want else { return await cachedOrMade() }
         do {
-            return try await claims.once(want) {
+            return try await claims.outcome(of: want, voice) {
                 self.noteWaiting(order.order, for: $0, voice)
             } take: {
                 await cached(at: $0)
             } build: {
-                let outcome = await cachedOrMade()
-                return if case .made = outcome { (outcome, true) } else { (outcome, false) }
+                await cachedOrMade()
             }
         } catch {
             logger.info("queued stage stopped", metadata: ["stage": "\(order.order.title)"])
@@ -140,15 +139,8 @@ extension NodeHost {
             logger.info("stage built", metadata: ["stage": "\(title)", "took": "\(result.duration)"])
             if order.order.introspection != .stage { work.made(in: result.duration) }
             return .made(result)
-        } catch is CancellationError {
-            logger.info("stage stopped", metadata: ["stage": "\(title)"])
-            return .stopped
-        } catch let unavailable as CacheUnavailable {
-            return .lacksCache(message: "on \(facts.name), \(unavailable)")
-        } catch let small as NodeTooSmall {
-            logger.info("stage failed", metadata: ["stage": "\(title)", "reason": "\(small)"])
-            return .outOfMemory(message: "\(small)", memory: small.memory)
         } catch {
+            if let outcome = StageOutcome(interruptionOf: title, error, on: facts.name, logger) { return outcome }
             guard (error as? StageTrouble)?.cause != .base, let fault = await health.fault(since: trials) else {
                 return StageOutcome(failureOf: title, error, logger)
             }
@@ -161,6 +153,23 @@ extension NodeHost {
 }
 
 extension StageOutcome {
+    /// Nil for an error that may come from a broken host.
+    fileprivate init?(interruptionOf title: String, _ error: any Error, on node: String, _ logger: Logger) {
+        switch error {
+        case is CancellationError:
+            logger.info("stage stopped", metadata: ["stage": "\(title)"])
+            self = .stopped
+        case is StageRecalled:
+            logger.info("queued stage recalled", metadata: ["stage": "\(title)"])
+            self = .recalled
+        case is CacheUnavailable: self = .lacksCache(message: "on \(node), \(error)")
+        case let small as NodeTooSmall:
+            logger.info("stage failed", metadata: ["stage": "\(title)", "reason": "\(small)"])
+            self = .outOfMemory(message: "\(small)", memory: small.memory)
+        default: return nil
+        }
+    }
+
     /// Of a step that failed on a healthy host.
     fileprivate init(failureOf title: String, _ error: any Error, _ logger: Logger) {
         guard let trouble = error as? StageTrouble else {

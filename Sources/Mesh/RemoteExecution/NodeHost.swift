@@ -161,7 +161,7 @@ package final class NodeHost: NodeServices {
             [claims = surroundings.claims] in
             await claims?.isAwaited($0) ?? false
         }
-        admission = Admission(slots: facts.slots, memory: facts.memoryBytes ?? .max)
+        admission = Admission(slots: facts.slots, memory: facts.memoryBytes ?? .max, node: facts.name)
         memoryAdmission = MemoryAdmission(admission, node: facts.name, total: facts.memoryBytes ?? .max, logger: logger)
         demands = ClientDemands(admission)
     }
@@ -184,6 +184,12 @@ package final class NodeHost: NodeServices {
     }
 
     package func report(_ demand: BuildDemand) async -> BuildSlots { demands.note(demand) }
+
+    package func offerSlot(_ request: SlotRequest, to peer: PeerIdentity, _ offer: SlotTaker.Decision) async {
+        guard peer.classes.contains(request.buildClass), surroundings.policy(request.buildClass) != nil else { return }
+        let clock = MeshClock(ContinuousClock(), timerMax: MeshClock.realTimerMax)
+        await admission.offerSlot(request, memory: surroundings.share(request.buildClass), clock: clock, offer)
+    }
 
     @concurrent package func usage(_ query: UsageQuery) async -> NodeUsage {
         NodeUsage(

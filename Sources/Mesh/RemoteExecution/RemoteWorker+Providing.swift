@@ -14,7 +14,7 @@ import PeerConnections
 import Reports
 import Scheduling
 import Solver
-import Stages
+package import Stages
 import Transport
 
 extension RemoteWorker {
@@ -49,28 +49,36 @@ extension RemoteWorker {
             holders: Array(holders.prefix(ShippedLayer.holdersMax)))
     }
 
-    /// Sends what neither the node nor its peers have.
-    func provide(
-        _ shipment: OrderShipment, _ layers: [ShippedLayer], _ desk: NodeDesk,
-        _ report: @escaping @Sendable (BuildEvent) -> Void, willSend: () -> Void
-    ) async throws {
+    /// Makes sure that the node has a layer which the node `holder` built.
+    package func provide(_ layer: LayerName, from holder: String) async throws {
+        let shipped = ShippedLayer(
+            diffID: layer.diffID, blob: nil, byteCount: layer.byteCount, holders: holder.isEmpty ? [] : [holder])
+        try await provide([shipped], try await build.links.node(at: address).desk) { _ in }
+    }
+
+    /// Sends the files that neither the node nor its peers have.
+    func provide(_ shipment: OrderShipment, _ desk: NodeDesk) async throws {
         func lacking(_ objects: [BlobDigest]) async throws -> [BlobDigest] {
             let takers = build.claims.takers(of: objects)
             return try await desk.lacking(NeedsQuery(objects: objects, layers: [], takers: takers)).objects
         }
         for part in shipment.files.parts(of: Self.queryMax) {
             try await supply(try await lacking(part), lacking) { wanted in
-                willSend()
                 try await send(wanted, of: shipment)
                 build.claims.note(wanted, wereSentTo: try await build.links.node(at: address).name)
             }
         }
+    }
+
+    /// The same for layers.
+    func provide(_ layers: [ShippedLayer], _ desk: NodeDesk, _ report: @escaping @Sendable (BuildEvent) -> Void)
+        async throws
+    {
         guard !layers.isEmpty else { return }
         try await supply(try await desk.lacking(NeedsQuery(objects: [], layers: layers)).layers) { wanted in
             let open = layers.filter { wanted.contains($0.diffID) }
             return try await desk.lacking(NeedsQuery(objects: [], layers: open)).layers
         } send: { wanted in
-            willSend()
             // Who has one may be out of the node's reach, and not of this host's.
             let names = layers.filter { wanted.contains($0.diffID) }
                 .map { LayerName(diffID: $0.diffID, byteCount: $0.byteCount) }

@@ -7,6 +7,7 @@ import NodeState
 import PeerConnections
 import RPC
 package import Reports
+import Scheduling
 package import Solver
 package import Stages
 import Transport
@@ -29,7 +30,7 @@ extension RemoteWorker {
                 do {
                     try requireVersion(of: open, at: node)
                     try await bases.sendLayouts(to: self, desk, report)
-                    let order = try await prepared(open, desk, progress, tell, report)
+                    let order = try await prepared(open, desk, tell, report)
                     let outcome = try await hand(order, progress, desk, report)
                     // Those before it are made by now.
                     if case .unsupplied = outcome, let next = progress.open?.first, !bases.areSent(for: next.stage) {
@@ -40,6 +41,7 @@ extension RemoteWorker {
                 } catch is LinkLost where returns < PeerLinks.returnsMax && open[0].terminal == nil {
                     // Not with introspection: such a stage ends with its link, and the user needs the terminal back.
                     returns += 1
+                    progress.setWait(.nothing)
                     try await waitForReturn()
                 }
             }
@@ -74,17 +76,15 @@ extension RemoteWorker {
     /// The next stages that go in one order: the first with all that its node lacked, and those that need nothing else. A
     /// stage that takes files of the project begins an order of its own: what runs before it does not wait for them.
     private func prepared(
-        _ open: [StageOrder], _ desk: NodeDesk, _ progress: ShardProgress, _ tell: (StageProgress) -> Void,
+        _ open: [StageOrder], _ desk: NodeDesk, _ tell: (StageProgress) -> Void,
         _ report: @escaping @Sendable (BuildEvent) -> Void
     ) async throws -> ShippedOrder {
         // Whoever was given an order can speak to its watcher: no two have one.
         let watcher = build.newName()
         let (first, shipment) = try await shipped(open[0], watcher)
         tell(.inputTransfer(isUnderWay: true))
-        // What is sent for an order is not sent again to another node: it counts as begun from then on.
-        try await provide(shipment, first.layers, desk, report) {
-            if !build.movesSuppliedOrders { progress.begin(open[0].title) }
-        }
+        try await provide(shipment, desk)
+        try await provide(first.layers, desk, report)
         tell(.inputTransfer(isUnderWay: false))
         let provided = Set(first.layers.map(\.diffID))
         var following: [ShippedOrder] = []
@@ -124,6 +124,8 @@ extension RemoteWorker {
         } made: { result in
             // One that is not believed comes again with the answer, and fails there.
             try? part.take(result)
+        } waits: { [request = RecallRequest(watcher: order.watcher)] wait in
+            progress.setWait(wait) { try? await desk.recall(request) }
         }
         let outcomes = try await desk.perform(order).outcomes
         withExtendedLifetime(watcher) {}
@@ -169,6 +171,7 @@ extension StageOutcome {
     fileprivate func check() throws {
         switch self {
         case .made: break
+        case .recalled: throw StageRecalled()
         case .failed(let message, isRetryable: true): throw NodeTrouble(message)
         case .failed(let message, isRetryable: false): throw StageFailure(description: message)
         case .outOfMemory(let message, let memory): throw NodeTooSmall(message, memory: memory)

@@ -50,8 +50,6 @@ package struct RemoteWorker: WorkerLink {
         let claims = SendClaims()
         /// Hears each result whose signature was checked; nil in a client that ends with its build.
         package var signedSteps: SignedSteps?
-        /// An order may leave a node that was sent its files: the next node fetches them from that one.
-        package var movesSuppliedOrders = false
 
         package init(
             name: String, links: PeerLinks, fetcher: LayerFetcher,

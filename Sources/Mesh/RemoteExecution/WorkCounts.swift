@@ -28,7 +28,7 @@ package final class WorkCounts: Sendable {
             case .made: "made"
             case .failed, .outOfMemory, .unsupplied: "failed"
             case .refused, .lacksCache: "refused"
-            case .stopped: "stopped"
+            case .stopped, .recalled: "stopped"
             }
         state.withLock { $0.ends[end, default: 0] += 1 }
     }

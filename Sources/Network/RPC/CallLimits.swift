@@ -1,8 +1,8 @@
 // What one link may cost, and how long it may be silent.
 
 package struct CallLimits: Sendable {
-    /// Calls of the peer that run at once; more are answered `busy`.
-    package var incomingCallsMax = 256
+    /// Calls of the peer that run at once; more are answered `busy`. The 1,024 builds of a server share one link.
+    package var incomingCallsMax = 16_384
     /// Bytes of the arguments of those calls.
     package var incomingBytesMax = 256 << 20
     /// Bytes of messages that came in part, over all links of one peer: beyond, the link ends.
@@ -10,9 +10,9 @@ package struct CallLimits: Sendable {
     /// A peer that gives its call more time than that doesn't.
     package var callTimeMax = Duration.seconds(7 * 24 * 60 * 60)
     /// Own calls that wait for an answer; more fail with `busy`.
-    package var outgoingCallsMax = 1024
+    package var outgoingCallsMax = 16_384
     /// Frames that wait for a peer that doesn't read: beyond, the link ends.
-    package var waitingFramesMax = 4096
+    package var waitingFramesMax = 65_536
     /// Until the peer has said hello.
     package var helloTimeout = Duration.seconds(10)
     /// After so long without another frame one is sent that says nothing.

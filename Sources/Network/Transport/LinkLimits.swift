@@ -61,8 +61,8 @@ package struct LinkLimits: Sendable {
         // buildx's remote driver makes the TLS connection itself, and offers no protocol.
         limits.assumesHTTP2 = true
         // `buildx bake` holds four or more streams for each target, and Ctrl-C resets them all at once.
-        limits.http2.streamsMax = 4096
-        limits.http2.resetsMax = 4 * 4096
+        limits.http2.streamsMax = 8192
+        limits.http2.resetsMax = 4 * 8192
         limits.http2.resetsPerSecond = 4096
         // grpc-go measures the bandwidth with a PING for each round trip.
         limits.http2.controlFramesMax = 1_000_000

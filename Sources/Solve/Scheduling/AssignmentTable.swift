@@ -26,8 +26,9 @@ struct Assignment: Sendable {
     var recalled = false
     /// Recalled from a native node because emulation is faster than the wait there.
     var isRecalledToEmulate = false
+    var wait = Scheduler.Wait.nothing
     /// The idle node that it was recalled for; -1 where any will do.
-    var thief: Int32 = -1
+    var destination: Int32 = -1
     /// Told to stop; its slot is taken until it says that it did.
     var stopping = false
     /// Its build ends only after it. Not so for a copy that was overtaken: it was copied for being slow.
@@ -38,6 +39,37 @@ struct Assignment: Sendable {
 
     var isOver: Bool { reported == ~0 >> UInt64(Scheduler.Shard.stagesMax - shard.count) }
     var firstUnreported: Int { (~reported).trailingZeroBitCount }
+
+    /// A recall that is under way has come too late if the node reports anything new.
+    mutating func setWait(_ wait: Scheduler.Wait, at now: Scheduler.Moment) {
+        self.wait = wait
+        started = wait != .slot
+        since = now
+        awaitsSupply = false
+        recalled = false
+        destination = -1
+    }
+
+    mutating func noteStart(at now: Scheduler.Moment) {
+        guard !started else { return }
+        started = true
+        since = now
+    }
+
+    /// The wait for a slot begins when all inputs have arrived.
+    mutating func noteSupply(isUnderWay: Bool, at now: Scheduler.Moment) {
+        guard !started, awaitsSupply != isUnderWay else { return }
+        awaitsSupply = isUnderWay
+        since = now
+    }
+
+    /// The node goes on to the next stage after one that was expected to take `cost`.
+    @inline(__always) mutating func noteResult(cost: Int64, at now: Scheduler.Moment) {
+        since = now
+        started = true
+        copyFailed = false
+        expected = max(expected - cost, 0)
+    }
 
     func position(of stage: Scheduler.StageIndex) -> Int? { shard[0] == stage ? 0 : shard.firstIndex(of: stage) }
     func isReported(_ position: Int) -> Bool { reported & (1 << UInt64(position)) != 0 }
@@ -92,9 +124,9 @@ extension AssignmentTable {
         rows[twin].twin = -1
     }
 
-    /// Shards that the node counts, too: not those whose inputs are on their way.
+    /// Shards that the node counts, too: not those that wait for inputs or for another build.
     func runs(at node: Int) -> Int {
-        rows.count { $0.isHeld && $0.node == node && $0.slot == .run && !$0.awaitsSupply }
+        rows.count { $0.isHeld && $0.node == node && $0.slot == .run && !$0.awaitsSupply && $0.wait != .otherBuild }
     }
 
     /// Nanoseconds until the first shard on these nodes should end; 0 when one is overdue, waits or has no learned duration.

@@ -38,6 +38,11 @@ struct NodeBits: Sendable {
         return both
     }
 
+    /// As `first`, wrapping around at the end.
+    @inline(__always) func next(from start: Int, notIn other: NodeBits) -> Int? {
+        first(from: start, notIn: other) ?? first(from: 0, notIn: other)
+    }
+
     /// The first member at or after `start` that `other` doesn't hold, and that `within` holds if it is given.
     func first(from start: Int, notIn other: NodeBits, within: NodeBits? = nil) -> Int? {
         var word = start >> 6

@@ -9,6 +9,8 @@ struct NodeLoad: Sendable {
     var capacity = Scheduler.NodeCapacity(run: 0, transfer: 0)
     var runUsed = 0
     var transferUsed = 0
+    /// Shards that wait there for another build's result. They count in no other field.
+    private var followers = 0
     /// Shards of class `run` that it has from others, as far as was heard. It takes more all the same, being fair to all,
     /// but another node may begin sooner.
     var runByOthers = 0
@@ -28,7 +30,9 @@ struct NodeLoad: Sendable {
         let stage: Int
     }
 
-    var isIdle: Bool { runUsed == 0 && transferUsed == 0 }
+    init(id: Scheduler.NodeID) { self.id = id }
+
+    var isIdle: Bool { runUsed == 0 && transferUsed == 0 && followers == 0 }
 
     func used(_ slot: Scheduler.SlotClass) -> Int { slot == .run ? runUsed : transferUsed }
 
@@ -58,6 +62,18 @@ struct NodeLoad: Sendable {
     @inline(__always) func fits(_ memory: Int64) -> Bool {
         guard memory > 0, let total = capacity.memory, runUsed > 0 else { return true }
         return memory <= total - memoryUsed
+    }
+
+    /// Called before the assignment changes.
+    mutating func setWait(_ wait: Scheduler.Wait, of assignment: Assignment) {
+        if assignment.wait == .otherBuild {
+            followers -= 1
+            take(assignment.slot, memory: assignment.memory, cost: assignment.cost)
+        }
+        if wait == .otherBuild {
+            followers += 1
+            release(assignment.slot, memory: assignment.memory, cost: assignment.cost)
+        }
     }
 
     mutating func take(_ slot: Scheduler.SlotClass, memory: Int64, cost: Int64) {

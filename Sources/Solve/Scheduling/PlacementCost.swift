@@ -34,3 +34,27 @@ struct PlacementCost: Comparable, Sendable {
         return left.node < right.node
     }
 }
+
+extension NodeLoad {
+    /// - Parameters:
+    ///   - fetchTime: nanoseconds until the node has what the stage is built on.
+    ///   - node: this node's index, like `home` and `avoided`.
+    @inline(__always) func cost(
+        of slot: Scheduler.SlotClass, after fetchTime: Int64, as node: Int, home: Int, avoided: Int,
+        at now: Scheduler.Moment
+    ) -> PlacementCost {
+        let (others, slots) = (byOthers(slot), max(slots(slot), 1))
+        let used = used(slot) + others
+        var time = fetchTime
+        if used >= slots, others > 0, holdsSlot(at: now) {
+            // Better than another busy node, worse than an idle one: the slot is not held against every build.
+            time = time.clampedSum(Scheduler.waitMax / 2)
+        } else if used >= slots {
+            time = time.clampedSum(backlog / Int64(slots))
+            // The durations of other builds' steps are unknown. After this time an idle node would get the shard.
+            if others > 0 { time = time.clampedSum(Scheduler.waitMax) }
+        }
+        if node == avoided { time = .max }
+        return PlacementCost(time: time, load: used * 1000 / slots, home: node == home ? 0 : 1, node: node)
+    }
+}

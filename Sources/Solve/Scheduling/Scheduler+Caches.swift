@@ -143,7 +143,7 @@ extension Scheduler {
         let avoided = builds[build].setbacks[offer.shard[0].raw]?.node ?? -1
         let fetch = fetchTime(offer, of: build, to: node)
         let rounds = max(load.runUsed + load.runByOthers - load.slots(.run), 0) / max(load.slots(.run), 1)
-        let time = cost(of: .run, after: fetch, on: node, home: -1, avoided: avoided).time
+        let time = load.cost(of: .run, after: fetch, as: node, home: -1, avoided: avoided, at: now).time
         return min(time.clampedSum(duration.clampedProduct(Int64(rounds))), Self.estimateMax)
     }
 
@@ -189,7 +189,7 @@ extension BuildGraph {
         return PlacementCost.time(toFetch: works[stage].bytes - (held[Int32(stage)]?[id] ?? 0))
     }
 
-    fileprivate func savings(of shard: Scheduler.Shard) -> [Scheduler.NodeID: Int64] {
+    func savings(of shard: some Sequence<Scheduler.StageIndex>) -> [Scheduler.NodeID: Int64] {
         guard !benefits.isEmpty else { return [:] }
         return shard.reduce(into: [:]) { sums, stage in
             for (node, saving) in benefits[stage.raw]?.savings ?? [:] {

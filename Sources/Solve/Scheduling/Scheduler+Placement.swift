@@ -13,7 +13,7 @@ extension Scheduler {
         var best: PlacementCost?
         func consider(_ node: Int, after time: Int64) {
             guard nodes[node].fits(memory) else { return }
-            let cost = cost(of: work.slot, after: time, on: node, home: home, avoided: avoided)
+            let cost = nodes[node].cost(of: work.slot, after: time, as: node, home: home, avoided: avoided, at: now)
             if let known = best, known <= cost { return }
             best = cost
         }
@@ -27,55 +27,25 @@ extension Scheduler {
             }
         }
         // Of those above some may come again, as if they had nothing: the least cost counts.
-        let first = nextOpenNode(from: nodeCursors[index], index, full)
+        let first = openNodes[index].next(from: nodeCursors[index], notIn: full)
         var next = first
         var seen = 0
         while let node = next, seen < PlacementCost.candidatesMax || best == nil {
             consider(node, after: fetchTime)
             seen += 1
-            next = nextOpenNode(from: node + 1, index, full)
+            next = openNodes[index].next(from: node + 1, notIn: full)
             if next == first { break }
         }
         if let best { nodeCursors[index] = best.node + 1 }
         return best?.node
     }
 
-    private func nextOpenNode(from node: Int, _ index: Int, _ full: NodeBits) -> Int? {
-        openNodes[index].first(from: node, notIn: full) ?? openNodes[index].first(from: 0, notIn: full)
-    }
-
-    /// - Parameter fetchTime: nanoseconds until the node has what the stage is built on.
-    @inline(__always) func cost(
-        of slot: SlotClass, after fetchTime: Int64, on node: Int, home: Int, avoided: Int
-    ) -> PlacementCost {
-        let load = nodes[node]
-        let (others, slots) = (load.byOthers(slot), max(load.slots(slot), 1))
-        let used = load.used(slot) + others
-        var time = fetchTime
-        if used >= slots, others > 0, load.holdsSlot(at: now) {
-            // Better than another busy node, worse than an idle one: the slot is not held against every build.
-            time = time.clampedSum(Scheduler.waitMax / 2)
-        } else if used >= slots {
-            time = time.clampedSum(load.backlog / Int64(slots))
-            // Nobody says how long the work of others takes. After this time another node would get the shard.
-            if others > 0 { time = time.clampedSum(Scheduler.waitMax) }
-        }
-        if node == avoided { time = .max }
-        return PlacementCost(time: time, load: used * 1000 / slots, home: node == home ? 0 : 1, node: node)
-    }
-
     // MARK: Memory
 
     /// The open node with the most memory, for a stage that fits on none now.
     func roomiestNode(notIn closed: NodeBits) -> Int? {
-        var best: Int?
-        var next = openNodes[SlotClass.run.index].first(from: 0, notIn: closed)
-        while let node = next {
-            let memory = nodes[node].capacity.memory ?? .max
-            if let known = best, memory <= nodes[known].capacity.memory ?? .max {} else { best = node }
-            next = openNodes[SlotClass.run.index].first(from: node + 1, notIn: closed)
-        }
-        return best
+        openNodes[SlotClass.run.index].members.filter { !closed.contains($0) }
+            .max { nodes[$0].capacity.memory ?? .max < nodes[$1].capacity.memory ?? .max }
     }
 
     mutating func reserve(_ node: Int, for stage: Int, of build: Int) {

@@ -7,13 +7,13 @@ extension Scheduler {
     /// Each time that a stage was recalled doubles how long it may wait the next time, so often: whoever moves it knows no
     /// better than the last time, and it loses its place in the queue and what was fetched for it.
     static let waitDoublingsMax = 7
-    /// A shard is overdue when it takes so many times what was learned, …
-    static let overdueFactor: Int64 = 4
-    /// … and at least so much longer: a copy of a short stage helps nobody. Nanoseconds.
-    static let overdueMin: Int64 = 5_000_000_000
 
     /// Runs after `dispatch`: a slot that is still free has no ready stage that may take it.
     mutating func rebalance(_ effects: inout [Effect]) {
+        let queued = queuedShards()
+        for node in nodes.indices where !queued.isEmpty && nodes[node].isIdleWithoutOffers {
+            move(oneOf: queued, to: node, &effects)
+        }
         var idle = SlotClass.allCases.map { slot in nodes.reduce(0) { $0 + $1.idleSlots(slot) } }
         for row in rowsByUrgency(where: { isWaitingTooLong($0) }) {
             guard let assignment = shards.held(row), let build = build(of: row) else { continue }
@@ -61,53 +61,22 @@ extension Scheduler {
         assign(offer, of: build, to: node, copied: row, &effects)
     }
 
-    /// Declines where the usual rules would rather wait: for a warm cache, a native processor, or memory.
-    mutating func steal(_ id: BuildID, _ node: NodeID, _ attempt: Attempt, by thief: NodeID, _ effects: inout [Effect])
-    {
-        guard let row = row(id, node, attempt), let assignment = shards.held(row), let build = build(of: row),
-            let thief = nodeSlots[thief], thief != assignment.node, builds[build].stopping == nil
-        else { return }
-        let head = Int(assignment.shard[0].raw)
-        guard assignment.slot == .run, assignment.movable, !assignment.started, !assignment.recalled,
-            !assignment.stopping,
-            assignment.twin < 0, cacheAdvantage(of: assignment) <= 0, openNodes[SlotClass.run.index].contains(thief),
-            mayRun(head, of: build, on: thief), !nodes[thief].isTooSmall(for: assignment.memory),
-            builds[build].setbacks[Int32(head)]?.failedNodes.contains(thief) != true
-        else { return }
-        shards.rows[row].thief = Int32(thief)
-        recall(row, &effects)
-    }
-
-    /// Assigns a stage that came back to the node that it was recalled for, if that can still take it.
-    mutating func give(_ stage: Int, of build: Int, to node: Int, _ effects: inout [Effect]) {
-        guard builds[build].graph.stages[stage].phase == .ready, builds[build].stopping == nil,
-            openNodes[SlotClass.run.index].contains(node), !builds[build].fullNodes.contains(node),
-            mayRun(stage, of: build, on: node)
-        else { return }
-        let offer = offer(from: stage, of: build, to: node)
-        if nodes[node].fits(offer.memory) { assign(offer, of: build, to: node, &effects) }
-    }
-
     mutating func recall(_ row: Int, _ effects: inout [Effect]) {
         guard let assignment = shards.held(row), !assignment.recalled, !assignment.stopping else { return }
         shards.rows[row].recalled = true
-        let node = nodes[assignment.node].id
-        effects.append(.recall(assignment.build, assignment.shard[0], node, shards.attempt(of: row)))
+        let stage = assignment.shard[assignment.wait == .slot ? assignment.firstUnreported : 0]
+        effects.append(.recall(assignment.build, stage, nodes[assignment.node].id, shards.attempt(of: row)))
     }
 
     private func isWaitingTooLong(_ assignment: Assignment) -> Bool {
-        assignment.movable && !assignment.started && !assignment.awaitsSupply && !assignment.recalled
-            && !assignment.stopping && assignment.twin < 0
-            && now.nanoseconds(since: assignment.since) >= waitMax(of: assignment)
-    }
-
-    private func waitMax(of assignment: Assignment) -> Int64 {
+        guard assignment.isSilent else { return false }
         let recalls = builds[assignment.buildSlot].setbacks[assignment.shard[0].raw]?.recalls ?? 0
-        return max(Scheduler.waitMax << Int64(min(recalls, Scheduler.waitDoublingsMax)), cacheAdvantage(of: assignment))
+        let timeout = nodes[assignment.node].startTimeout << Int64(min(recalls, Scheduler.waitDoublingsMax))
+        return now.nanoseconds(since: assignment.since) >= max(timeout, cacheAdvantage(of: assignment))
     }
 
     // Critical path first.
-    private func rowsByUrgency(where condition: (Assignment) -> Bool) -> [Int] {
+    func rowsByUrgency(where condition: (Assignment) -> Bool) -> [Int] {
         var found: [(rank: Int64, row: Int)] = []
         for row in shards.rows.indices {
             guard let assignment = shards.held(row), condition(assignment), let build = build(of: row) else { continue }
@@ -131,15 +100,31 @@ extension Scheduler {
 }
 
 extension Assignment {
+    /// A shard is overdue when it takes so many times what was learned, …
+    private static let overdueFactor: Int64 = 4
+    /// … and at least so much longer: a copy of a short stage helps nobody. Nanoseconds.
+    private static let overdueMin: Int64 = 5_000_000_000
+
+    /// Its node has the inputs, and has reported neither a start nor a wait.
+    fileprivate var isSilent: Bool {
+        movable && !started && wait == .nothing && !awaitsSupply && !recalled && !stopping && twin < 0
+    }
+
     fileprivate func isOverdue(at now: Scheduler.Moment) -> Bool {
         guard movable, started, !stopping, twin < 0, !copyFailed, expected > 0 else { return false }
         let elapsed = now.nanoseconds(since: since)
-        return elapsed >= expected.clampedProduct(Scheduler.overdueFactor)
-            && elapsed >= expected.clampedSum(Scheduler.overdueMin)
+        return elapsed >= expected.clampedProduct(Self.overdueFactor)
+            && elapsed >= expected.clampedSum(Self.overdueMin)
     }
 }
 
 extension NodeLoad {
+    /// A node that reports its queue is silent only when it is stalled. A recall then cancels the RPC, and may stop a step
+    /// that has just started.
+    fileprivate var startTimeout: Int64 { capacity.offersSlots ? 10 * Scheduler.waitMax : Scheduler.waitMax }
+
+    fileprivate var isIdleWithoutOffers: Bool { !capacity.offersSlots && idleSlots(.run) > 0 }
+
     func idleSlots(_ slot: Scheduler.SlotClass) -> Int {
         presence == .present && reserved == nil ? max(slots(slot) - used(slot) - byOthers(slot), 0) : 0
     }

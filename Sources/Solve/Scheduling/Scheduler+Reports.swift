@@ -7,21 +7,6 @@ extension Scheduler {
         return nodes[shards.rows[row].node].id == node ? row : nil
     }
 
-    mutating func noteStart(_ build: BuildID, _ node: NodeID, _ attempt: Attempt) {
-        guard let row = row(build, node, attempt), !shards.rows[row].started else { return }
-        shards.rows[row].started = true
-        shards.rows[row].since = now
-    }
-
-    // It waits for a slot from the moment when everything is there.
-    mutating func noteSupply(_ build: BuildID, _ node: NodeID, _ attempt: Attempt, _ isUnderWay: Bool) {
-        guard let row = row(build, node, attempt), !shards.rows[row].started,
-            shards.rows[row].awaitsSupply != isUnderWay
-        else { return }
-        shards.rows[row].awaitsSupply = isUnderWay
-        shards.rows[row].since = now
-    }
-
     mutating func finish(
         _ id: BuildID, _ stage: StageIndex, _ node: NodeID, _ attempt: Attempt, _ outcome: Outcome,
         _ effects: inout [Effect]
@@ -32,6 +17,7 @@ extension Scheduler {
         let build = build(of: row)
         switch outcome {
         case .done:
+            if shards.rows[row].wait != .nothing { setWait(.nothing, of: row) }
             shards.rows[row].report(position)
             if let build, owns(row, Int(stage.raw), of: build) { accept(row, Int(stage.raw), of: build, &effects) }
             if shards.rows[row].isOver { close(row) }
@@ -39,7 +25,9 @@ extension Scheduler {
             if !retryable, shards.rows[row].twin >= 0 { shards.rows[shards.rows[row].twin].copyFailed = true }
             abandon(row, from: position, setback: retryable, isFailure: true, &effects)
         case .stopped:
+            let destination = Int(shards.rows[row].destination)
             abandon(row, from: position, &effects)
+            if let build, destination >= 0 { completeMove(of: stage, in: build, to: destination, &effects) }
         }
         if let build { endIfOver(build, &effects) }
     }
@@ -49,14 +37,9 @@ extension Scheduler {
             assignment.reported == 0
         else { return }
         let build = build(of: row)
-        if let build, assignment.thief < 0 {
-            builds[build].avoid(assignment.node, for: assignment.shard[0], wasRecalled: assignment.recalled)
-        }
+        if let build { builds[build].noteReturn(of: assignment) }
         // A refusal that nobody asked for counts as a try, or a node that refuses all would be asked for ever.
         abandon(row, from: 0, setback: !assignment.recalled, &effects)
-        if let build, assignment.thief >= 0 {
-            give(Int(assignment.shard[0].raw), of: build, to: Int(assignment.thief), &effects)
-        }
         if let build, assignment.isRecalledToEmulate { emulate(Int(assignment.shard[0].raw), of: build, &effects) }
         if let build { endIfOver(build, &effects) }
     }
@@ -71,10 +54,7 @@ extension Scheduler {
     // The first result wins: a copy of the shard is stopped and no longer waited for.
     private mutating func accept(_ row: Int, _ stage: Int, of build: Int, _ effects: inout [Effect]) {
         builds[build].complete(stage, on: shards.rows[row].node, nodes: presentNodes)
-        shards.rows[row].since = now
-        shards.rows[row].started = true
-        shards.rows[row].copyFailed = false
-        shards.rows[row].expected = max(shards.rows[row].expected - builds[build].graph.stages[stage].cost, 0)
+        shards.rows[row].noteResult(cost: builds[build].graph.stages[stage].cost, at: now)
         let twin = shards.rows[row].twin
         guard twin >= 0 else { return }
         handOver(row, to: row, of: build)
@@ -144,6 +124,7 @@ extension Scheduler {
             if shards.rows[row].awaited { builds[build].awaited -= 1 }
             if slot == .run { builds[build].noteRun(on: node, -1) }
         }
+        if shards.rows[row].wait != .nothing { setWait(.nothing, of: row) }
         nodes[node].release(slot, memory: shards.rows[row].memory, cost: shards.rows[row].cost)
         shards.remove(row)
         if nodes[node].presence == .draining, nodes[node].isIdle { nodes[node].presence = .absent }
@@ -152,6 +133,10 @@ extension Scheduler {
 }
 
 extension BuildState {
+    fileprivate mutating func noteReturn(of assignment: Assignment) {
+        avoid(assignment.node, for: assignment.shard[0], wasRecalled: assignment.recalled)
+    }
+
     /// The next try goes elsewhere if it can; not counted as a try.
     mutating func avoid(_ node: Int, for stage: Scheduler.StageIndex, wasRecalled: Bool = false) {
         setbacks[stage.raw, default: Setback(node: node)].node = node

@@ -3,7 +3,7 @@
 /// The parallel scheduler.
 ///
 /// A stage is assigned exactly once, after all its parents are done, unless its node fails it, leaves, or a copy is asked
-/// for; a node never holds more shards than its capacity, nor more of a build than the build's limit. Between builds
+/// for; a node is never given more shards than its capacity, nor more of a build than the build's limit. Between builds
 /// slots are shared by weight; within a build the stage with the longest way to the end goes first. Work is never held
 /// back while a slot that may take it is free, but for a node with warm caches or enough memory; while a node is there that runs
 /// a stage's platform natively, one that emulates it may take the stage only if waiting is slower. The same events give
@@ -17,7 +17,7 @@ package struct Scheduler: Sendable {
     /// More stages in one build than this cancel it.
     package static let stagesMax = 1 << 24
     /// Nanoseconds for which a node holds a freed slot for the same build, against builds that have more.
-    package static let slotHold: Int64 = 2_000_000_000
+    package static let slotHold: Int64 = 1_000_000_000
 
     /// Lower in tests.
     var stagesLimit = Scheduler.stagesMax
@@ -81,13 +81,18 @@ package struct Scheduler: Sendable {
         case .stagesAdded(let build, let batch): addStages(build, batch, &effects)
         case .sealed(let build): seal(build, &effects)
         case .cancelled(let build, let reason): cancel(build, reason, &effects)
-        case .started(let build, let node, let attempt): noteStart(build, node, attempt)
-        case .supply(let build, let node, let attempt, let isUnderWay): noteSupply(build, node, attempt, isUnderWay)
+        case .started(let build, let node, let attempt):
+            if let row = row(build, node, attempt) { shards.rows[row].noteStart(at: now) }
+        case .supply(let build, let node, let attempt, let isUnderWay):
+            if let row = row(build, node, attempt) { shards.rows[row].noteSupply(isUnderWay: isUnderWay, at: now) }
         case .finished(let build, let stage, let node, let attempt, let outcome):
             finish(build, stage, node, attempt, outcome, &effects)
             if sharesNodes, outcome == .done, let node = nodeSlots[node] { nodes[node].noteFreedSlot(at: now) }
         case .returned(let build, let node, let attempt): takeBack(build, node, attempt, &effects)
-        case .stolen(let build, let node, let attempt, let thief): steal(build, node, attempt, by: thief, &effects)
+        case .waiting(let build, let node, let attempt, let wait):
+            if let row = row(build, node, attempt) { setWait(wait, of: row) }
+        case .offered(let build, let node):
+            if let node = nodeSlots[node] { move(oneOf: queuedShards().filter { $0.id == build }, to: node, &effects) }
         case .overdue(let build, let stage): copy(build, stage, &effects)
         case .lost(let build, let stages, let node):
             forget(build, stages)
@@ -103,14 +108,6 @@ package struct Scheduler: Sendable {
             emulateParked(&effects)
             rebalance(&effects)
         }
-    }
-
-    /// Ready stages of class `run` that have no node yet. Looks at all stages: for a timer, not for each event.
-    package func backlog(of id: BuildID) -> Int {
-        guard let build = buildSlots[id], builds[build].stopping == nil, builds[build].graph.counts.ready > 0 else {
-            return 0
-        }
-        return builds[build].graph.stages.count { $0.phase == .ready && $0.slot == .run }
     }
 
     package func parents(of stage: StageIndex, in build: BuildID) -> [StageIndex] {

@@ -7,7 +7,8 @@ extension Scheduler {
         /// Stop the shard at `StageIndex`, its first stage without a report, and report `stopped` (or what happened).
         /// The node's slot stays taken until then.
         case stop(BuildID, StageIndex, NodeID, Attempt, StopReason)
-        /// Give the shard back with `returned` if it has not started; otherwise do nothing.
+        /// Give the rest of the shard back unless this stage has started: with `stopped` after `Wait.slot`, and otherwise
+        /// with `returned`.
         case recall(BuildID, StageIndex, NodeID, Attempt)
         /// The stage will not run, because a stage above it failed.
         case skipped(BuildID, StageIndex, because: StageIndex)

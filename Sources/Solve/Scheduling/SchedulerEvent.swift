@@ -23,8 +23,10 @@ extension Scheduler {
         case finished(BuildID, StageIndex, NodeID, Attempt, Outcome)
         /// The node gives back a shard that it did not start: the answer to `recall`, or a refusal of its own.
         case returned(BuildID, NodeID, Attempt)
-        /// The shard waits behind other builds' work, and the node `by` is idle: recall it for that node, if it may run there.
-        case stolen(BuildID, NodeID, Attempt, by: NodeID)
+        /// What the shard's current stage waits for on its node has changed.
+        case waiting(BuildID, NodeID, Attempt, Wait)
+        /// The node has an idle slot for the build. A `recall` among the effects accepts it.
+        case offered(BuildID, NodeID)
 
         /// The shard of this stage takes too long: start a copy on another node, if one is free.
         case overdue(BuildID, StageIndex)
@@ -35,6 +37,15 @@ extension Scheduler {
         case replaced(BuildID, StageIndex)
         /// Time passes: shards that wait too long are recalled, overdue ones copied. Several times a second is enough.
         case tick
+    }
+
+    /// The raw values are part of the mesh protocol.
+    package enum Wait: UInt8, Sendable {
+        case nothing
+        /// The stage is in its node's queue, and can be recalled without a race.
+        case slot
+        /// Another build runs the same step, so the stage needs no slot.
+        case otherBuild
     }
 
     package enum Departure: Sendable, Hashable {
@@ -73,6 +84,8 @@ extension Scheduler {
         package var emulatedPlatforms: UInt32 = 0
         /// Whatever the version, it takes work for a platform that no other node can take it for.
         package var isPlatformFallback = false
+        /// The node reports `waiting` and `offered`. For other nodes, the scheduler guesses both from `busy` and timeouts.
+        package var offersSlots = false
 
         /// `versions` of a node that takes work for its `fallbackCapabilities` only.
         package static let noVersions: ClosedRange<UInt32> = 0...0

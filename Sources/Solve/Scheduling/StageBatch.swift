@@ -20,7 +20,7 @@ extension Scheduler {
         package var slot: SlotClass
         /// May run in one shard with all its parents.
         package var chainable: Bool
-        /// May be recalled from a node or copied to another: not so with secrets.
+        /// May be copied to another node, or recalled at the risk that it has started: not so with secrets.
         package var movable: Bool
         /// Only nodes whose `versions` hold it may run it.
         package var version: UInt32

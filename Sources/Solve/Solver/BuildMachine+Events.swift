@@ -24,8 +24,8 @@ extension BuildMachine {
         case began(Job)
         /// What it is built on is on its way to its node, or is there.
         case supply(Job, isUnderWay: Bool)
-        /// It waits behind other builds' work, and the node with this name is idle.
-        case offered(Job, by: String)
+        case waiting(Job, Scheduler.Wait, recall: StageRecall?)
+        case offered(SlotOffer)
         case jobFailed(Job, message: String, JobEnd)
         case nodeJoined(NodeArrival)
         case nodeLeft(Scheduler.NodeID, Scheduler.Departure, reason: String)
@@ -56,7 +56,7 @@ extension BuildMachine {
                 .rejected, .rejectionFailed, .failed:
                 true
             case .ran, .published, .began, .supply, .offered, .jobFailed, .nodeJoined, .nodeLeft, .handedOver, .tick,
-                .assembled, .cancelled:
+                .waiting, .assembled, .cancelled:
                 false
             }
         }

@@ -81,6 +81,7 @@ extension BuildMachine {
                 ?? StepOrigins(platform: stage.rule.platform, below: [], sources: [:]),
             holders: places.holders(of: [parent] + sources.values), awaited: awaited)
         order.ignoresCache = stage.ignoresCache
+        order.isFinal = images[index.image].isFinalStep(index.number)
         order.existingDirectories = carryover.temporaries.existingDirectories(of: stage.work, in: index.image)
         return order
     }
@@ -193,11 +194,6 @@ extension BuildMachine {
         return schedule(.started(Self.build, job.node, job.attempt))
     }
 
-    mutating func offered(_ job: Job, by name: String) -> [Effect] {
-        guard running.contains(job), let thief = nodeNames.first(where: { $0.value == name })?.key else { return [] }
-        return schedule(.stolen(Self.build, job.node, job.attempt, by: thief))
-    }
-
     mutating func supply(_ job: Job, _ isUnderWay: Bool) -> [Effect] {
         guard running.contains(job) else { return [] }
         // Should the node die that made them, they are not lost.
@@ -218,6 +214,12 @@ extension BuildMachine {
     }
 
     func title(of index: StageIndex) -> StageTitle { images[index.image].stages[index.number].title }
+}
+
+extension ImageState {
+    fileprivate func isFinalStep(_ number: Int) -> Bool {
+        last != nil && dependents.isEmpty && !stages[(number + 1)...].contains { $0.work.changesFiles }
+    }
 }
 
 extension StageAssignment.Kind {

@@ -147,7 +147,9 @@ package struct BuildMachine: Sendable {
         case (_, .jobFailed(let job, let message, let end)): return jobFailed(job, message, end)
         case (_, .began(let job)): return began(job)
         case (_, .supply(let job, let isUnderWay)): return supply(job, isUnderWay)
-        case (_, .offered(let job, let name)): return offered(job, by: name)
+        case (_, .waiting(let job, let wait, _)):
+            return running.contains(job) ? schedule(.waiting(Self.build, job.node, job.attempt, wait)) : []
+        case (_, .offered(let offer)): return schedule(.offered(Self.build, offer.node))
         case (_, .nodeJoined(let node)): return join(node)
         case (_, .nodeLeft(let node, let departure, let reason)): return leave(node, departure, reason)
         case (_, .handedOver(let node, let successor)): return handOver(node, to: successor)
@@ -180,7 +182,7 @@ package struct BuildMachine: Sendable {
         case .indexFailed(let image, let message): return indexFailed(image, message)
         case .failed(let message): return fail(message)
         case .ran, .published, .began, .supply, .offered, .jobFailed, .nodeJoined, .nodeLeft, .handedOver, .tick,
-            .assembled, .cancelled, .kept, .delivered, .layerLost, .rejected, .rejectionFailed:
+            .waiting, .assembled, .cancelled, .kept, .delivered, .layerLost, .rejected, .rejectionFailed:
             return []
         }
     }

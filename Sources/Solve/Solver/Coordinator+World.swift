@@ -67,12 +67,10 @@ extension Coordinator {
         package let first: [NodeArrival]
         package let changes: AsyncStream<NodeChange>?
         package let sleep: @Sendable (Duration) async throws -> Void
-        /// Told several times a second how many ready stages have no node yet, and 0 at the end.
-        package var noteBacklog: (@Sendable (Int) -> Void)?
+        /// Told several times a second what the build wants, and an empty demand at the end.
+        package var noteDemand: (@Sendable (Scheduler.Demand) -> Void)?
         /// How long stages wait for a node that an autoscaler has yet to start; nil where none is expected.
         package var workerWait: WorkerWait?
-        /// Nil where the process has no other builds.
-        package var stealing: WorkStealing?
 
         /// - Parameter changes: nil where no other node can come or go.
         package init(

@@ -25,7 +25,9 @@ package actor Coordinator {
     /// Those that their workers began with.
     private var begun: Set<BuildMachine.Job> = []
     private var recalled: Set<BuildMachine.Job> = []
-    private var stealable: StealableShards?
+    /// Jobs in the queues of their nodes.
+    private var queued: [BuildMachine.Job: StageRecall] = [:]
+    private var moves = StageMoves()
     private let isVerified: Bool
     /// What was made, to be made again and compared, and the orders of what runs; both empty where that is not wanted.
     private(set) var made: [StageIndex: MadeStage] = [:]
@@ -57,12 +59,9 @@ package actor Coordinator {
     package func run() async -> BuildOutcome {
         await withDiscardingTaskGroup(returning: BuildOutcome.self) { group in
             watchNodes(in: &group)
-            stealable = world.nodes.stealing.map { [sender] in
-                StealableShards($0, build: ObjectIdentifier(self)) { sender.yield(.offered($0, by: $1)) }
-            }
             defer {
-                world.nodes.noteBacklog?(0)
-                stealable?.end()
+                world.nodes.noteDemand?(Scheduler.Demand())
+                moves.releaseAll()
             }
             if let outcome = perform(machine.start(), in: &group) { return outcome }
             for await event in inbox {
@@ -70,12 +69,11 @@ package actor Coordinator {
                 if let terminal = world.terminal { await terminal.waitUntilFree() }
                 let event = corrected(event)
                 note(event, in: &group)
-                if let outcome = perform(machine.step(event, now: world.now()), in: &group) {
+                if let outcome = perform(step(event), in: &group) {
                     // Questions may be under way that nobody waits for any more.
                     group.cancelAll()
                     return outcome
                 }
-                if stealable != nil { shareLoad(after: event) }
             }
             return abandoned()
         }
@@ -102,6 +100,7 @@ package actor Coordinator {
                 switch change {
                 case .joined(let node): sender.yield(.nodeJoined(node))
                 case .handedOver(let node, let successor): sender.yield(.handedOver(node, to: successor))
+                case .offered(let offer): sender.yield(.offered(offer))
                 case .left(let node, let departure, let reason):
                     sender.yield(.nodeLeft(node, departure, reason: reason))
                 }
@@ -120,7 +119,7 @@ package actor Coordinator {
             switch effect {
             case .report(let event): world.report(event)
             case .stop(let job): stoppers[job]?.stop()
-            case .recall(let job): recall(job)
+            case .recall(let job): recall(job, in: &group)
             case .run(let jobs, let orders): run(jobs, orders, in: &group)
             case .relocate(let job, let order):
                 let reason = CacheUnavailable("its node does not have what earlier steps wrote to a cache mount")
@@ -179,7 +178,10 @@ package actor Coordinator {
         // With it the rest of its shard has its end.
         case .jobFailed(let job, _, _):
             stoppers.keys.filter { $0.attempt == job.attempt && $0.round == job.round }.forEach(forget)
-        case .tick: world.nodes.noteBacklog?(machine.scheduler.backlog(of: BuildMachine.build))
+        case .waiting(let job, let wait, let recall) where stoppers[job] != nil:
+            queued[job] = wait == .slot ? recall : nil
+            // The scheduler forgets an earlier recall, and would ignore `returned`.
+            recalled.remove(job)
         case .began(let job): begun.insert(job)
         case .nodeJoined(let node): nodes[node.id] = node
         case .nodeLeft(let node, .lost, _): nodes[node] = nil
@@ -191,24 +193,27 @@ package actor Coordinator {
 
     // MARK: Jobs
 
-    private func shareLoad(after event: BuildMachine.Event) {
-        stealable?.note(event) { [recalled] in recalled.contains($0) }
-        let slots = nodes.values.filter { $0.capacity.run > 0 }.map { ($0.name, $0.capacity.run) }
-        stealable?.tell(
-            slots: Dictionary(slots, uniquingKeysWith: max), isRunning: { [stoppers] in stoppers[$0] != nil },
-            isWaiting: { [stoppers, begun, recalled] in
-                stoppers[$0] != nil && !begun.contains($0) && !recalled.contains($0)
-            })
+    /// The demand is updated before an offer is answered, so that a declined offer is not repeated.
+    private func step(_ event: BuildMachine.Event) -> [BuildMachine.Effect] {
+        let effects = machine.step(event, now: world.now())
+        switch event {
+        case .tick, .offered: world.nodes.noteDemand?(machine.scheduler.demand(of: BuildMachine.build))
+        default: break
+        }
+        moves.note(event, effects)
+        return effects
     }
 
     private func forget(_ job: BuildMachine.Job) {
         stoppers[job] = nil
         orders[job] = nil
+        queued[job] = nil
         begun.remove(job)
         recalled.remove(job)
     }
 
-    private func recall(_ job: BuildMachine.Job) {
+    private func recall(_ job: BuildMachine.Job, in group: inout DiscardingTaskGroup) {
+        if let recall = queued[job] { return group.addTask { await recall() } }
         guard !begun.contains(job), let stopper = stoppers[job] else { return }
         recalled.insert(job)
         stopper.stop()
@@ -227,7 +232,6 @@ package actor Coordinator {
             sender.yield(.jobFailed(jobs[0], message: "its node was lost", .retryable))
             return
         }
-        stealable?.add(jobs, at: node.name)
         if isVerified { for (job, order) in zip(jobs, orders) { self.orders[job] = order } }
         let (report, sender) = (world.report, sender)
         let (purpose, terminal) = (machine.request.introspection, world.terminal)
@@ -239,6 +243,8 @@ package actor Coordinator {
                     case .began(let title):
                         sender.yield(.began(jobs[0]))
                         report(.stageStarted(title))
+                    case .waiting(let number, let wait, let recall):
+                        sender.yield(.waiting(jobs[number], wait, recall: recall))
                     case .made(let number, let result):
                         // A shard that begins with a cache hit has begun, too.
                         if number == 0, result.isCached { sender.yield(.began(jobs[0])) }
@@ -295,7 +301,7 @@ private struct LocatedCaches: Error, CustomStringConvertible {
 }
 
 private func end(_ error: any Error, isStopped: Bool) -> BuildMachine.JobEnd {
-    if isStopped { return .stopped }
+    if isStopped || error is StageRecalled { return .stopped }
     if let located = error as? LocatedCaches { return .lacksCache(located.reports) }
     if error is any RefusedOrder { return .refused }
     if let small = error as? NodeTooSmall { return .outOfMemory(small.memory) }

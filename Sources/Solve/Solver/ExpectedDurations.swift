@@ -155,8 +155,8 @@ extension Int64 {
 }
 
 extension StageWork {
-    /// Secrets go to one node only.
-    var hasSecrets: Bool {
+    /// Such a step never runs on two nodes at once.
+    package var hasSecrets: Bool {
         mounts.contains { mount in
             switch mount {
             case .secret: true

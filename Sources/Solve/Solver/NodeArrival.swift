@@ -42,6 +42,7 @@ package enum NodeChange: Sendable {
     case left(Scheduler.NodeID, Scheduler.Departure, reason: String)
     /// The node is about to leave, and another one has its layers.
     case handedOver(Scheduler.NodeID, to: Scheduler.NodeID)
+    case offered(SlotOffer)
 }
 
 /// Steps that a node remembers.

@@ -2,6 +2,7 @@
 package import Digests
 package import Images
 package import Reports
+package import Scheduling
 package import Stages
 
 /// A stage in the repo, as its manifest and config say.
@@ -122,6 +123,8 @@ package enum StageProgress: Sendable {
     case inputTransfer(isUnderWay: Bool)
     /// No other node would have the stage sooner. At most once for each stage; a cache hit may come without it.
     case began(StageTitle)
+    /// The stage with this number in the shard waits for something else now. `recall` comes with `Wait.slot`.
+    case waiting(Int, Scheduler.Wait, recall: StageRecall? = nil)
     /// Once for each stage that has its result, with its number in the shard, in their order.
     case made(Int, StageResult)
 }

@@ -4,12 +4,14 @@
 /// (Upgrading.md#protocol-versions).
 package enum ProtocolVersion {
     package static let oldest: UInt32 = 1
-    package static let current: UInt32 = 7
+    package static let current: UInt32 = 8
     /// The first that forwards SSH agents.
     package static let sshAgents: UInt32 = 4
     /// The first that records the writes to cache mounts, and moves them. No work requires it: the solver keeps a step from
     /// an older node unless its data is there.
     package static let cacheCopies: UInt32 = 7
+    /// The first that reports queued steps, gives them back on request, and offers idle slots. No work requires it.
+    package static let slotOffers: UInt32 = 8
 
     /// The oldest version whose nodes compute the step's key and carry it out as this one does. A field that changes the
     /// result, the key or the use of caches raises it; one that a node may ignore does not.

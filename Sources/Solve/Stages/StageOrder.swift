@@ -31,6 +31,8 @@ package struct StageOrder: Sendable {
     package var cacheSalt: BlobDigest?
     /// The ID under which this run's writes are recorded. It is not sent: the host that runs the step draws it.
     package var cacheWrite: BlobDigest?
+    /// No step of the build waits for this one, so its node need not hold the slot afterwards.
+    package var isFinal = false
     package var introspection: Introspection?
     /// For `introspection`. It is not sent: a node calls the client back.
     package var terminal: TerminalExchange?

@@ -9,8 +9,10 @@ struct BuildFlags: ParsableArguments {
 
     @Option(
         parsing: .unconditional,
-        help: ArgumentHelp("Maximum concurrent stages per node; -1 for no limit.", valueName: "number"))
-    var parallelTasksLimit = 5
+        help: ArgumentHelp(
+            "Maximum concurrent stages per node; -1 for no limit. (default: 5 on this host, all slots on a mesh)",
+            valueName: "number"))
+    var parallelTasksLimit: Int?
 
     @Flag(help: "After a failure, keep building everything that does not depend on the failed stage.")
     var keepGoing = false

@@ -161,12 +161,13 @@ extension ClaimRelease: Message {
         fields.number(1, number)
         fields.message(2, key)
         fields.flag(3, isMade)
+        fields.flag(4, isMoved)
     }
 
     package init(from fields: inout FieldReader) throws(MessageError) {
         self.init(
             number: try fields.number(1, "number"), key: try fields.message(2, "key"),
-            isMade: try fields.flag(3, "isMade"))
+            isMade: try fields.flag(3, "isMade"), isMoved: try fields.flag(4, "isMoved"))
     }
 }
 

@@ -5,6 +5,8 @@ package import RPC
 package protocol NodeServices: Sendable {
     func card() async -> NodeCard
     func report(_ demand: BuildDemand) async -> BuildSlots
+    /// Calls `offer` once a slot is idle, and reserves that for the build which accepts it, until the task is cancelled.
+    func offerSlot(_ request: SlotRequest, to peer: PeerIdentity, _ offer: SlotTaker.Decision) async
     func members() async -> MemberRows
     func gossip(_ packet: GossipPacket, from peer: PeerIdentity) async -> GossipPacket
     func availability(_ query: AvailabilityQuery) async -> AvailabilityAnswer
@@ -33,6 +35,8 @@ package protocol NodeServices: Sendable {
 extension NodeServices {
     /// For a node without slots.
     package func report(_ demand: BuildDemand) async -> BuildSlots { BuildSlots(running: 0) }
+
+    package func offerSlot(_ request: SlotRequest, to peer: PeerIdentity, _ offer: SlotTaker.Decision) async {}
 
     /// For a node without a store.
     @concurrent package func usage(_ query: UsageQuery) async -> NodeUsage {

@@ -61,6 +61,8 @@ package enum StageOutcome: Sendable {
     case lacksCache(message: String)
     /// The node drains or is full: give the order to another.
     case refused(reason: String)
+    /// The step left the queue at the request of its client.
+    case recalled
 }
 
 extension ShippedOrder: Message {
@@ -125,6 +127,7 @@ extension StageOutcome: Message {
         case .refused(let reason): fields.group(4) { $0.text(1, reason) }
         case .unsupplied(let message): fields.group(5) { $0.text(1, message) }
         case .lacksCache(let message): fields.group(6) { $0.text(1, message) }
+        case .recalled: fields.group(7) { _ in }
         }
     }
 
@@ -152,6 +155,7 @@ extension StageOutcome: Message {
             self = try fields.group(6, "lacksCache") { fields throws(MessageError) in
                 .lacksCache(message: try fields.text(1, "message"))
             }
+        case 7: self = try fields.group(7, "recalled") { _ in .recalled }
         case let tag: throw MessageError("", .unknownCase(tag))
         }
     }

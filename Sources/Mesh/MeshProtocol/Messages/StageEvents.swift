@@ -2,7 +2,7 @@
 import Digests
 package import RPC
 package import Reports
-import Scheduling
+package import Scheduling
 package import Stages
 
 /// Only `stageStarted`, `stageOutput`, `stageProgress`, `transferred`, `warning` and `detail`; others are left out.
@@ -10,10 +10,13 @@ package struct StageEvents: Sendable {
     package let events: [BuildEvent]
     /// Of stages of a shard that goes on: in their order, and after the events.
     package let made: [StageResult]
+    /// What the stage after those now waits for; nil if that has not changed.
+    package let wait: Scheduler.Wait?
 
-    package init(_ events: [BuildEvent], made: [StageResult] = []) {
+    package init(_ events: [BuildEvent], made: [StageResult] = [], wait: Scheduler.Wait? = nil) {
         self.events = events.filter(\.isOfStage)
         self.made = made
+        self.wait = wait
     }
 }
 
@@ -117,10 +120,12 @@ extension StageEvents: Message {
     package func write(to fields: inout FieldWriter) {
         fields.messages(1, events.map(SentEvent.init))
         fields.messages(2, made)
+        fields.count(3, present: wait.map { Int64($0.rawValue) })
     }
 
     package init(from fields: inout FieldReader) throws(MessageError) {
         events = try fields.messages(1, "events", as: SentEvent.self).compactMap(\.event)
         made = try fields.messages(2, "made", max: Scheduler.Shard.stagesMax)
+        wait = try fields.optionalCount(3, "wait").map { Scheduler.Wait(rawValue: $0) ?? .nothing }
     }
 }

@@ -22,6 +22,7 @@ extension StageOrder: Message {
         fields.count(12, introspection?.rawValue ?? 0)
         fields.messages(13, cacheNeeds)
         fields.digest(14, cacheSalt)
+        fields.flag(15, isFinal)
     }
 
     package init(from fields: inout FieldReader) throws(MessageError) {
@@ -45,6 +46,7 @@ extension StageOrder: Message {
         introspection = Introspection(rawValue: try fields.count(12, "introspection"))
         cacheNeeds = try fields.messages(13, "cacheNeeds", max: CacheNeed.countMax)
         cacheSalt = try fields.optionalBlobDigest(14, "cacheSalt")
+        isFinal = try fields.flag(15, "isFinal")
     }
 }
 

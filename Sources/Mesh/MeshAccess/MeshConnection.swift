@@ -1,0 +1,25 @@
+// A client's links to a mesh, with the nodes that it has found over them.
+package import NodeState
+import PeerConnections
+import Settings
+
+package struct MeshConnection: Sendable {
+    package let client: MeshClient
+    package let nodes: MeshNodes
+
+    package init(_ client: MeshClient) {
+        self.client = client
+        nodes = MeshNodes(
+            client.links, join: client.join, buildClass: client.settings.buildClass,
+            allowsEmulation: client.settings.emulates
+        ) { try await Task.sleep(for: $0) }
+    }
+
+    /// Finds the nodes, and watches them while `body` runs.
+    package func run<Value: Sendable>(_ body: @escaping @Sendable (Self) async throws -> Value) async throws -> Value {
+        try await client.run {
+            await nodes.discover()
+            return try await nodes.watched { try await body(self) }
+        }
+    }
+}

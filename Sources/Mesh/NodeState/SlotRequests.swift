@@ -1,0 +1,124 @@
+// Asks nodes for idle slots on behalf of all builds of a process (MeshInternals.md#slot-offers).
+import MeshProtocol
+import RPC
+import Scheduling
+import Solver
+import Synchronization
+import Tasks
+
+/// Each node that some build wants has one open request, however many builds there are.
+final class SlotRequests: Sendable {
+    typealias Inbox = AsyncStream<NodeChange>.Continuation
+
+    private struct Want {
+        let build: String
+        let inbox: Inbox
+        let nodes: Set<Scheduler.NodeID>
+        let running: Int
+        /// Lower for a build that has wanted a slot for longer.
+        let since: Int
+    }
+
+    private struct Request: Sendable {
+        let number: Int
+        let node: Scheduler.NodeID
+        let stopper = JobStopper()
+    }
+
+    private struct State {
+        var wants: [String: Want] = [:]
+        var wantCounts: [Scheduler.NodeID: Int] = [:]
+        /// The requests that have had no offer yet.
+        var open: [Scheduler.NodeID: Request] = [:]
+        var counter = 0
+
+        func neediest(for node: Scheduler.NodeID) -> Want? {
+            wants.values.lazy.filter { $0.nodes.contains(node) }.min { ($0.running, $0.since) < ($1.running, $1.since) }
+        }
+    }
+
+    /// The pause after a request that ended without an offer.
+    private static let retryDelay = Duration.milliseconds(500)
+
+    private let system: MeshSystem
+    private let buildClass: String
+    private let state = Mutex(State())
+    /// At most one for each node; each is taken at once.
+    private let requests = AsyncStream.makeStream(of: Request.self, bufferingPolicy: .unbounded)
+
+    init(_ system: MeshSystem, buildClass: String) {
+        self.system = system
+        self.buildClass = buildClass
+    }
+
+    func note(_ demand: Scheduler.Demand, of build: String, inbox: Inbox) {
+        let nodes = Set(demand.wanted)
+        let changed = state.withLock { state in
+            let before = state.wants[build]
+            state.counter += 1
+            let want = Want(
+                build: build, inbox: inbox, nodes: nodes, running: demand.running, since: before?.since ?? state.counter
+            )
+            state.wants[build] = nodes.isEmpty ? nil : want
+            let changed = nodes.symmetricDifference(before?.nodes ?? [])
+            for node in changed { state.wantCounts[node, default: 0] += nodes.contains(node) ? 1 : -1 }
+            return changed
+        }
+        // Sorted, so that a simulation is a function of its seed.
+        for node in changed.sorted(by: { $0.raw < $1.raw }) { updateRequest(to: node) }
+    }
+
+    /// Sends the requests until the task is cancelled.
+    func run(name: @escaping @Sendable (Scheduler.NodeID) -> String?) async {
+        await withDiscardingTaskGroup { group in
+            for await request in requests.stream {
+                guard let name = name(request.node) else { continue }
+                group.addTask {
+                    _ = await request.stopper.run { try await self.send(request, to: name) }
+                    guard self.state.withLock({ $0.open[request.node]?.number == request.number }),
+                        (try? await self.system.clock.sleep(Self.retryDelay)) != nil, self.close(request)
+                    else { return }
+                    self.updateRequest(to: request.node)
+                }
+            }
+        }
+    }
+
+    private func updateRequest(to node: Scheduler.NodeID) {
+        let (new, unwanted) = state.withLock { state -> (Request?, Request?) in
+            guard state.wantCounts[node, default: 0] > 0 else { return (nil, state.open.removeValue(forKey: node)) }
+            guard state.open[node] == nil else { return (nil, nil) }
+            state.counter += 1
+            state.open[node] = Request(number: state.counter, node: node)
+            return (state.open[node], nil)
+        }
+        if let new { requests.continuation.yield(new) }
+        unwanted?.stopper.stop()
+    }
+
+    /// False when the request was not open any more.
+    private func close(_ request: Request) -> Bool {
+        state.withLock { $0.open[request.node]?.number == request.number && $0.open[request.node].take() != nil }
+    }
+
+    private func send(_ request: Request, to node: String) async throws {
+        let name = "slot-\(request.number)"
+        let taker = SlotTaker.open(name, for: node, on: system) { await self.offer(request) }
+        defer { withExtendedLifetime(taker) {} }
+        let running = state.withLock { $0.neediest(for: request.node)?.running } ?? 0
+        try await NodeDesk.at(node, from: system).offerSlot(
+            SlotRequest(taker: name, buildClass: buildClass, running: running))
+    }
+
+    /// Gives the build that accepts the slot. A build that declines has withdrawn its want by then.
+    private func offer(_ request: Request) async -> String? {
+        guard close(request) else { return nil }
+        defer { updateRequest(to: request.node) }
+        while !Task.isCancelled, let want = state.withLock({ $0.neediest(for: request.node) }) {
+            let offer = SlotOffer(node: request.node) { request.stopper.stop() }
+            guard case .enqueued = want.inbox.yield(.offered(offer)) else { break }
+            if await offer.isAccepted() { return want.build }
+        }
+        return nil
+    }
+}
