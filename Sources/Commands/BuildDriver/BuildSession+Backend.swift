@@ -36,6 +36,14 @@ struct BuildBackend {
     var cachePaths: [String] = []
     /// As `BuildRequest.chainsSteps`.
     var chainsSteps = true
+    var meshDurations: [[UInt8]] = []
+
+    /// Adds what the request must know of the mesh.
+    func complete(_ request: inout BuildRequest) {
+        request.workerWait = nodes.workerWait
+        request.chainsSteps = chainsSteps
+        request.meshDurations = meshDurations
+    }
 }
 
 extension BuildSession {
@@ -80,6 +88,8 @@ extension BuildSession {
     ) async throws -> BuildOutcome {
         let (mesh, client, inputs) = (MeshBuild(connection, environment), connection.client, reading.sources.inputs)
         defer { mesh.workers.end() }
+        let durations = mode == .build ? MeshDurations(connection, opened.project) : nil
+        async let books = durations?.read()
         let fetcher = try environment.fetcher(opened.project, elsewhere: mesh.layers, uploads: mesh.uploads)
         let runner = environment.host.runner(inputs, fetcher)
         let nodes = try mesh.join(
@@ -108,7 +118,7 @@ extension BuildSession {
             patchChecker: patchChecker(mode, fetcher, runner, remote: checking),
             isVerified: verifies || client.settings.verifies, note: mesh.note,
             noteHolders: { mesh.layers.note($0, have: $1) }, cachePaths: client.settings.cachePaths,
-            chainsSteps: environment.siblings == nil || !mesh.nodes.hasOlderNodes)
+            chainsSteps: environment.siblings == nil || !mesh.nodes.hasOlderNodes, meshDurations: await books ?? [])
         if environment.repos.lockPlace.isMesh, mode == .build { try await mesh.requireLocks() }
         async let _: Void = mesh.reportOutages()
         async let _: Void = mesh.look(at: mode == .build ? ledger : nil)
@@ -118,8 +128,15 @@ extension BuildSession {
             } else {
                 try await body(backend)
             }
-        if !environment.signals.isStopped { await repo?.summaries?.share() }
+        if !environment.signals.isStopped { await share(repo?.summaries, outcome, durations) }
         if let repo, ledger != nil, mode == .build, outcome.failure == nil { await mesh.sweep(repo) }
         return outcome
     }
+}
+
+/// Tells the mesh what later builds can use, in one round trip.
+private func share(_ summaries: MeshSummaries?, _ outcome: BuildOutcome, _ durations: MeshDurations?) async {
+    async let added: Void? = durations?.add(outcome.durations)
+    await summaries?.share()
+    await added
 }

@@ -172,7 +172,7 @@ package struct BuildSession {
             runsAhead: backend.nodes.expectsOthers, durations: durations,
             retries: mode.isPlan ? 0 : BuildRequest.retriesMax, repo: environment.repos.name(of: opened.project),
             beganAt: Clock.milliseconds())
-        (request.workerWait, request.chainsSteps) = (backend.nodes.workerWait, backend.chainsSteps)
+        backend.complete(&request)
         let start = ContinuousClock.now
         var world = Coordinator.World(
             frontend: try frontend(reading, mode, on: backend),

@@ -38,7 +38,7 @@ struct LearnedDurations {
             let known = read()
             if !known.isEmpty { book = try DurationBook(decoding: known) }
         } catch { report(.detail("\(file): \(error); discarding the recorded stage durations")) }
-        for (key, duration) in measured.sorted(by: { $0.key < $1.key }) { book.record(key, duration: duration) }
+        book.record(DurationBook(measured))
         do {
             try FileManager.default.createDirectory(
                 atPath: folder.string, withIntermediateDirectories: true, attributes: [.posixPermissions: 0o700])

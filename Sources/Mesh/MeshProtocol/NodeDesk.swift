@@ -98,6 +98,10 @@ package distributed actor NodeDesk {
         try await services.records(query, from: try caller())
     }
 
+    package distributed func durations(_ query: DurationQuery) async throws -> DurationAnswer {
+        try await services.durations(query, from: try caller())
+    }
+
     package distributed func drain(_ reason: DrainReason) async throws {
         try await services.drain(reason.text, for: try caller())
     }
@@ -205,6 +209,7 @@ extension NodeDesk {
         target(
             "node.ledger/1", "C6ledgeryAA12LedgerAnswerOAA0F5QueryVYaKFTE", [.node, .client], .seconds(30)),
         target("node.records/1", "C7recordsyAA12RecordAnswerVAA0F5QueryOYaKFTE", [.node, .client], .seconds(10)),
+        target("node.durations/1", "C9durationsyAA14DurationAnswerVAA0F5QueryVYaKFTE", [.node, .client], .seconds(10)),
         target("node.usage/1", "C5usageyAA0C5UsageVAA0F5QueryVYaKFTE", [.node, .client], .seconds(10)),
         target("node.takeOver/1", "C8takeOveryAA7LackingVAA15HandoverRequestVYaKFTE", [.node], layersTime),
         target("node.drain/1", "C5drainyyAA11DrainReasonVYaKFTE", [.node, .client], .seconds(10)),

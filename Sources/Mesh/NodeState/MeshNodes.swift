@@ -1,4 +1,5 @@
 // The nodes of a client's mesh: found through any of them, and polled once for all builds of the process.
+import Digests
 import MeshProtocol
 import RPC
 import Scheduling
@@ -83,6 +84,16 @@ package final class MeshNodes: Sendable {
             state.nodes.filter { $1.isPresent && $1.version >= RecordQuery.version && $1.classes.contains(buildClass) }
                 .map { NodePlace(name: $0, address: $1.address) }
         }
+    }
+
+    /// The two nodes that keep a project's durations, by rendezvous hashing. Nodes without slots go first: an autoscaler
+    /// does not remove them.
+    package func durationKeepers(of project: String) -> [PeerAddress] {
+        let able = state.withLock { Array($0.nodes.values) }.filter {
+            $0.isPresent && $0.version >= DurationQuery.version && $0.classes.contains(buildClass)
+        }
+        return able.map { (rank: ($0.hasSlots ? 1 : 0, BlobDigest(of: Array("\(project) \($0.name)".utf8))), node: $0) }
+            .sorted { $0.rank < $1.rank }.prefix(2).map(\.node.address)
     }
 
     /// Always the same one while its node is up, as a browser keeps a token for each address.

@@ -132,6 +132,7 @@ package final class NodeHost: NodeServices {
     package let health: NodeHealth
     let surroundings: Surroundings
     package let recordStore: RecordStore
+    private let durationStore: DurationStore
     let logger: Logger
     /// As they were when the node started.
     private let interpreters = Capabilities.ofHost
@@ -155,6 +156,7 @@ package final class NodeHost: NodeServices {
         self.threads = threads
         self.health = health
         recordStore = records
+        durationStore = DurationStore(store: store.root)
         self.surroundings = surroundings
         self.logger = logger
         lasting = LastingStages(MeshClock(ContinuousClock(), timerMax: MeshClock.realTimerMax)) {
@@ -214,6 +216,10 @@ package final class NodeHost: NodeServices {
 
     package func ledger(_ query: LedgerQuery, from peer: PeerIdentity) async -> LedgerAnswer {
         await surroundings.ledger?.answer(query, from: peer) ?? .voters([])
+    }
+
+    @concurrent package func durations(_ query: DurationQuery, from peer: PeerIdentity) async throws -> DurationAnswer {
+        try await threads.run { try self.durationStore.answer(query, from: peer) }
     }
 
     @concurrent package func records(_ query: RecordQuery, from peer: PeerIdentity) async throws -> RecordAnswer {

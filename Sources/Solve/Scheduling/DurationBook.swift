@@ -24,6 +24,10 @@ package struct DurationBook: Sendable, Equatable {
 
     package init() {}
 
+    package init(_ measured: [String: Int64]) {
+        for (key, duration) in measured.sorted(by: { $0.key < $1.key }) { record(key, duration: duration) }
+    }
+
     package var count: Int { entries.count }
 
     /// Nanoseconds; nil when the stage was never measured.
@@ -37,6 +41,11 @@ package struct DurationBook: Sendable, Equatable {
         // Both are at least 0, so their difference can't overflow.
         if let known = entries[key]?.duration { value = known + (measured - known) / DurationBook.decay }
         insert(key, value)
+    }
+
+    /// Records each value of `measured` as one measurement.
+    package mutating func record(_ measured: DurationBook) {
+        for (key, entry) in measured.oldestFirst { record(key, duration: entry.duration) }
     }
 
     private mutating func insert(_ key: String, _ duration: Int64) {
@@ -92,6 +101,13 @@ extension DurationBook {
             bytes.append(UInt8(ascii: "\n"))
         }
         return bytes
+    }
+
+    /// The same without the entries that were measured longest ago and do not fit.
+    package func encode(bytesMax: Int) -> [UInt8] {
+        let (bytes, headerCount) = (encode(), DurationBook.header.utf8.count)
+        guard bytes.count > bytesMax else { return bytes }
+        return Array(bytes[..<headerCount] + bytes.suffix(bytesMax - headerCount).drop { $0 != UInt8(ascii: "\n") })
     }
 
     package init(decoding bytes: [UInt8]) throws(DurationBookError) {

@@ -31,6 +31,8 @@ package struct BuildRequest: Sendable {
     package var chainsSteps = true
     /// How long stages took in earlier builds: an encoded `DurationBook`; empty when none is known.
     package let durations: [UInt8]
+    /// The books of nodes, for the stages that `durations` lacks.
+    package var meshDurations: [[UInt8]] = []
     /// How often the build starts over after it met a broken stage or lost layers (Publishing.md#broken-stages).
     package let retries: Int
     package let repo: String

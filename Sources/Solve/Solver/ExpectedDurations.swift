@@ -27,27 +27,20 @@ enum DurationKey {
 
 /// Learned durations, decoded when the first one is asked for: a build that finds everything asks for none.
 struct ExpectedDurations: Sendable {
-    private enum Book: Sendable {
-        case encoded([UInt8])
-        case decoded(DurationBook)
-    }
+    private var encoded: [[UInt8]]
+    private var books: [DurationBook] = []
 
-    private var book: Book
-
-    init(_ encoded: [UInt8]) { book = .encoded(encoded) }
+    /// The first book that has a key counts.
+    init(_ encoded: [[UInt8]]) { self.encoded = encoded }
 
     /// Nanoseconds; 0: unknown.
     mutating func expected(_ key: String) -> Int64 { known(key) ?? 0 }
 
-    /// A book that can't be read knows nothing: whoever keeps it says so.
+    /// A book that cannot be read is ignored.
     mutating func known(_ key: String) -> Int64? {
-        switch book {
-        case .decoded(let book): return book.expected(key)
-        case .encoded(let bytes):
-            let decoded = bytes.isEmpty ? DurationBook() : (try? DurationBook(decoding: bytes)) ?? DurationBook()
-            book = .decoded(decoded)
-            return decoded.expected(key)
-        }
+        if !encoded.isEmpty { books = exchange(&encoded, with: []).compactMap { try? DurationBook(decoding: $0) } }
+        for book in books { if let duration = book.expected(key) { return duration } }
+        return nil
     }
 }
 

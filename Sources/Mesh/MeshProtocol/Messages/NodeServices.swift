@@ -25,6 +25,7 @@ package protocol NodeServices: Sendable {
     func certificate(_ query: CertificateQuery, from peer: PeerIdentity) async -> CertificateAnswer
     func ledger(_ query: LedgerQuery, from peer: PeerIdentity) async -> LedgerAnswer
     @concurrent func records(_ query: RecordQuery, from peer: PeerIdentity) async throws -> RecordAnswer
+    @concurrent func durations(_ query: DurationQuery, from peer: PeerIdentity) async throws -> DurationAnswer
     /// Throws `CallError.refused` on a node that can't keep results.
     @concurrent func takeOver(_ request: HandoverRequest, from peer: PeerIdentity) async throws -> Lacking
     /// Takes no more orders, and takes them again. Throws `CallError.refused` for who may not say so.
@@ -41,6 +42,10 @@ extension NodeServices {
     /// For a node without a store.
     @concurrent package func usage(_ query: UsageQuery) async -> NodeUsage {
         NodeUsage(diskBytes: 0, freeBytes: 0, servedBytes: [])
+    }
+
+    @concurrent package func durations(_ query: DurationQuery, from peer: PeerIdentity) async throws -> DurationAnswer {
+        DurationAnswer()
     }
 
     @concurrent package func records(_ query: RecordQuery, from peer: PeerIdentity) async throws -> RecordAnswer {

@@ -1,0 +1,37 @@
+// Reads and updates the step durations that the mesh keeps for a project. Nothing here can fail the build.
+import MeshAccess
+import MeshProtocol
+import NodeState
+import Projects
+import Scheduling
+import Settings
+import Tasks
+
+struct MeshDurations {
+    private let connection: MeshConnection
+    private let project: String
+
+    /// Nil for a build by Docker's rules, which has no project name to tell its steps from those of others.
+    init?(_ connection: MeshConnection, _ project: Project) {
+        guard project.hasRepo, connection.client.settings.records else { return nil }
+        self.connection = connection
+        self.project = project.name
+    }
+
+    /// The encoded book of each node that answers in time. They differ after a node has joined or left.
+    func read() async -> [[UInt8]] { await send([]) }
+
+    func add(_ measured: [String: Int64]) async {
+        guard !measured.isEmpty else { return }
+        _ = await send(DurationBook(measured).encode(bytesMax: DurationQuery.bookBytesMax))
+    }
+
+    private func send(_ measured: [UInt8]) async -> [[UInt8]] {
+        let (client, keepers) = (connection.client, connection.nodes.durationKeepers(of: project))
+        let query = DurationQuery(buildClass: client.settings.buildClass, project: project, measured: measured)
+        let books = try? await mapBounded(keepers, atOnce: max(keepers.count, 1)) { address in
+            await client.answer(of: address) { try await $0.durations(query).book } ?? []
+        }
+        return books ?? []
+    }
+}
