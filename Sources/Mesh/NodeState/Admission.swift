@@ -68,10 +68,12 @@ package final class Admission: Sendable {
     ///
     /// - Parameter voice: told when the step is queued. Its client may then make this throw `StageRecalled`.
     package func run<Value: Sendable>(
-        _ build: String, memory: Int64 = 0, isFinal: Bool = false, voice: StageVoice? = nil,
+        _ build: String, memory: Int64 = 0, isFinal: Bool = false, isCopy: Bool = false, voice: StageVoice? = nil,
         _ work: () async throws -> Value
     ) async throws -> Value? {
-        guard let (ticket, turn) = enter({ $0.enter(build, memory: memory, isFinal: isFinal) }) else { return nil }
+        guard let (ticket, turn) = enter({ $0.enter(build, memory: memory, isFinal: isFinal, isCopy: isCopy) }) else {
+            return nil
+        }
         defer { change { _ = $0.remove(ticket) } }
         if state.withLock({ $0.waiters[ticket] != nil }) { voice?.setWait(.slot) { self.recall(ticket) } }
         let decision = await turn.value(ifCancelled: .refused)

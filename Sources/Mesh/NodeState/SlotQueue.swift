@@ -8,7 +8,8 @@ import Scheduling
 /// it while its memory is not free: many small ones would keep it waiting for ever.
 ///
 /// A build's next step arrives a moment after its last one ended, when a large build already waits. So a freed slot is held
-/// for its build for `Scheduler.slotHold`, against builds that have more slots and against no others.
+/// for its build for `Scheduler.slotHold`, against builds that have more slots and against no others. After a step
+/// that only copies files it is held against all for half that time: the next step would queue again, or move its new layer.
 ///
 /// A slot that no step here waits for is offered to a client whose step is queued elsewhere (MeshInternals.md#slot-offers).
 package struct SlotQueue: Sendable {
@@ -20,6 +21,7 @@ package struct SlotQueue: Sendable {
         /// Bytes.
         var memory: Int64
         let isFinal: Bool
+        let isCopy: Bool
     }
 
     private struct Hold: Sendable {
@@ -27,6 +29,8 @@ package struct SlotQueue: Sendable {
         let memory: Int64
         /// The tick at which it ends.
         let end: Int
+        /// Before this tick it holds against every build.
+        let exclusiveEnd: Int
     }
 
     private let node: String
@@ -62,17 +66,22 @@ package struct SlotQueue: Sendable {
     package func runningCount(of build: String) -> Int { running.values.count { $0.build == build } }
 
     /// Nil when too many wait already. The slot of a step that `isFinal` is not held.
-    package mutating func enter(_ build: String, memory: Int64 = 0, isFinal: Bool = false) -> Ticket? {
+    package mutating func enter(_ build: String, memory: Int64 = 0, isFinal: Bool = false, isCopy: Bool = false)
+        -> Ticket?
+    {
         guard waiters.count < Self.waitersMax else { return nil }
         last += 1
-        waiters.append(Waiter(ticket: last, build: build, memory: memory, isFinal: isFinal))
+        waiters.append(Waiter(ticket: last, build: build, memory: memory, isFinal: isFinal, isCopy: isCopy))
         return last
     }
 
     /// Ends a step or a request, in whatever state it is.
     package mutating func leave(_ ticket: Ticket) {
         if let ended = running.removeValue(forKey: ticket), ticks > 0, !ended.isFinal {
-            holds.append(Hold(build: ended.build, memory: ended.memory, end: ticks + Self.holdTicks))
+            holds.append(
+                Hold(
+                    build: ended.build, memory: ended.memory, end: ticks + Self.holdTicks,
+                    exclusiveEnd: ended.isCopy ? ticks + Self.holdTicks / 2 : 0))
         }
         waiters.removeAll { $0.ticket == ticket }
         offers.remove(ticket)
@@ -96,11 +105,17 @@ package struct SlotQueue: Sendable {
             offers.remove(offer.ticket)
             if let ticket = start(index, keeping: []) { granted.append(ticket) }
         }
+        for hold in holds where ticks < hold.exclusiveEnd {
+            guard let index = waiters.firstIndex(where: { $0.build == hold.build }) else { continue }
+            if let ticket = start(index, keeping: []) { granted.append(ticket) }
+        }
         var counts = slotsByBuild
         func rank(_ waiter: Waiter) -> (Int, Ticket) { (counts[waiter.build] ?? 0, waiter.ticket) }
         while running.count < slots, let next = waiters.indices.min(by: { rank(waiters[$0]) < rank(waiters[$1]) }) {
             let build = waiters[next].build
-            guard let ticket = start(next, keeping: holds(against: counts[build] ?? 0, counts)) else { break }
+            guard let ticket = start(next, keeping: holds(against: build, with: counts[build] ?? 0, counts)) else {
+                break
+            }
             counts[build, default: 0] += 1
             granted.append(ticket)
         }
@@ -142,12 +157,13 @@ package struct SlotQueue: Sendable {
     }
 
     /// Indices of the holds whose builds would go before one with `limit` slots if their next steps were waiting.
-    private func holds(against limit: Int, _ counts: [String: Int]) -> [Int] {
+    private func holds(against other: String?, with limit: Int, _ counts: [String: Int]) -> [Int] {
         var held: [String: Int] = [:]
         return holds.indices.filter { index in
             let build = holds[index].build
             held[build, default: 0] += 1
             return counts[build, default: 0] + held[build, default: 0] <= limit
+                || ticks < holds[index].exclusiveEnd && build != other
         }
     }
 
@@ -180,7 +196,7 @@ package struct SlotQueue: Sendable {
     package mutating func endReservation(_ ticket: Ticket) { offers.endReservation(ticket) }
 
     private func isIdle(for request: SlotOffers.Request, _ counts: [String: Int]) -> Bool {
-        let held = holds(against: request.running, counts).map { holds[$0].memory }
+        let held = holds(against: nil, with: request.running, counts).map { holds[$0].memory }
         return freeMemory(for: request.memory, beside: held + offers.offered.map(\.memory)) != nil
     }
 }

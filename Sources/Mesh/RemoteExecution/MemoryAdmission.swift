@@ -30,7 +30,8 @@ final class MemoryAdmission: Sendable {
         _ execute: () async throws -> StageResult
     ) async throws -> StageResult? {
         guard order.order.work.runsProgram, let meter = limits.meter else {
-            return try await admission.run(order.build, isFinal: order.order.isFinal, voice: voice, execute)
+            return try await admission.run(
+                order.build, isFinal: order.order.isFinal, isCopy: !order.order.work.runsProgram, voice: voice, execute)
         }
         let key = Self.key(of: order)
         let hasClassLimit = (limits.memory ?? total) < total
