@@ -330,6 +330,9 @@ let modules: [Target] = [
             "RPC", "Reports", "Scheduling", "Solver", "Stages",
         ],
         path: "Tests/MeshSimulation", swiftSettings: .house),
+    .executableTarget(
+        name: "SlotSimulation", dependencies: ["MembershipSimulation", "NodeState", "Scheduling", .arguments],
+        path: "Tests/SlotSimulation", swiftSettings: .house),
     .testTarget(name: "HouseTests", swiftSettings: .house),
     .testTarget(
         name: "WeftTests",
@@ -412,7 +415,7 @@ let modules: [Target] = [
         of: "BuildDriver",
         with: [
             "CommandSupport", "Digests", "Images", "Ledgers", "MeshProtocol", "Projects", "Reports", "Scheduling",
-            "Solver", .system,
+            "Solver", "Stages", "Tasks", .system,
         ]),
     tests(of: "BuildRecords", with: ["MeshProtocol", "NodeState", "RPC", "Reports", "Stages", .system]),
     tests(

@@ -18,7 +18,8 @@ package enum MessageReaders {
         SSHRequest.self, StageEvents.self, RecordQuery.self, RecordAnswer.self, TerminalRequest.self,
         TerminalReply.self, StageEntry.self, LogEntry.self, ImageEntry.self, UsageQuery.self, NodeUsage.self,
         ShardOutcome.self, StageOutcome.self, StageWork.self, StepQuery.self,
-        HandoverRequest.self, BuildDemand.self, BuildSlots.self, CacheTransfer.self,
+        HandoverRequest.self, BuildDemand.self, BuildSlots.self, CacheTransfer.self, SlotRequest.self, SlotReply.self,
+        RecallRequest.self, DurationQuery.self, DurationAnswer.self,
     ]
 }
 

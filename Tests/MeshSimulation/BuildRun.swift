@@ -21,7 +21,7 @@ package struct BuildRun: Sendable {
         tasksLimit: Int? = nil, keepsGoing: Bool = false,
         capacity: Scheduler.NodeCapacity = Scheduler.NodeCapacity(run: 3, transfer: 2), mesh: SimulatedMesh? = nil,
         others count: Int = 0, durations: [UInt8] = [], publisher: (any Publisher)? = nil, retries: Int = 0,
-        stealing: WorkStealing? = nil, arriving: (NodeArrival) -> NodeArrival = { $0 }
+        arriving: (NodeArrival) -> NodeArrival = { $0 }
     ) {
         let project = SimulatedProject(drawn, world, builder: builder)
         self.project = project
@@ -36,7 +36,7 @@ package struct BuildRun: Sendable {
         }
         let arrivals = ([node] + others).map { arriving(Self.arrival($0, capacity)) }
         var nodes = Coordinator.Nodes(arrivals, changes: mesh?.changes) { try await world.clock.sleep(for: $0) }
-        nodes.stealing = stealing
+        nodes.noteDemand = { mesh?.offerSlot(for: $0) }
         let earlier = world.faultMessages.count
         coordinator = Coordinator(
             drawn.request(mode, tasksLimit: tasksLimit, keepsGoing: keepsGoing, durations: durations, retries: retries),

@@ -114,6 +114,12 @@ package final class SimulatedMesh: Sendable {
         sender.yield(.left(node, .draining, reason: "it was asked to"))
     }
 
+    /// One of the nodes that the build asks may have an idle slot.
+    func offerSlot(for demand: Scheduler.Demand) {
+        guard !demand.wanted.isEmpty, world.chance(50) else { return }
+        sender.yield(.offered(SlotOffer(node: demand.wanted[world.below(demand.wanted.count)]) {}))
+    }
+
     package func join(_ arrival: NodeArrival) {
         world.say("node \(arrival.id.raw) joins")
         state.withLock { _ = $0.dead.remove(arrival.id) }

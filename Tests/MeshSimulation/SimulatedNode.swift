@@ -106,7 +106,7 @@ package final class SimulatedNode: StageRunner {
     ) async throws -> StageResult {
         state.withLock { $0.running += 1 }
         defer { state.withLock { $0.running -= 1 } }
-        // Behind the work of other clients, where it can be recalled or stolen.
+        // A wait that the node does not report, so only a timeout recalls the step.
         if mounts != nil, world.chance(25) { try await world.clock.sleep(for: .milliseconds(world.below(3_000))) }
         began()
         let number = begin(order)

@@ -17,6 +17,8 @@ final class DeskServices: NodeServices {
         var stopped = 0
         var gossipers: [String] = []
         var claims: [String] = []
+        /// The answers to its offers.
+        var takers: [String?] = []
     }
 
     let clock: SimulatedClock
@@ -56,6 +58,11 @@ final class DeskServices: NodeServices {
     func card() async -> NodeCard {
         await pass()
         return ownCard
+    }
+
+    func offerSlot(_ request: SlotRequest, to peer: PeerIdentity, _ offer: SlotTaker.Decision) async {
+        let build = await offer()
+        state.withLock { $0.takers.append(build) }
     }
 
     func members() async -> MemberRows { MemberRows(rows: []) }

@@ -52,6 +52,14 @@ import Testing
             diary.write("\(try await desk.ledger(LedgerQuery(.repos)))")
             diary.write("\(try await desk.takeOver(GoldenMessages.handoverRequest).layers.count)")
             _ = try await desk.report(BuildDemand(build: "b", backlog: 1, runningElsewhere: 2))
+            _ = try await desk.durations(DurationQuery(buildClass: "", project: "p"))
+            try await desk.recall(RecallRequest(watcher: "ear"))
+            // An offer is accepted, declined, and made by a node that was not asked.
+            for (name, node, build) in [("t1", "right", "b"), ("t2", "right", nil), ("t3", "other", "b")] {
+                let taker = SlotTaker.open(name, for: node, on: pair.left) { build }
+                try await desk.offerSlot(SlotRequest(taker: name, buildClass: "", running: 0))
+                withExtendedLifetime(taker) {}
+            }
             try await desk.drain(DrainReason("because"))
             try await desk.resume(DrainReason("it is over"))
             let watcher = BuildWatcher.open("ear", on: pair.left) { _ in }
@@ -66,6 +74,7 @@ import Testing
                 "keyless", #"repos(["left"])"#, "1", "made",
             ])
         #expect(told.pair.rightServices.values.gossipers == ["left"])
+        #expect(told.pair.rightServices.values.takers == ["b", nil, nil])
         #expect(told.pair.rightServices.values.claims == ["left refreshes 7", "left releases 8"])
         #expect(told.ends.left == .left("done"))
         #expect(told.ends.right == .goodbye("done"))

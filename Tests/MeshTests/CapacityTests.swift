@@ -58,15 +58,24 @@ import Testing
 
 @Suite struct `The reports of a build` {
     @Test(arguments: [0, 1, 2, 54, 55]) func `add up to its backlog`(backlog: Int) {
-        var shares = DemandShares(build: "b")
-        shares.backlog = backlog
+        var shares = DemandShares()
+        var builds = [(name: "b", backlog: backlog)]
+        func report(to node: String) -> BuildDemand { shares.reports(to: node, of: builds)[0] }
         for node in ["a", "b", "c"] { shares.note(BuildSlots(running: 2), from: node) }
-        func sum() -> Int { ["a", "b", "c", "new"].map { shares.report(to: $0).backlog }.reduce(0, +) }
-        #expect(sum() == backlog && shares.report(to: "a").runningElsewhere == 4)
+        func sum() -> Int { ["a", "b", "c", "new"].map { report(to: $0).backlog }.reduce(0, +) }
+        #expect(sum() == backlog && report(to: "a").runningElsewhere == 4)
         shares.note(nil, from: "b")
-        #expect(sum() == backlog && shares.report(to: "a").runningElsewhere == 2)
-        shares.hasSiblings = true
-        #expect(sum() == backlog && shares.report(to: "a").runningElsewhere == 0)
+        #expect(sum() == backlog && report(to: "a").runningElsewhere == 2)
+        builds = [("b", backlog / 2), ("sibling", backlog - backlog / 2)]
+        #expect(sum() == backlog && report(to: "a").runningElsewhere == 0)
+    }
+
+    @Test func `are withdrawn once when the next build takes over`() {
+        var shares = DemandShares()
+        shares.note(BuildSlots(running: 0), from: "a")
+        let reports = ["old", "new", "new"].map { shares.reports(to: "a", of: [($0, 3)]) }
+        #expect(reports.map { $0.map(\.build) } == [["old"], ["old", "new"], ["new"]])
+        #expect(reports[1].map(\.backlog) == [0, 3])
     }
 }
 

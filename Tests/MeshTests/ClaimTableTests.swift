@@ -44,6 +44,8 @@ import Testing
             step(.released(Claimant(node: node, number: 1), Self.key, isMade: isMade))
         }
 
+        mutating func move(_ node: String) -> [String] { step(.moved(Claimant(node: node, number: 1), Self.key)) }
+
         /// Time passes, tick by tick.
         mutating func pass(_ seconds: Int) -> [String] {
             (0..<seconds).flatMap { _ in
@@ -60,6 +62,34 @@ import Testing
         #expect(told.ask("x") == ["x#1 granted"], "asked twice is granted once")
         #expect(told.release("x", isMade: true) == [#"y#1 made(at: "x")"#])
         #expect(told.table.claimCount == 0)
+    }
+
+    @Test(arguments: [false, true]) func `keeps a moved claim for its build`(isMoveLate: Bool) {
+        var told = Told()
+        _ = told.ask("x") + told.ask("y")
+        if !isMoveLate { #expect(told.move("x") == []) }
+        #expect(told.ask("z", build: "of-x") == ["z#1 granted"])
+        if isMoveLate { #expect(told.move("x") == []) }
+        #expect(told.ask("y") == [#"y#1 held(by: "z", build: "of-x")"#])
+        #expect(told.release("z", isMade: true) == [#"y#1 made(at: "z")"#])
+        #expect(told.table.claimCount == 0)
+    }
+
+    @Test func `gives a moved claim to a waiter when its build does not come back`() {
+        var told = Told()
+        _ = told.ask("x") + told.move("x")
+        for _ in 1..<ClaimLimits().moveTime.components.seconds {
+            #expect(told.ask("y") + told.pass(1) == [#"y#1 held(by: "x", build: "of-x")"#])
+        }
+        #expect(told.pass(2) == ["y#1 granted"])
+    }
+
+    @Test func `keeps no claim for a move that it hears of after the result`() {
+        var told = Told()
+        _ = told.ask("x") + told.ask("z", build: "of-x")
+        _ = told.release("z", isMade: true) + told.move("x")
+        #expect(told.table.claimCount == 0)
+        #expect(told.ask("y") == [#"y#1 made(at: "z")"#])
     }
 
     @Test func `tells all that wait who has the result, and those who come later`() {

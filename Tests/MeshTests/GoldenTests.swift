@@ -10,7 +10,8 @@ import Testing
         .appending(path: "Inputs/messages-1.txt")
 
     private static let messages =
-        GoldenMessages.all + GoldenMessages.records + GoldenMessages.caches + GoldenMessages.frames
+        GoldenMessages.all + GoldenMessages.records + GoldenMessages.caches + GoldenMessages.offers
+        + GoldenMessages.frames
 
     /// Name and bytes of each line.
     private static func lines() throws -> [(name: String, bytes: [UInt8])] {
@@ -54,7 +55,9 @@ import Testing
 
     @Test func `are read by the fuzzer, too`() {
         let fuzzed = Set(MessageReaders.all.map { ObjectIdentifier($0) })
-        for (name, message) in GoldenMessages.all + GoldenMessages.records + GoldenMessages.caches {
+        for (name, message) in GoldenMessages.all + GoldenMessages.records + GoldenMessages.caches
+            + GoldenMessages.offers
+        {
             #expect(fuzzed.contains(ObjectIdentifier(type(of: message))), "\(name) is not in MessageReaders")
         }
     }

@@ -53,7 +53,10 @@ import Testing
             let nodes = MeshNodes(MadeLinks(system: pair.left), join: join, buildClass: buildClass) {
                 try await clock.sleep(for: $0)
             }
-            for arrival in await nodes.start({ _ in NoWorker() }) { diary.write("\(arrival.capacity.busy)") }
+            await nodes.discover()
+            for arrival in BuildNodes(nodes, build: "b").start({ _ in NoWorker() }) {
+                diary.write("\(arrival.capacity.busy)")
+            }
         }.lines
     }
 
@@ -62,9 +65,9 @@ import Testing
     }
 
     @Test(arguments: [
-        (1, "node 1...1, own 2...7"), (2, "node 1...2, own 3...7"), (3, "node 1...3, own 4...7"),
-        (4, "node 1...4, own 5...7"), (5, "node 1...5, own 6...7"), (6, "node 1...6, own 7...7"),
-        (7, "node 1...7, own none"),
+        (1, "node 1...1, own 2...8"), (2, "node 1...2, own 3...8"), (3, "node 1...3, own 4...8"),
+        (4, "node 1...4, own 5...8"), (5, "node 1...5, own 6...8"), (6, "node 1...6, own 7...8"),
+        (7, "node 1...7, own 8...8"), (8, "node 1...8, own none"),
     ])
     func `leave to the client only the work that is too new for them`(version: UInt32, expected: String) throws {
         let card = NodeCard(
@@ -78,9 +81,12 @@ import Testing
             func here(_ run: Int) -> NodeArrival {
                 NodeArrival(id: .init(0), name: "", capacity: .init(run: run, transfer: 1), worker: NoWorker())
             }
-            nodes.whenAlone((alone: here(2), withOthers: here(0)))
-            for node in await nodes.start({ _ in NoWorker() }) {
-                let own = nodes.own.flatMap { $0.capacity.run > 0 ? "\($0.capacity.versions)" : nil }
+            await nodes.discover()
+            let workers = BuildNodes(nodes, build: "b")
+            workers.whenAlone((alone: here(2), withOthers: here(0)))
+            for node in workers.start({ _ in NoWorker() }) {
+                #expect(node.capacity.offersSlots == (version >= 8) && nodes.hasOlderNodes == (version < 8))
+                let own = workers.own.flatMap { $0.capacity.run > 0 ? "\($0.capacity.versions)" : nil }
                 diary.write("node \(node.capacity.versions), own \(own ?? "none")")
             }
         }
@@ -120,7 +126,8 @@ import Testing
             let nodes = MeshNodes(
                 EndedLinks(system: system, desk: desk), join: [PeerAddress(host: "a", port: 7)], buildClass: ""
             ) { try await clock.sleep(for: $0) }
-            return (await nodes.start { _ in NoWorker() }.count, nodes.holders.count)
+            await nodes.discover()
+            return (BuildNodes(nodes, build: "b").start { _ in NoWorker() }.count, nodes.holders.count)
         }
         #expect(arrivals == 0 && holders == 0)
     }

@@ -30,6 +30,15 @@ import Testing
         Self.check(.greatMesh, 1)
     }
 
+    @Test func `leave no slot idle while a step of many builds waits`() { Self.check(.crowdedMesh, 5) }
+
+    @Test func `are seen to leave slots idle where nodes offer none`() throws {
+        let found = try (UInt64(0)..<5).contains { seed in
+            try SeededStory.crowdedOlderMesh.tell(seed).violations.contains { $0.contains("has been idle") }
+        }
+        #expect(found)
+    }
+
     /// The rules find what they are for.
     @Test func `are seen to build twice where homes forget who builds`() {
         let found = (UInt64(0)..<20).contains { seed in

@@ -51,6 +51,6 @@ import Testing
             stepped.add(StageWork(slot: .transfer))
         }
         stepped.tell()
-        #expect(stepped.scheduler.backlog(of: stepped.build) == 3)
+        #expect(stepped.scheduler.demand(of: stepped.build).backlog == 3)
     }
 }

@@ -32,40 +32,6 @@ import Testing
         #expect(stepped.nodes == [1])
     }
 
-    @Test func `a stolen shard goes to the thief at once, however often, and whatever was last heard of it`() {
-        var stepped = oneOfTwo(StageWork())
-        stepped.send(.nodeJoined(NodeID(2), .init(run: 1, transfer: 0, busy: 5)))
-        for thief: UInt32 in [2, 1, 2, 0, 2] {
-            let held = stepped.running.removeFirst()
-            stepped.send(.stolen(stepped.build, held.node, held.attempt, by: NodeID(thief)))
-            #expect(stepped.effects == [.recall(stepped.build, StageIndex(0), held.node, held.attempt)])
-            stepped.send(.returned(stepped.build, held.node, held.attempt))
-            #expect(stepped.running.map(\.node) == [NodeID(thief)])
-        }
-    }
-
-    @Test func `a shard is not stolen once it has begun, nor by a node that can't run it`() {
-        var stepped = oneOfTwo(StageWork())
-        let held = stepped.running[0]
-        stepped.send(.nodeJoined(NodeID(2), .init(run: 1, transfer: 0, versions: Scheduler.NodeCapacity.noVersions)))
-        for thief: UInt32 in [0, 2, 9] {
-            stepped.send(.stolen(stepped.build, held.node, held.attempt, by: NodeID(thief)))
-            #expect(stepped.effects.isEmpty)
-        }
-        stepped.send(.started(stepped.build, held.node, held.attempt))
-        stepped.send(.stolen(stepped.build, held.node, held.attempt, by: NodeID(1)))
-        #expect(stepped.effects.isEmpty)
-    }
-
-    @Test func `a shard whose thief is lost meanwhile is placed as usual`() {
-        var stepped = oneOfTwo(StageWork())
-        let held = stepped.running.removeFirst()
-        stepped.send(.stolen(stepped.build, held.node, held.attempt, by: NodeID(1)))
-        stepped.send(.nodeLeft(NodeID(1), .lost))
-        stepped.send(.returned(stepped.build, held.node, held.attempt))
-        #expect(stepped.running.map(\.node) == [NodeID(0)])
-    }
-
     @Test func `a shard is not recalled for a node that others keep busy`() {
         var stepped = oneOfTwo(StageWork())
         let held = stepped.running[0]

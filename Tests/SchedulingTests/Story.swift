@@ -55,6 +55,7 @@ struct Story {
 
     private mutating func join(_ node: NodeID, _ capacity: Scheduler.NodeCapacity) {
         var capacity = capacity
+        capacity.offersSlots = faults == .everything && node.raw % 2 == 0
         if !platforms.isEmpty { (capacity.nativePlatforms, capacity.emulatedPlatforms) = platforms[Int(node.raw)] }
         send(.nodeJoined(node, capacity))
     }
@@ -177,6 +178,14 @@ struct Story {
         let stage = Int(held.shard[held.position].raw)
         if held.toldToStop, random.chance(80) {
             world.report(index, .stopped)
+        } else if held.wait == .slot, held.recalled, random.chance(80) {
+            world.report(index, .stopped)
+        } else if held.wait == .slot, random.chance(60) {
+            send(.offered(held.build, NodeID(UInt32(random.below(nodeCount)))))
+        } else if held.wait == .slot {
+            setWait(.nothing, of: index)
+        } else if world.nodes[held.node]?.offersSlots == true, moves < Story.faultyMovesMax, random.chance(25) {
+            setWait(random.chance(70) ? .slot : .otherBuild, of: index)
         } else if held.recalled, !held.started {
             world.giveBack(index)
         } else if !held.started, random.chance(20) {
@@ -191,6 +200,10 @@ struct Story {
             world.report(index, .done)
         }
         return true
+    }
+
+    private mutating func setWait(_ wait: Scheduler.Wait, of index: Int) {
+        if let event = world.setWait(wait, of: index) { send(event) }
     }
 
     private mutating func misfortune() {
@@ -208,10 +221,7 @@ struct Story {
         case 8: send(.overdue(build, stage))
         case 9: if let echo = echoes.popLast() { send(echo) }
         case 10: send(.finished(build, stage, node, Attempt(UInt64(random.below(9))), .done))
-        case 11, 12:
-            guard !world.shards.isEmpty else { return }
-            let held = world.shards[random.below(world.shards.count)]
-            send(.stolen(held.build, held.node, held.attempt, by: node))
+        case 11, 12: send(.offered(build, node))
         default: send(.tick)
         }
     }

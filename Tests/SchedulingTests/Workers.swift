@@ -25,6 +25,9 @@ struct HeldShard {
     var started = false
     var toldToStop = false
     var recalled = false
+    var wait = Scheduler.Wait.nothing
+    /// It has waited for another build, so its slot and memory may have gone to another shard.
+    var hasFollowed = false
     /// Its node is lost, or its last report was delivered.
     var isGone = false
 }

@@ -31,7 +31,13 @@ struct World {
         case .overdue, .tick: mayCopy = true
         default: break
         }
-        for effect in effects { apply(effect, mayCopy: mayCopy) }
+        var moved: StageIndex?
+        if case .finished(_, let stage, _, let attempt, .stopped) = event,
+            shards.contains(where: { $0.attempt == attempt && $0.recalled && $0.wait == .slot })
+        {
+            moved = stage
+        }
+        for effect in effects { apply(effect, mayCopy: mayCopy, moved: moved) }
     }
 
     private mutating func note(_ event: Event) {
@@ -61,7 +67,7 @@ struct World {
             guard let model = builds[build], model.done.contains(Int(stage.raw)), model.isLive else { return }
             builds[build]?.done = model.done.filter { !model.ancestors(of: $0).contains(Int(stage.raw)) }
         case .finished, .returned, .started, .supply: noteReport(event)
-        case .overdue, .stolen, .tick, .platformsAdded: break
+        case .overdue, .waiting, .offered, .tick, .platformsAdded: break
         }
     }
 
@@ -99,11 +105,11 @@ struct World {
 
     // MARK: Effects
 
-    private mutating func apply(_ effect: Effect, mayCopy: Bool) {
+    private mutating func apply(_ effect: Effect, mayCopy: Bool, moved: StageIndex?) {
         switch effect {
         case .assign(let build, let shard, let node, let attempt):
             checkAssignment(build, shard, node, mayCopy: mayCopy)
-            checkPlatform(build, shard, node)
+            checkPlatform(build, shard, node, wasQueued: shard[0] == moved)
             let slot = builds[build]?.works[Int(shard[0].raw)].slot ?? .run
             shards.append(HeldShard(build: build, shard: shard, node: node, attempt: attempt, slot: slot))
             for stage in shard { builds[build]?.assignments[Int(stage.raw), default: 0] += 1 }
@@ -160,13 +166,16 @@ struct World {
         guard let capacity = nodes[node] else { return }
         let here = shards.filter { $0.node == node && !$0.isGone }
         let runs = here.filter { $0.slot == .run }
-        expect(runs.count <= capacity.run + capacity.queued, "\(runs.count) runs on a node with \(capacity.run) slots")
+        let holders = runs.filter { !$0.hasFollowed }
+        expect(
+            holders.count <= capacity.run + capacity.queued,
+            "\(holders.count) runs on a node with \(capacity.run) slots")
         expect(here.count - runs.count <= capacity.transfer, "too many transfers on one node")
         if let limit = builds[build]?.limits.tasksPerNode {
             expect(runs.count { $0.build == build } <= limit, "more of a build on one node than its limit \(limit)")
         }
-        guard let memory = capacity.memory, runs.count > 1 else { return }
-        let needs = runs.map { held in
+        guard let memory = capacity.memory, holders.count > 1 else { return }
+        let needs = holders.map { held in
             held.shard.map { builds[held.build]?.works[Int($0.raw)].memory ?? 0 }.max() ?? 0
         }
         // A stage that is too big for every node runs alone, or beside stages of unknown need.
@@ -183,12 +192,25 @@ struct World {
     mutating func report(_ index: Int, _ outcome: Scheduler.Outcome) {
         let held = shards[index]
         underWay.append(.finished(held.build, held.shard[held.position], held.node, held.attempt, outcome))
+        if outcome == .done { shards[index].wait = .nothing }
         shards[index].position = outcome == .done ? held.position + 1 : held.shard.count
     }
 
     mutating func start(_ index: Int) {
         shards[index].started = true
         underWay.append(.started(shards[index].build, shards[index].node, shards[index].attempt))
+    }
+
+    /// The event to send at once, if the wait can change now: a node reports waits in order with the shard's results.
+    mutating func setWait(_ wait: Scheduler.Wait, of index: Int) -> Event? {
+        let held = shards[index]
+        guard held.slot == .run, held.wait != wait, !underWay.contains(where: { attempt(of: $0) == held.attempt })
+        else { return nil }
+        shards[index].wait = wait
+        shards[index].started = wait != .slot
+        shards[index].recalled = false
+        if wait == .otherBuild { shards[index].hasFollowed = true }
+        return .waiting(held.build, held.node, held.attempt, wait)
     }
 
     mutating func tellSupply(_ index: Int, isUnderWay: Bool) {

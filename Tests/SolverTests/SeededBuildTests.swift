@@ -31,12 +31,12 @@ import Testing
         Seeds.check(Seeds.first(15)) { SeededStory.warmCaches.trouble(seed: $0) }
     }
 
-    @Test(.tags(.slow)) func `a step finds what its ancestors wrote, under steals, drains, kills and eviction`() {
+    @Test(.tags(.slow)) func `a step finds what its ancestors wrote, under moves, drains, kills and eviction`() {
         Self.check(.cacheRule)
     }
 
     @Test(.tags(.slow)) func `those stories move copies and rerun writers, and catch nodes that ignore needs`() throws {
-        for words in ["moves from", "will run again", "evicts", "drains", "dies"] {
+        for words in ["moves from", "will run again", "evicts", "drains", "dies", "leaves its queue"] {
             #expect(
                 try (0..<UInt64(50)).contains {
                     try SeededStory.cacheRule.tell($0).lines.contains { $0.contains(words) }

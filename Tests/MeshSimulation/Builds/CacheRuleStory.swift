@@ -66,11 +66,10 @@ struct CacheRuleStory {
         let (world, caches) = (world, caches)
         caches.lose("")
         let meshes = projects.map { _ in SimulatedMesh(world, copiesMax: .max, caches: caches) }
-        let stealing = WorkStealing()
         let builds = zip(projects, meshes).map { project, mesh in
             BuildRun(
                 project.drawn, world, builder: project.name, capacity: capacity, mesh: mesh, others: nodeCount,
-                retries: BuildRequest.retriesMax, stealing: stealing, arriving: arriving)
+                retries: BuildRequest.retriesMax, arriving: arriving)
         }
         for (build, earlier) in zip(builds, before) {
             for (node, earlier) in zip(build.others, earlier.others) { node.inherit(from: earlier, losing: 0) }
@@ -100,7 +99,13 @@ struct CacheRuleStory {
         var arrival = arrival
         if arrival.id == BuildMachine.ownNode, !hasWorkingClient { arrival.capacity.run = 0 }
         if arrival.name == "n1", hasOlderNode { arrival.capacity.versions = 1...ProtocolVersion.cacheCopies - 1 }
-        return arrival
+        guard arrival.id != BuildMachine.ownNode, arrival.capacity.versions.contains(ProtocolVersion.slotOffers) else {
+            return arrival
+        }
+        arrival.capacity.offersSlots = true
+        return NodeArrival(
+            id: arrival.id, name: arrival.name, capacity: arrival.capacity,
+            worker: QueueingWorker(worker: arrival.worker, world: world))
     }
 
     private static func happen(

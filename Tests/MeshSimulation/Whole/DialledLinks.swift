@@ -27,11 +27,14 @@ package final class DialledLinks: NodeLinks {
     private let dialler: AsyncStream<Dialled>.Continuation
     private let state = Mutex(State())
 
-    package init(_ identity: PeerIdentity, in network: SimulatedNetwork, _ clock: MeshClock) {
+    package init(
+        _ identity: PeerIdentity, in network: SimulatedNetwork, _ clock: MeshClock,
+        protocols: ClosedRange<UInt32>? = nil
+    ) {
         // As the sockets below the real ones: who says nothing for so long is gone.
         var limits = CallLimits()
         (limits.aliveInterval, limits.silenceMax) = (.seconds(2), .seconds(6))
-        system = MeshSystem(name: identity.name, program: "1", clock: clock, limits: limits)
+        system = MeshSystem(name: identity.name, program: "1", clock: clock, limits: limits, protocols: protocols)
         self.identity = identity
         self.network = network
         accepted = network.listen(identity)

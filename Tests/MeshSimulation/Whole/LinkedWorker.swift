@@ -83,9 +83,13 @@ struct LinkedWorker: WorkerLink {
         _ report: @escaping @Sendable (BuildEvent) -> Void
     ) async throws {
         let name = client.newName()
+        // A simulated node of an older version runs today's code, so the fields that it would not know are dropped here.
+        let offersSlots = client.links.system.protocolVersion(of: address.host) ?? 0 >= ProtocolVersion.slotOffers
         let shipped = orders.map { order in
-            ShippedOrder(
-                build: build, order: order.rooted, contexts: order.contexts, layers: layers, secrets: [],
+            var rooted = order.rooted
+            rooted.isFinal = order.isFinal && offersSlots
+            return ShippedOrder(
+                build: build, order: rooted, contexts: order.contexts, layers: layers, secrets: [],
                 watcher: name, buildClass: SimulatedClient.buildClass)
         }
         let part = progress.part(shipped)
@@ -93,11 +97,14 @@ struct LinkedWorker: WorkerLink {
             progress.begin($0)
         } made: {
             try? part.take($0)
+        } waits: { wait in
+            if offersSlots { progress.setWait(wait) { try? await desk.recall(RecallRequest(watcher: name)) } }
         }
         defer { withExtendedLifetime(watcher) {} }
         let outcomes = try await desk.perform(shipped[0].followed(by: Array(shipped.dropFirst()))).outcomes
         switch try part.take(outcomes) {
         case .made: break
+        case .recalled: throw StageRecalled()
         case .failed(let message, isRetryable: true): throw NodeTrouble(message)
         case .failed(let message, isRetryable: false): throw SimulatedFault(description: message)
         case .outOfMemory(let message, let memory): throw NodeTooSmall(message, memory: memory)

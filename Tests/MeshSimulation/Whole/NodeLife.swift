@@ -7,6 +7,7 @@ import MeshProtocol
 import NodeState
 import RPC
 import Reports
+import Solver
 import Stages
 import Synchronization
 
@@ -27,11 +28,13 @@ final class NodeLife: NodeServices {
     private let killer: AsyncStream<Void>.Continuation
     private let isKilled = Mutex(false)
     private let isEnding = Mutex(false)
+    private let demands = Mutex<[String: (demand: BuildDemand, call: IncomingCall)]>([:])
 
     init(_ node: HostedNode, number: UInt64) {
         let (clock, name, world) = (node.clock, node.name, node.mesh.world)
         let links = DialledLinks(
-            PeerIdentity(name: name.text, role: .node, classes: []), in: node.mesh.network, MeshClock(clock))
+            PeerIdentity(name: name.text, role: .node, classes: []), in: node.mesh.network, MeshClock(clock),
+            protocols: node.mesh.protocols)
         let view = MeshView(own: name.text)
         let gossip = GossipLinks(links)
         self.node = node
@@ -54,7 +57,7 @@ final class NodeLife: NodeServices {
             world: ClaimKeeper.World(
                 view: { view.homes }, desk: { try await links.desk(of: $0, in: view) }, clock: MeshClock(clock)))
         self.claims = claims
-        admission = Admission(slots: node.slots)
+        admission = Admission(slots: node.slots, node: name.text)
         lasting = LastingStages(MeshClock(clock)) { await claims.isAwaited($0) }
         health = NodeHealth(
             NodeHealth.World(
@@ -114,7 +117,16 @@ final class NodeLife: NodeServices {
             group.addTask { await self.lasting.run() }
             group.addTask { await self.health.run() }
             group.addTask { await self.tellHoldings() }
+            group.addTask { await self.tickAdmission() }
         }
+    }
+
+    /// As `ClientDemands.run`.
+    private func tickAdmission() async {
+        repeat {
+            let current = demands.withLock { $0 }.filter { $0.value.call.disconnectedFor == nil }
+            admission.tick(runningElsewhere: current.mapValues(\.demand.runningElsewhere))
+        } while (try? await node.clock.sleep(for: SlotQueue.tickInterval)) != nil
     }
 
     private func tellHoldings() async {
@@ -147,6 +159,15 @@ final class NodeLife: NodeServices {
         card.platforms = node.mesh.platforms?.nodes[node.name.text]
         card.fault = health.history.fault ?? ""
         return card
+    }
+
+    func report(_ demand: BuildDemand) async -> BuildSlots {
+        if let call = IncomingCall.current { demands.withLock { $0[demand.build] = (demand, call) } }
+        return BuildSlots(running: admission.running(of: demand.build))
+    }
+
+    func offerSlot(_ request: SlotRequest, to peer: PeerIdentity, _ offer: SlotTaker.Decision) async {
+        await admission.offerSlot(request, memory: 0, clock: MeshClock(node.clock), offer)
     }
 
     func members() -> MemberRows { MemberRows(rows: view.rows.map { MemberRow($0) }) }
@@ -237,14 +258,12 @@ extension NodeLife {
         if let fault = health.history.fault { return .refused(reason: fault) }
         guard let want = order.want else { return await make(order, voice) }
         do {
-            return try await claims.once(want) { holder in
+            return try await claims.outcome(of: want, voice) { holder in
                 world.say("\(title) waits at \(node.name) for \(holder ?? "its home")")
-                voice.begin()
             } take: { holder in
                 try await result(of: holder, order, voice).map { .made($0) }
             } build: {
-                let outcome = await make(order, voice)
-                return if case .made = outcome { (outcome, true) } else { (outcome, false) }
+                await make(order, voice)
             }
         } catch { return .stopped }
     }
@@ -268,7 +287,10 @@ extension NodeLife {
     private func make(_ order: ShippedOrder, _ voice: StageVoice) async -> StageOutcome {
         let trials = health.history
         do {
-            let result = try await admission.run(order.build) {
+            node.mesh.slotRules?.enqueue(order.order, at: node)
+            let result = try await admission.run(order.build, isFinal: order.order.isFinal, voice: voice) {
+                node.mesh.slotRules?.start(order.order, at: node)
+                defer { node.mesh.slotRules?.freeSlot(at: node) }
                 voice.begin()
                 try node.requireWorkingHost()
                 let start = node.mesh.starts.begin(order, at: self)
@@ -280,6 +302,9 @@ extension NodeLife {
                 return result
             }
             return result.map { .made($0) } ?? .refused(reason: "\(node.name) takes no more work")
+        } catch is StageRecalled {
+            node.mesh.world.say("\(node.name) gives back \(order.order.title)")
+            return .recalled
         } catch is CancellationError {
             return .stopped
         } catch {

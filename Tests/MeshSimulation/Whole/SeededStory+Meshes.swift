@@ -1,5 +1,6 @@
 // The stories of whole meshes, by seed.
 import Projects
+import Stages
 
 extension SeededStory {
     /// Several people build, and each step is made once.
@@ -85,6 +86,14 @@ extension SeededStory {
         let failure = world.lines.first { $0.contains(" ended after ") && !$0.hasSuffix("all done") }
         world.require(failure == nil, "a build failed beside a healthy node: \(failure ?? "")")
         return world
+    }
+
+    /// More builds than slots: none of those is idle while a step waits.
+    package static let crowdedMesh = SeededStory { try CrowdStory(seed: $0).told() }
+
+    /// The same on nodes that offer no slots, which breaks that rule.
+    package static let crowdedOlderMesh = SeededStory {
+        try CrowdStory(seed: $0).told(protocols: ProtocolVersion.oldest...ProtocolVersion.slotOffers - 1)
     }
 
     /// Of fifty nodes; as long as hundreds of the others.

@@ -23,12 +23,14 @@ package final class SimulatedClient: Sendable {
     let platforms: MeshPlatforms?
     private let join: [PeerAddress]
     private let publisher: (any Publisher)?
+    private let slotRules: SlotRules?
     private let names = Mutex(0)
 
     init(
         _ name: String, join: [String], _ world: SimulatedWorld, _ network: SimulatedNetwork,
-        publisher: (any Publisher)?, platforms: MeshPlatforms?
+        publisher: (any Publisher)?, platforms: MeshPlatforms?, slotRules: SlotRules?
     ) {
+        self.slotRules = slotRules
         self.platforms = platforms
         (self.name, self.world, self.network, self.publisher) = (name, world, network, publisher)
         self.join = join.map { DialledLinks.address($0) }
@@ -48,16 +50,19 @@ package final class SimulatedClient: Sendable {
     func leave() { network.end(name, isDark: false) }
 
     /// Builds as somebody who calls `weft build` once; cancelled with the caller.
-    func build(_ drawn: DrawnProject) async -> BuildOutcome {
-        await withTaskGroup(of: BuildOutcome?.self) { group in
+    func build(_ drawn: DrawnProject) async -> BuildOutcome { await build(together: [drawn])[0] }
+
+    /// Builds as a server does: all at once, over one set of links. The outcomes are in the order of their ends.
+    func build(together projects: [DrawnProject]) async -> [BuildOutcome] {
+        await withTaskGroup(of: [BuildOutcome]?.self) { group in
             group.addTask {
                 await self.links.run()
                 return nil
             }
             group.addTask {
-                let outcome = await self.run(drawn)
+                let outcomes = await self.run(projects)
                 await self.links.system.settle(within: .seconds(1))
-                return outcome
+                return outcomes
             }
             while let next = await group.next() {
                 guard let next else { continue }
@@ -68,12 +73,27 @@ package final class SimulatedClient: Sendable {
         }
     }
 
-    private func run(_ drawn: DrawnProject) async -> BuildOutcome {
+    private func run(_ projects: [DrawnProject]) async -> [BuildOutcome] {
         let clock = world.clock
-        let project = SimulatedProject(drawn, world, builder: name)
         let nodes = MeshNodes(
             links, join: join, buildClass: Self.buildClass, allowsEmulation: platforms?.allowsEmulation ?? true
         ) { try await clock.sleep(for: $0) }
+        await nodes.discover()
+        let outcomes = try? await nodes.watched {
+            await withTaskGroup(of: BuildOutcome.self, returning: [BuildOutcome].self) { group in
+                for project in projects { group.addTask { await self.run(project, on: nodes) } }
+                var outcomes: [BuildOutcome] = []
+                for await outcome in group { outcomes.append(outcome) }
+                return outcomes
+            }
+        }
+        guard let outcomes else { preconditionFailure("a build always has an outcome") }
+        return outcomes
+    }
+
+    private func run(_ drawn: DrawnProject, on nodes: MeshNodes) async -> BuildOutcome {
+        let clock = world.clock
+        let project = SimulatedProject(drawn, world, builder: name)
         let published = PublishedPlaces(world)
         let layers = LayerFetcher(
             world: world, disk: disk, links: links, nodes: { nodes.holders },
@@ -92,30 +112,33 @@ package final class SimulatedClient: Sendable {
                 id: BuildMachine.ownNode, name: "", capacity: .init(run: run, transfer: Self.transfers), worker: own,
                 platforms: platforms?.client)
         }
-        nodes.whenAlone((alone: here(Self.slots), withOthers: here(0)))
         let build = newName()
-        let arrivals = await nodes.start {
+        let workers = BuildNodes(nodes, build: build)
+        defer { workers.end() }
+        workers.whenAlone((alone: here(Self.slots), withOthers: here(0)))
+        let arrivals = workers.start {
             LinkedWorker(
-                client: self, project: project, build: build, nodes: nodes, fetcher: layers, address: $0)
+                client: self, project: project, build: build, nodes: nodes, fetcher: layers, address: $0.address)
         }
-        let first = (platforms == nil ? nil : nodes.own) ?? here(arrivals.isEmpty ? Self.slots : 0)
+        let first = (platforms == nil ? nil : workers.own) ?? here(arrivals.isEmpty ? Self.slots : 0)
+        var all = Coordinator.Nodes([first] + arrivals, changes: workers.changes) { try await clock.sleep(for: $0) }
+        all.noteDemand = { [slotRules] demand in
+            workers.note(demand)
+            slotRules?.note(backlog: demand.backlog, of: build)
+        }
         let tries = TriedStages()
         let coordinator = Coordinator(
             drawn.request(retries: BuildRequest.retriesMax),
             world: Coordinator.World(
                 frontend: project, destination: .repo(repo),
-                nodes: Coordinator.Nodes([first] + arrivals, changes: nodes.changes) {
-                    try await clock.sleep(for: $0)
-                },
+                nodes: all,
                 report: { [world, name] event in
                     tries.note(event)
                     world.say("\(name): \(BuildRun.line(event))")
                     if case .stageFailed = event { project.noteFailure() }
                 },
                 now: { [world] in world.moment }))
-        guard let outcome = try? await nodes.watched({ await coordinator.run() }) else {
-            preconditionFailure("a build always has an outcome")
-        }
+        let outcome = await coordinator.run()
         project.end()
         let busy = project.asking + repo.running
         world.require(busy == 0, "\(busy) things of \(name) go on after the end")

@@ -22,7 +22,13 @@ struct StageMaker: Sendable {
             }
             world.require(disk.read(layer) == true, "\(order.title) stands on a layer that nobody verified")
         }
-        try await world.pass(longest: 1_500)
+        // An instruction such as "200 ms of make" says how long it takes.
+        let words = order.title.text.split(separator: " ")
+        if words.dropFirst().first == "ms", let time = Int(words[0]) {
+            try await world.clock.sleep(for: .milliseconds(time))
+        } else {
+            try await world.pass(longest: 1_500)
+        }
         try Task.checkCancellation()
         try world.mayFail(world.faults.failingRuns, "run of \(order.title)")
         let layer = world.chance(15) ? nil : world.makeLayer(order)

@@ -8,6 +8,10 @@ package final class WholeMesh: Sendable {
     package let world: SimulatedWorld
     let network: SimulatedNetwork
     let starts: StartRules
+    /// Nil where idle slots are not checked.
+    let slotRules: SlotRules?
+    /// What the nodes speak; nil for all versions.
+    let protocols: ClosedRange<UInt32>?
     let claimLimits: ClaimLimits
     /// Nil: no host announces any.
     let platforms: MeshPlatforms?
@@ -22,11 +26,14 @@ package final class WholeMesh: Sendable {
     ///   - publisher: nil: the world's registry, where everything is done in one step.
     init(
         seed: UInt64, _ clock: SimulatedClock, nodes: Int, faults: Faults, claimLimits: ClaimLimits = ClaimLimits(),
-        publisher: PublisherMaker? = nil, platforms: MeshPlatforms? = nil
+        publisher: PublisherMaker? = nil, platforms: MeshPlatforms? = nil, checksSlots: Bool = false,
+        protocols: ClosedRange<UInt32>? = nil
     ) {
         world = SimulatedWorld(seed: seed, clock: clock, faults: faults)
         network = SimulatedNetwork(seed: ~seed, clock)
         starts = StartRules(world)
+        slotRules = checksSlots ? SlotRules(world) : nil
+        self.protocols = protocols
         (self.claimLimits, self.publisher, self.platforms) = (claimLimits, publisher, platforms)
         let names = (0..<nodes).compactMap { NodeName("n\($0)") }
         nodeNames = names.map(\.text)
@@ -41,7 +48,8 @@ package final class WholeMesh: Sendable {
     func client(_ number: Int) -> SimulatedClient {
         let name = "c\(number)"
         return SimulatedClient(
-            name, join: nodeNames, world, network, publisher: publisher?(world, name), platforms: platforms)
+            name, join: nodeNames, world, network, publisher: publisher?(world, name), platforms: platforms,
+            slotRules: slotRules)
     }
 
     /// Runs `story` while all nodes run, or try to.

@@ -15,7 +15,7 @@ enum StoryTeller {
         "Mesh": [
             inTurn(
                 .wildMesh, .calmMesh, .wildMesh, .killedNode, .wildMesh, .awayClient, .recordedMesh, .branchedMesh,
-                .mixedMesh, .brokenNodes)
+                .mixedMesh, .brokenNodes, .crowdedMesh)
         ],
         "Publishing": [
             .publishing, .publishingVariants, .publishingBranches, .publishingInWildMesh, .cleanupBesideBuilds,
