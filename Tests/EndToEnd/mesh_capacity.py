@@ -38,8 +38,8 @@ def holding(mebibytes, wait):
     return f'RUN dd if=/dev/zero bs={mebibytes}M count=1 | {{ dd bs=1 count=1; {wait}; cat; }} | wc -c > /size'
 
 
-def start(mesh, ours):
-    return mesh.start_build(ours, mesh=mesh.flags(work=NEVER))
+def start(mesh, ours, **config):
+    return mesh.start_build(ours, mesh=mesh.flags(work=NEVER, **config))
 
 
 def release_until_done(mesh, process):
@@ -72,9 +72,9 @@ def test_steps_that_fit_alone_all_finish(world):
     for name in ('app-0', 'app-1'):
         assert world.weft(ours, 'run', name, '--', 'cat', '/size').output.split() == [str(90 << 20)]
 
-    # The node has learned their peaks, also for a client that has not.
+    # The node has learned their peaks, also for a client that has not. With records, it would read them from the mesh.
     world.store = world.path('store-again')
-    build = start(mesh, project(world, 'app', step, 2, salt='again'))
+    build = start(mesh, project(world, 'app', step, 2, salt='again'), record=False)
     wait_until(lambda: sleepers(mesh, BLOCKED) and total(mesh, 'waiting') == 1, 'a step that waits for memory', SECONDS_MAX)
     assert KILLED not in release_until_done(mesh, build).all
 
