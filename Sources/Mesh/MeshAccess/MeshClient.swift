@@ -52,9 +52,12 @@ package struct MeshClient: Sendable {
         own = read.peer
         verdicts = try StepVerdicts(files, signer: nil, denial: { denied.current.isDenied($0) }, logger)
         let name = read.peer.role == .node ? PeerIdentity.guest(of: read.peer.name) : read.peer.name
+        var limits = CallLimits()
+        // The builds of a server can exceed what an older node serves at once.
+        limits.busyRetryPause = .milliseconds(200)
         let system = MeshSystem(
             name: name, program: "weft-" + Program.version,
-            clock: MeshClock(ContinuousClock(), timerMax: MeshClock.realTimerMax))
+            clock: MeshClock(ContinuousClock(), timerMax: MeshClock.realTimerMax), limits: limits)
         context = try CurrentTLSContext(read.settings(.client))
         let join = Self.join(settings)
         links = PeerLinks(

@@ -11,6 +11,8 @@ package struct CallLimits: Sendable {
     package var callTimeMax = Duration.seconds(7 * 24 * 60 * 60)
     /// Own calls that wait for an answer; more fail with `busy`.
     package var outgoingCallsMax = 16_384
+    /// A call that fails with `busy` has not run. With this pause it is repeated until its timeout; with nil it fails.
+    package var busyRetryPause: Duration?
     /// Frames that wait for a peer that doesn't read: beyond, the link ends.
     package var waitingFramesMax = 65_536
     /// Until the peer has said hello.

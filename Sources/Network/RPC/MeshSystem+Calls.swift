@@ -37,9 +37,17 @@ extension MeshSystem {
             throw CallError.unreadable(peer: address.node, reason: "\(target.name) \(reason)")
         }
         let session = try session(to: address.node)
-        let timeout = timeout(of: target)
+        var timeout = timeout(of: target)
         guard timeout > .zero else { throw CallError.late(peer: address.node, target: target.name) }
-        return try await session.call(target, actor: address.actor, arguments: arguments, timeout: timeout)
+        while true {
+            do {
+                return try await session.call(target, actor: address.actor, arguments: arguments, timeout: timeout)
+            } catch CallError.busy(let peer) {
+                guard let pause = limits.busyRetryPause, pause < timeout else { throw CallError.busy(peer: peer) }
+                try await clock.sleep(pause)
+                timeout -= pause
+            }
+        }
     }
 
     /// A call that runs for another has no more time than that one.
