@@ -57,6 +57,19 @@ import Testing
 }
 
 @Suite struct `The reports of a build` {
+    @Test func `are skipped while they would tell nothing new`() {
+        var shares = DemandShares()
+        shares.note(BuildSlots(running: 1), from: "own")
+        shares.note(BuildSlots(running: 0), from: "other")
+        func sent(to node: String, backlog: Int = 0, slots: Int = 1) -> Int {
+            let demand = BuildDemand(build: "b", backlog: backlog, runningElsewhere: 1)
+            return (0..<20).count { _ in shares.isDue(demand, at: node, slots: slots) }
+        }
+        #expect(sent(to: "other") == 2)
+        #expect([sent(to: "own"), sent(to: "new")] == [20, 20])
+        #expect([sent(to: "other", slots: 2), sent(to: "other", backlog: 1)] == [20, 20])
+    }
+
     @Test(arguments: [0, 1, 2, 54, 55]) func `add up to its backlog`(backlog: Int) {
         var shares = DemandShares()
         var builds = [(name: "b", backlog: backlog)]

@@ -7,7 +7,7 @@ package final class BuildNodes: Sendable {
     private struct State {
         var makeWorker: (@Sendable (NodePlace) -> any WorkerLink)?
         var own: (alone: NodeArrival, withOthers: NodeArrival)?
-        var backlog = 0
+        var demand = Scheduler.Demand()
         var waiting = 0
     }
 
@@ -46,16 +46,19 @@ package final class BuildNodes: Sendable {
     // MARK: Demand
 
     /// Ready stages that were not sent to any node.
-    package var backlog: Int { state.withLock { $0.backlog } }
+    package var backlog: Int { state.withLock { $0.demand.backlog } }
 
     /// The backlog that nodes are told.
-    var reportedBacklog: Int { state.withLock { $0.backlog + $0.waiting } }
+    var reportedBacklog: Int { state.withLock { $0.demand.backlog + $0.waiting } }
+
+    /// Its slots in the mesh.
+    var running: Int { state.withLock { $0.demand.running } }
 
     /// Counts work other than stages that waits for a worker.
     package func countWaiting(_ change: Int) { state.withLock { $0.waiting += change } }
 
     @Sendable package func note(_ demand: Scheduler.Demand) {
-        state.withLock { $0.backlog = demand.backlog }
+        state.withLock { $0.demand = demand }
         mesh.slotRequests.note(demand, of: build, inbox: sender)
     }
 

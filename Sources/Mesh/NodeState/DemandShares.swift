@@ -3,10 +3,15 @@ package import MeshProtocol
 
 /// A process with several builds reports their sum, under the name of the oldest.
 package struct DemandShares: Sendable {
+    private static let skipsMax = 9
+
     /// By node that accepted the last report: the slots that the build had there.
     private var running: [String: Int] = [:]
     /// By node, the build that it was last told of.
     private var reported: [String: String] = [:]
+
+    /// By node, the last report that was due, and how often it was skipped since.
+    private var sent: [String: (demand: BuildDemand, skips: Int)] = [:]
 
     package init() {}
 
@@ -26,6 +31,19 @@ package struct DemandShares: Sendable {
         guard let ended = reported.updateValue(build, forKey: node), ended != build else { return [demand] }
         // A node keeps a report while the connection lasts.
         return [BuildDemand(build: ended, backlog: 0, runningElsewhere: 0), demand]
+    }
+
+    /// False for a report that would teach neither side anything: it repeats the last, has no backlog that could expire, and
+    /// all `slots` of the build are known to be on other nodes.
+    package mutating func isDue(_ demand: BuildDemand, at node: String, slots: Int) -> Bool {
+        if let last = sent[node], last.demand == demand, last.skips < Self.skipsMax, demand.backlog == 0,
+            running[node] == 0, slots <= running.values.reduce(0, +)
+        {
+            sent[node]?.skips += 1
+            return false
+        }
+        sent[node] = (demand, 0)
+        return true
     }
 
     /// - Parameter answer: nil for a node that is lost or did not accept the report.

@@ -170,6 +170,7 @@ package final class MeshNodes: Sendable {
         guard node.version >= BuildDemand.version else { return }
         let reports = state.withLock { state in
             state.demand.reports(to: node.name, of: state.builds.map { ($0.build, $0.reportedBacklog) })
+                .filter { state.demand.isDue($0, at: node.name, slots: state.builds.first?.running ?? 0) }
         }
         for report in reports {
             let slots = try? await node.desk.report(report)
@@ -211,17 +212,18 @@ package final class MeshNodes: Sendable {
     /// A node that takes work arrives again and again, since a coordinator may have dropped it meanwhile. A node that takes
     /// none arrives once, for its step cache.
     private func note(_ answer: Answer, in state: inout State) {
-        let (coverage, before) = (state.coverage, state.nodes[answer.name])
+        let before = state.nodes[answer.name]
         var node = before ?? KnownNode(number: Scheduler.NodeID(state.next), name: answer.name, address: answer.address)
         if before == nil { state.next += 1 }
         let isChanged = node.update(from: answer, for: buildClass, allowsEmulation: allowsEmulation)
         let listeners = isChanged ? state.builds.count : Self.loadListeners(of: state.builds.count)
         node.cursor += listeners
+        let coverage = isChanged ? state.coverage : nil
         state.nodes[answer.name] = node
         if let refusal = node.refusal, let before, before.isPresent, before.refusal == nil {
             for build in state.builds { build.tell(.left(node.number, .draining, reason: refusal)) }
         }
-        state.tellCoverage(changedFrom: coverage)
+        if let coverage { state.tellCoverage(changedFrom: coverage) }
         guard node.capacity.run > 0 || before == nil else { return }
         for turn in node.cursor - listeners..<node.cursor { state.builds[turn % state.builds.count].tell(node) }
     }
