@@ -121,6 +121,19 @@ import Testing
         #expect(stepped.effects.isEmpty)
     }
 
+    @Test(arguments: [false, true])
+    func `a shard is not overdue while it follows another build, or by the duration of another client`(follows: Bool) {
+        var work = StageWork(expected: second)
+        work.isCopiedWhenOverdue = follows
+        var stepped = oneOfTwo(work)
+        stepped.start(0)
+        let held = stepped.running[0]
+        if follows { stepped.send(.waiting(stepped.build, held.node, held.attempt, .otherBuild)) }
+        stepped.now = 600 * second
+        stepped.send(.tick)
+        #expect(stepped.nodes == [0])
+    }
+
     @Test func `when one of two copies fails the other goes on`() {
         var stepped = oneOfTwo(StageWork())
         stepped.send(.overdue(stepped.build, StageIndex(0)))

@@ -26,7 +26,7 @@ extension Scheduler {
             idle[index] -= 1
             recall(row, &effects)
         }
-        for row in rowsByUrgency(where: { $0.isOverdue(at: now) }) {
+        for row in rowsByUrgency(where: { $0.isOverdue(at: now, in: builds) }) {
             guard let assignment = shards.held(row), idle[assignment.slot.index] > 0 else { continue }
             idle[assignment.slot.index] -= 1
             copy(row, &effects)
@@ -110,8 +110,11 @@ extension Assignment {
         movable && !started && wait == .nothing && !awaitsSupply && !recalled && !stopping && twin < 0
     }
 
-    fileprivate func isOverdue(at now: Scheduler.Moment) -> Bool {
-        guard movable, started, !stopping, twin < 0, !copyFailed, expected > 0 else { return false }
+    fileprivate func isOverdue(at now: Scheduler.Moment, in builds: [BuildState]) -> Bool {
+        guard movable, started, wait == .nothing, !stopping, twin < 0, !copyFailed, expected > 0 else { return false }
+        guard builds[buildSlot].id == build, !builds[buildSlot].ended,
+            builds[buildSlot].graph.works[Int(shard[firstUnreported].raw)].isCopiedWhenOverdue
+        else { return false }
         let elapsed = now.nanoseconds(since: since)
         return elapsed >= expected.clampedProduct(Self.overdueFactor)
             && elapsed >= expected.clampedSum(Self.overdueMin)

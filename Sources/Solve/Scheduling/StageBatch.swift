@@ -22,6 +22,8 @@ extension Scheduler {
         package var chainable: Bool
         /// May be copied to another node, or recalled at the risk that it has started: not so with secrets.
         package var movable: Bool
+        /// False where `expected` is good enough for its rank, but not for running it twice.
+        package var isCopiedWhenOverdue = true
         /// Only nodes whose `versions` hold it may run it.
         package var version: UInt32
         /// Bits that a node's `capabilities` must have.

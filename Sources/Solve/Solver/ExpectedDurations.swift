@@ -30,15 +30,26 @@ struct ExpectedDurations: Sendable {
     private var encoded: [[UInt8]]
     private var books: [DurationBook] = []
 
-    /// The first book that has a key counts.
+    /// This host's book comes first, and the first that has a key counts.
     init(_ encoded: [[UInt8]]) { self.encoded = encoded }
 
     /// Nanoseconds; 0: unknown.
     mutating func expected(_ key: String) -> Int64 { known(key) ?? 0 }
 
+    /// Adds what matters only on a mesh.
+    mutating func complete(_ work: inout Scheduler.StageWork, of run: String, runsProgram: Bool) {
+        if runsProgram { work.memory = expected(DurationKey.memory(run)) }
+        // Another client may have measured another branch, in which the same name stands for a different step.
+        work.isCopiedWhenOverdue = [run, DurationKey.emulated(run)].contains {
+            known($0) != nil && books[0].expected($0) != nil
+        }
+    }
+
     /// A book that cannot be read is ignored.
     mutating func known(_ key: String) -> Int64? {
-        if !encoded.isEmpty { books = exchange(&encoded, with: []).compactMap { try? DurationBook(decoding: $0) } }
+        if !encoded.isEmpty {
+            books = exchange(&encoded, with: []).map { (try? DurationBook(decoding: $0)) ?? DurationBook() }
+        }
         for book in books { if let duration = book.expected(key) { return duration } }
         return nil
     }
@@ -62,9 +73,7 @@ extension BuildMachine {
             version: stage.protocolVersion,
             capabilities: capabilities(for: stage.work, in: index.image).rawValue)
         (work.platforms, work.expectedEmulated) = (platformBits(of: index), emulated)
-        if hasOtherNodes, stage.work.process != nil {
-            work.memory = durations.expected(DurationKey.memory(runKey(index)))
-        }
+        if hasOtherNodes { durations.complete(&work, of: runKey(index), runsProgram: stage.work.process != nil) }
         // No vertex publishes it yet.
         if images[index.image].early != nil { work.after = expectedAfterImages[index.image] }
         return work
