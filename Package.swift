@@ -442,8 +442,8 @@ let modules: [Target] = [
         dependencies: [
             "BlobExchange", "BlobStore", "BuildInputs", "Claims", "Digests", "Executor", "Fetching", "Gossip",
             "HTTPMessages", "Images", "Layers", "Linux", "MeshProtocol", "NodeState", "PKI", "PeerConnections", "RPC",
-            "Registry", "RegistryServer", "RemoteExecution", "Reports", "Settings", "Solver", "Stages", "TLS", "Tasks",
-            "TestSupport", "Transport", .httpTypes, .logging, .system,
+            "Registry", "RegistryServer", "RemoteExecution", "Reports", "Scheduling", "Settings", "Solver", "Stages",
+            "TLS", "Tasks", "TestSupport", "Transport", .httpTypes, .logging, .system,
         ], swiftSettings: .house),
     tests(of: "Settings", with: ["Images"], inputs: true),
     tests(of: "HTTPMessages"),

@@ -202,6 +202,20 @@ import Testing
         #expect(told.lines == ["n1.example"])
     }
 
+    @Test func `to a busy peer are repeated where the limits say so`() throws {
+        var limits = CallLimits()
+        limits.incomingCallsMax = 3
+        limits.busyRetryPause = .milliseconds(200)
+        let told = try Self.tell(limits: limits) { pair, _, diary in
+            let desk = try NodeDesk.at("right", from: pair.left)
+            try await withThrowingDiscardingTaskGroup { group in
+                for _ in 0..<10 { group.addTask { diary.write(try await desk.card().name) } }
+            }
+        }
+        #expect(told.lines == Array(repeating: "n1.example", count: 10))
+        #expect(told.pair.right.counts.values.busy >= 7)
+    }
+
     @Test func `beyond what a peer takes at once are answered busy`() throws {
         var limits = CallLimits()
         limits.incomingCallsMax = 3

@@ -12,7 +12,7 @@ struct Main: ParsableCommand {
 
             Calls, replies and cancellations each count as a message. Not counted: handshakes, keep-alives, gossip, \
             member lists, claims, cache lookups, transfers, logs and build records. Demand reports are counted as polls, \
-            but nodes do not act on them.
+            also those that a real client skips, and nodes do not act on them.
             """)
 
     @Option var builds = 50

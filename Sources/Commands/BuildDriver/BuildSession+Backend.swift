@@ -66,9 +66,8 @@ extension BuildSession {
         }
         if mode == .build { try environment.requireLocalExecution() }
         let fetcher = try environment.fetcher(opened.project)
-        let (runner, repo) = (
-            environment.host.runner(reading.sources.inputs, fetcher), try environment.repos.repo(opened, fetcher)
-        )
+        let runner = environment.host.runner(reading.sources.inputs, fetcher)
+        let repo = try environment.repos.repo(opened, fetcher)
         let worker = environment.sharing(Worker(runner: runner), on: "") { layer, _ in
             try await fetcher.bring([layer]) { _ in }
         }

@@ -1,6 +1,5 @@
 // Keeps the step durations of each project on a node, for clients whose stores are empty.
 import Digests
-import FoundationEssentials
 import Linux
 import MeshProtocol
 import RPC
@@ -41,14 +40,13 @@ final class DurationStore: Sendable {
     }
 
     private func makeRoom() throws {
-        let files = FileManager.default
-        try files.createDirectory(
-            atPath: folder.string, withIntermediateDirectories: true, attributes: [.posixPermissions: 0o700])
-        let paths = try files.contentsOfDirectory(atPath: folder.string).map { folder.appending($0).string }
-        guard paths.count >= projectsMax else { return }
-        let dated = try paths.map {
-            (try files.attributesOfItem(atPath: $0)[.modificationDate] as? Date ?? .distantPast, $0)
+        try Kernel.ensureDirectory(folder.string)
+        let directory = try Handle.open(path: folder.string)
+        let names = try Kernel.names(in: directory)
+        guard names.count >= projectsMax else { return }
+        let dated = try names.compactMap { name in try Kernel.status(name, at: directory).map { ($0.modified, name) } }
+        for (_, name) in dated.sorted(by: { $0.0 < $1.0 }).dropLast(projectsMax - 1) {
+            try Kernel.remove(name, at: directory)
         }
-        for (_, path) in dated.sorted(by: <).dropLast(projectsMax - 1) { try files.removeItem(atPath: path) }
     }
 }

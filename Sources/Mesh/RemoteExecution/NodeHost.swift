@@ -133,6 +133,7 @@ package final class NodeHost: NodeServices {
     let surroundings: Surroundings
     package let recordStore: RecordStore
     private let durationStore: DurationStore
+    private let clock = MeshClock(ContinuousClock(), timerMax: MeshClock.realTimerMax)
     let logger: Logger
     /// As they were when the node started.
     private let interpreters = Capabilities.ofHost
@@ -159,10 +160,7 @@ package final class NodeHost: NodeServices {
         durationStore = DurationStore(store: store.root)
         self.surroundings = surroundings
         self.logger = logger
-        lasting = LastingStages(MeshClock(ContinuousClock(), timerMax: MeshClock.realTimerMax)) {
-            [claims = surroundings.claims] in
-            await claims?.isAwaited($0) ?? false
-        }
+        lasting = LastingStages(clock) { [claims = surroundings.claims] in await claims?.isAwaited($0) ?? false }
         admission = Admission(slots: facts.slots, memory: facts.memoryBytes ?? .max, node: facts.name)
         memoryAdmission = MemoryAdmission(admission, node: facts.name, total: facts.memoryBytes ?? .max, logger: logger)
         demands = ClientDemands(admission)
@@ -189,7 +187,6 @@ package final class NodeHost: NodeServices {
 
     package func offerSlot(_ request: SlotRequest, to peer: PeerIdentity, _ offer: SlotTaker.Decision) async {
         guard peer.classes.contains(request.buildClass), surroundings.policy(request.buildClass) != nil else { return }
-        let clock = MeshClock(ContinuousClock(), timerMax: MeshClock.realTimerMax)
         await admission.offerSlot(request, memory: surroundings.share(request.buildClass), clock: clock, offer)
     }
 

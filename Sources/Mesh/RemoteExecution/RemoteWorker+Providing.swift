@@ -43,16 +43,12 @@ extension RemoteWorker {
     }
 
     private func shipped(_ layer: LayerName, _ order: StageOrder) -> ShippedLayer {
-        let holders = order.holders[layer.diffID, default: []].compactMap { build.nodeName($0.raw) }
-        return ShippedLayer(
-            diffID: layer.diffID, blob: nil, byteCount: layer.byteCount,
-            holders: Array(holders.prefix(ShippedLayer.holdersMax)))
+        ShippedLayer(layer, holders: order.holders[layer.diffID, default: []].compactMap { build.nodeName($0.raw) })
     }
 
     /// Makes sure that the node has a layer which the node `holder` built.
     package func provide(_ layer: LayerName, from holder: String) async throws {
-        let shipped = ShippedLayer(
-            diffID: layer.diffID, blob: nil, byteCount: layer.byteCount, holders: holder.isEmpty ? [] : [holder])
+        let shipped = ShippedLayer(layer, holders: holder.isEmpty ? [] : [holder])
         try await provide([shipped], try await build.links.node(at: address).desk) { _ in }
     }
 
@@ -171,5 +167,13 @@ extension RemoteWorker {
     private func check(_ answer: (head: HTTPResponse, body: Body), _ what: String) async throws {
         guard answer.head.status.kind != .successful else { return answer.body.abandon() }
         throw NodeTrouble("\(address) did not accept \(what): \(await PeerLinks.text(of: answer.body, answer.head))")
+    }
+}
+
+extension ShippedLayer {
+    fileprivate init(_ layer: LayerName, holders: [String]) {
+        self.init(
+            diffID: layer.diffID, blob: nil, byteCount: layer.byteCount, holders: Array(holders.prefix(Self.holdersMax))
+        )
     }
 }

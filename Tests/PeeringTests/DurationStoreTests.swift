@@ -1,0 +1,65 @@
+// The durations that a node keeps: by class and project, and within its limits.
+import BlobStore
+import Foundation
+import MeshProtocol
+import RPC
+import Scheduling
+import SystemPackage
+import TestSupport
+import Testing
+
+@testable import RemoteExecution
+
+@Suite(.tags(.io)) struct `Durations on a node` {
+    private let temporary: TemporaryStore
+    private let store: DurationStore
+    private let client = PeerIdentity(name: "c", role: .client, classes: ["ci", "release"])
+
+    init() throws {
+        temporary = try TemporaryStore()
+        store = DurationStore(store: temporary.store.root, projectsMax: 3)
+    }
+
+    private func add(_ measured: [String: Int64], to project: String = "p", as peer: PeerIdentity? = nil) throws {
+        let query = DurationQuery(buildClass: "ci", project: project, measured: DurationBook(measured).encode())
+        _ = try store.answer(query, from: peer ?? client)
+    }
+
+    private func book(_ project: String = "p", _ buildClass: String = "ci", as peer: PeerIdentity? = nil) throws
+        -> DurationBook?
+    {
+        let bytes = try store.answer(DurationQuery(buildClass: buildClass, project: project), from: peer ?? client).book
+        return bytes.isEmpty ? nil : try DurationBook(decoding: bytes)
+    }
+
+    @Test func `combine the measurements of one class and project`() throws {
+        let stranger = PeerIdentity(name: "s", role: .client, classes: ["other"])
+        try add(["a": 100, "b": 7])
+        try add(["a": 200])
+        try add(["a": 9_000], as: stranger)
+        #expect(try ["a", "b"].map { try book()?.expected($0) } == [125, 7])
+        #expect(try [book("q"), book("p", "release"), book(as: stranger)] == [nil, nil, nil])
+    }
+
+    @Test func `replace a damaged file`() throws {
+        try add(["a": 1])
+        let folder = temporary.store.root.appending("mesh-durations").string
+        for name in try FileManager.default.contentsOfDirectory(atPath: folder) {
+            try "torn".write(toFile: "\(folder)/\(name)", atomically: false, encoding: .utf8)
+        }
+        try add(["b": 2])
+        #expect(try book() == DurationBook(["b": 2]))
+    }
+
+    @Test func `are kept for a limited number of projects`() throws {
+        for project in 0..<6 { try add(["a": 1], to: "\(project)") }
+        let kept = try (0..<6).filter { try book("\($0)") != nil }
+        #expect(kept.count == 3 && kept.last == 5)
+    }
+
+    @Test func `lose their oldest entries to a size limit`() throws {
+        let book = DurationBook(["a": 1, "b": 2, "c": 3])
+        let cut = try [0, 1, 4, 5].map { try DurationBook(decoding: book.encode(bytesMax: book.encode().count - $0)) }
+        #expect(cut.map(\.count) == [3, 2, 2, 1] && cut[3].expected("c") == 3)
+    }
+}
