@@ -105,10 +105,7 @@ struct StageTable {
             end(&row, as: .failed, at: now)
             row.entry.error = kept(message)
             counts.failed += 1
-        case .stageStopped where !isDone:
-            // A step that leaves a queue for another node was not attempted.
-            if row.entry.state == .waiting { row.entry.attempts = max(row.entry.attempts - 1, 0) }
-            end(&row, as: .stopped, at: now)
+        case .stageStopped where !isDone: end(&row, as: .stopped, at: now)
         default: break
         }
     }
