@@ -109,21 +109,29 @@ def test_queued_chains_of_several_jobs_fill_all_slots(world):
 
 @slow
 def test_a_shared_step_that_moves_runs_once(world):
-    mesh = Mesh(world, capacity=capacity(1), metrics=OPEN)
-    only(mesh, 'a')
-    blocker = start_job(mesh, 'blocker', f'RUN {SHARED_GATE}; true\n')
-    wait_blocked(world, 1, SHARED_GATE)
+    """A slot is freed by ending a step. Resuming a node would change the claim's home, which may then grant it to either job."""
+    mesh = Mesh(world, 'ab', capacity=capacity(1), metrics=OPEN)
+    mesh.wait_for_members({name: 'alive' for name in 'ab'})
+    blockers = {}
+    for name, gate in (('first', SHARED_GATE), ('second', 'sleep 3003')):
+        job = start_job(mesh, name, f'RUN {gate}; true\n')
+        wait_blocked(world, 1, gate)
+        host, = (node for node in 'ab' if f'{name}-0/RUN3' in mesh[node].titles())
+        blockers[host] = job, gate
     owner = start_job(mesh, 'app', BLOCKED)
     wait_total(mesh, 'waiting', 1)
-    before = len(mesh['a'].log)
+    busy, other = 'ab' if numbers(mesh, 'a')['weft_stages_waiting'] else 'ba'
+    before = {node: len(mesh[node].log) for node in 'ab'}
     follower = start_job(mesh, 'app', BLOCKED)
-    wait_until(lambda: mesh['a'].titles(before, that='waiting for another build'), 'the second job waits', SECONDS_MAX)
-    only(mesh, 'abc')
+    wait_until(lambda: any(mesh[node].titles(before[node], that='waiting for another build') for node in 'ab'),
+               'the second job waits', SECONDS_MAX)
+    release(world, blockers[other][1])
     wait_blocked(world, 1)
     finish_jobs(world, owner, follower)
-    assert [title for title in started(mesh) if title.startswith('app')] == mesh['a'].titles(that='recalled'), started(mesh)
-    release(world, SHARED_GATE)
-    finish_jobs(world, blocker)
+    assert mesh[busy].titles(before[busy], that='recalled') == ['app-0/RUN3'], mesh[busy].log
+    assert mesh[other].titles(before[other]) == ['app-0/RUN3'], mesh[other].log
+    release(world, blockers[busy][1])
+    finish_jobs(world, *(job for job, _ in blockers.values()))
     assert_none_started_twice(mesh)
 
 
