@@ -179,7 +179,8 @@ def test_nodes_hear_what_others_hold(world):
     builder, = built_by(mesh.build(ours))
     made = os.listdir(mesh.nodes[builder].store + '/layers')
     layers = [name for name in made if len(name) == 64]
-    step = os.listdir(mesh.nodes[builder].store + '/steps')[0]
+    steps = mesh.nodes[builder].store + '/steps'
+    step = next(name for name in os.listdir(steps) if layers[0].encode() not in open(f'{steps}/{name}', 'rb').read())
     assert layers, made
     for via in 'abc':
         for digest in (*layers, step, 'sha256:' + layers[0]):
