@@ -5,10 +5,11 @@ import Gossip
 import Linux
 import Logging
 import NodeState
+import Tasks
 
 extension NodeGossip {
-    /// Between two looks at what came to the store, or went; more where a look takes long, as when events were lost.
-    private static let storeInterval = Duration.milliseconds(200)
+    /// The time between two polls of the store. It is longer after a slow poll, as when events were lost.
+    private static let storeInterval = Duration.milliseconds(500)
     private static let storePausesPerLook = 10
 
     /// Tells the mesh what the store holds, and keeps the list of peers current. Runs until it is cancelled.
@@ -16,7 +17,7 @@ extension NodeGossip {
         do {
             let watch = try StoreWatch(store)
             var met: [Holdings.Peer] = []
-            while !Task.isCancelled {
+            repeat {
                 let begun = ContinuousClock.now
                 let news = try await withTaskExecutorPreference(threads) { try watch.news() }
                 await availability.note(
@@ -24,9 +25,9 @@ extension NodeGossip {
                 let peers = view.peers
                 if peers != met { await availability.meet(peers) }
                 met = peers
-                let took = begun.duration(to: .now)
-                try await Task.sleep(for: max(Self.storeInterval, took * Self.storePausesPerLook))
-            }
+                let pause = begun.duration(to: .now) * Self.storePausesPerLook
+                if pause > Self.storeInterval { try await Task.sleep(for: pause) }
+            } while await Ticks.next(Self.storeInterval)
         } catch is CancellationError {
         } catch {
             logger.error("this node stopped advertising its content", metadata: ["reason": "\(error)"])

@@ -49,6 +49,18 @@ struct NodeGossip {
         availability = AvailabilityKeeper(holdings, world: .of(gossip, view, reading, logger))
     }
 
+    /// How often the view gets new round trips. It hears of other changes at once.
+    private static let refreshInterval = Duration.seconds(5)
+
+    /// Runs until it is cancelled.
+    func run(refreshing view: MeshView) async {
+        await withDiscardingTaskGroup { group in
+            group.addTask { await member.run() }
+            group.addTask { await availability.run() }
+            while await Ticks.next(Self.refreshInterval) { await member.show { view.refresh($0) } }
+        }
+    }
+
     private static var seed: UInt64 { .random(in: .min ... .max) }
 
     /// What this node says of itself is signed with the key of its newest certificate.

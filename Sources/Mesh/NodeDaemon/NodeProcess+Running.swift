@@ -47,9 +47,8 @@ extension NodeProcess {
             gossip.member.tell(.join(peers.join.map(\.description)))
             for listener in listeners.all { group.addTask { await listener.run() } }
             group.addTask { await links.run() }
-            group.addTask { await gossip.member.run() }
-            group.addTask { await followMembers() }
-            group.addTask { await gossip.availability.run() }
+            group.addTask { await links.closeIdle() }
+            group.addTask { await gossip.run(refreshing: view) }
             group.addTask { await gossip.advertise(store, to: view, on: threads, logger) }
             group.addTask { await caches.run() }
             group.addTask { await claims.run() }
@@ -64,7 +63,7 @@ extension NodeProcess {
             group.addTask { await cleaning.run() }
             group.addTask { await HeapTrimming.run(on: threads) }
             group.addTask { await followFiles(reloads) }
-            group.addTask { await DenialNews(trust.denied, links) { [view] in view.nearest.map(\.address) }.run() }
+            group.addTask { await DenialNews(trust.denied, links) { [view] in view.neighbors }.run() }
             group.addTask { await dropIdleUploads() }
             group.addTask { await keepCertificate() }
             group.addTask { await runEnrollment() }
@@ -78,15 +77,6 @@ extension NodeProcess {
         bounds.memory?.remove()
         try? store.close()
         logger.notice("weft node \(settings.name) has stopped")
-    }
-
-    /// Between two looks at how near the others are: who changes is heard of at once.
-    private static let membersInterval = Duration.seconds(5)
-
-    private func followMembers() async {
-        while (try? await Task.sleep(for: Self.membersInterval)) != nil {
-            await gossip.member.show { [view] in view.refresh($0) }
-        }
     }
 
     private static let networksRetryInterval = Duration.seconds(5)

@@ -86,9 +86,9 @@ package struct NodeProcess {
             name: settings.name, program: Self.program,
             clock: MeshClock(ContinuousClock(), timerMax: MeshClock.realTimerMax),
             refused: { refusals.note(.role, of: $0.name, $1) })
-        links = PeerLinks(system: system, context: trust.client, denied: trust.denied, logger: logger)
         let view = MeshView(own: settings.name, denied: trust.denied)
         self.view = view
+        links = PeerLinks(system: system, context: trust.client, denied: trust.denied, logger: logger, measured: view.note)
         gossip = try NodeGossip(settings, Self.card(settings, peers, trust.leaf), trust, links, view, logger)
         claims = Self.claims(gossip.name, links, view)
 

@@ -27,8 +27,6 @@ package actor AvailabilityKeeper {
         }
     }
 
-    /// Between two looks at whether something is due.
-    private static let tickInterval = Duration.milliseconds(200)
     /// Events that wait; the oldest are dropped. News of this node's own disk come one at a time, and are waited for.
     private static let eventsMax = 4_096
 
@@ -77,16 +75,21 @@ package actor AvailabilityKeeper {
 
     /// Runs until the task is cancelled.
     package func run() async {
-        let (world, sender) = (world, sender)
         await withDiscardingTaskGroup { group in
-            group.addTask {
-                while (try? await world.sleep(Self.tickInterval)) != nil { sender.yield(.tick) }
-            }
+            group.addTask { await self.tick() }
             for await event in inbox {
                 take(event)
                 sendAll(in: &group)
             }
             group.cancelAll()
+        }
+    }
+
+    private func tick() async {
+        while (try? await world.sleep(.nanoseconds(holdings.wakeAt.since(world.moment())))) != nil {
+            // The first moves the deadline before it is read again. The second has `run` send the packets.
+            take(.tick)
+            sender.yield(.tick)
         }
     }
 

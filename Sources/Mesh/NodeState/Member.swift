@@ -23,8 +23,8 @@ package actor Member {
         }
     }
 
-    /// Between two looks at whether something is due.
-    private static let tickInterval = Duration.milliseconds(100)
+    /// Deadlines that lie closer together share a tick.
+    private static let sleepMin = Duration.milliseconds(10)
     /// Events that wait; the oldest are dropped, as a network would.
     private static let eventsMax = 4_096
 
@@ -33,6 +33,8 @@ package actor Member {
     private let inbox: AsyncStream<Swim.Event>
     private nonisolated let sender: AsyncStream<Swim.Event>.Continuation
     private var underWay = SendsUnderWay<Swim.Destination>()
+    /// The deadlines for which a timer runs.
+    private var timers: Set<Moment> = []
 
     package init(_ swim: Swim, world: World) {
         self.swim = swim
@@ -52,16 +54,28 @@ package actor Member {
 
     /// Runs until the task is cancelled.
     package func run() async {
-        let (world, sender) = (world, sender)
         await withDiscardingTaskGroup { group in
-            group.addTask {
-                while (try? await world.sleep(Self.tickInterval)) != nil { sender.yield(.tick) }
-            }
+            setTimer(in: &group)
             for await event in inbox {
                 for effect in swim.step(event, at: world.reading()) { carryOut(effect, in: &group) }
+                setTimer(in: &group)
             }
             group.cancelAll()
         }
+    }
+
+    private func setTimer(in group: inout DiscardingTaskGroup) {
+        let deadline = swim.wakeAt
+        guard timers.allSatisfy({ $0 > deadline }) else { return }
+        timers.insert(deadline)
+        group.addTask { await self.tick(at: deadline) }
+    }
+
+    private func tick(at deadline: Moment) async {
+        let time = Duration.nanoseconds(deadline.since(world.reading().moment))
+        guard (try? await world.sleep(max(time, Self.sleepMin))) != nil else { return }
+        timers.remove(deadline)
+        sender.yield(.tick)
     }
 
     private func carryOut(_ effect: Swim.Effect, in group: inout DiscardingTaskGroup) {

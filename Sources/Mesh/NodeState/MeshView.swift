@@ -20,22 +20,30 @@ package final class MeshView: Sendable {
         /// Grows when homes may have moved.
         var number: UInt64 = 1
         var homes: Homes?
+        var peers: [Holdings.Peer]?
+        var neighbors: Set<String> = []
+        /// Microseconds of a round trip when the node was last dialed. Probes keep only those of neighbors current.
+        var dialed: [String: Int] = [:]
 
         var seen: [Swim.Row] { rows.values.filter { !denied.contains($0.name.text) } }
 
         func seen(_ name: String) -> Swim.Row? { denied.contains(name) ? nil : rows[name] }
 
-        mutating func moveHomes() { (number, homes) = (number + 1, nil) }
+        mutating func moveHomes() { (number, homes, peers) = (number + 1, nil, nil) }
 
         /// Round trips within the own zone, and behind them those to others.
         func distance(to row: Swim.Row, from own: String) -> Int {
             let isNear = rows[own].map { $0.card.zone == row.card.zone } ?? true
-            let time = min(row.roundTripMicroseconds ?? MeshView.farthest, MeshView.farthest)
+            let (probed, dialed) = (row.roundTripMicroseconds, dialed[row.name.text])
+            let measured = neighbors.contains(row.name.text) ? probed ?? dialed : dialed ?? probed
+            let time = min(measured ?? MeshView.unmeasured, MeshView.farthest)
             return isNear ? time : MeshView.farthest + 1 + time
         }
     }
 
-    /// Microseconds to a node that was not measured: an hour.
+    /// Microseconds assumed for a node that was not measured: it ranks after those in the LAN, and before distant ones.
+    private static let unmeasured = 10_000
+    /// The greatest round trip in microseconds: an hour.
     private static let farthest = 3_600_000_000
 
     private let own: String
@@ -54,6 +62,7 @@ package final class MeshView: Sendable {
             let before = state.rows.updateValue(row, forKey: row.name.text)
             let wasDenied = state.denied.contains(row.name.text)
             if isDenied { state.denied.insert(row.name.text) } else { state.denied.remove(row.name.text) }
+            state.peers = nil
             if before?.weight != row.weight || wasDenied != isDenied { state.moveHomes() }
         }
     }
@@ -63,7 +72,12 @@ package final class MeshView: Sendable {
         state.withLock { state in
             state.rows = Dictionary(rows.map { ($0.name.text, $0) }) { $1 }
             state.denied = state.denied.filter { state.rows[$0] != nil }
+            (state.dialed, state.peers) = (state.dialed.filter { state.rows[$0.key] != nil }, nil)
         }
+    }
+
+    @Sendable package func note(roundTrip: Duration, to node: String) {
+        state.withLock { $0.dialed[node] = Int(roundTrip / .microseconds(1)) }
     }
 
     private func leaveOutDenied() {
@@ -102,10 +116,25 @@ package final class MeshView: Sendable {
 
     /// Those that are there, this node left out, as availability knows them.
     package var peers: [Holdings.Peer] {
-        rows.filter { $0.state.isPresent && $0.name.text != own }.map { Holdings.Peer(name: $0.name, key: $0.card.key) }
+        state.withLock { peers(in: &$0) }
     }
 
-    /// Smaller is nearer: by zone, then by the time there and back. One that was not measured is far.
+    /// The peers to which gossip keeps a connection.
+    package var neighbors: [PeerAddress] {
+        state.withLock { state in peers(in: &state).map(\.name.text).filter(state.neighbors.contains) }.compactMap(address)
+    }
+
+    private func peers(in state: inout State) -> [Holdings.Peer] {
+        if let peers = state.peers { return peers }
+        let peers = state.seen.filter { $0.state.isPresent && $0.name.text != own }
+            .map { Holdings.Peer(name: $0.name, key: $0.card.key) }.sorted { $0.name < $1.name }
+        let chosen = NodeName(own).map { Neighbors(of: $0, among: peers.map(\.name.stableHash)) }
+        state.neighbors = Set(peers.filter { chosen?.contains($0.name.stableHash) == true }.map(\.name.text))
+        state.peers = peers
+        return peers
+    }
+
+    /// Smaller is nearer: by zone, then by the time there and back.
     package func distance(to node: NodeName) -> Int {
         state.withLock { state in state.seen(node.text).map { state.distance(to: $0, from: own) } } ?? .max
     }

@@ -15,8 +15,6 @@ package struct DenialNews: Sendable {
     private static let meetingInterval = Duration.milliseconds(200)
     /// Peers that are told at once; each of them tells as many.
     private static let toldMax = 16
-    /// Peers of which one is asked each time: a connection to each stays open.
-    private static let askedMax = 8
 
     private let denied: DeniedPeers
     private let links: PeerLinks
@@ -39,9 +37,7 @@ package struct DenialNews: Sendable {
                     sender.yield()
                 }
                 while (try? await Task.sleep(for: Self.interval)) != nil {
-                    // Hashes differ from process to process: each has peers of its own that it asks.
-                    let asked = nodes().sorted { $0.hashValue < $1.hashValue }.prefix(Self.askedMax)
-                    if let node = asked.randomElement() { await compare(with: node) }
+                    if let node = nodes().randomElement() { await compare(with: node) }
                 }
                 sender.finish()
             }
@@ -72,7 +68,7 @@ package struct DenialNews: Sendable {
     @discardableResult
     package func compare(with node: PeerAddress) async -> Bool {
         do {
-            let connection = try await links.stream(to: node)
+            let connection = try await links.connection(to: node)
             let peer = try await ask(over: connection, sending: nil)
             let own = denied.signed
             guard let text = peer.missing(from: own) else { return true }

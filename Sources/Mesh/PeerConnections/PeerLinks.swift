@@ -13,21 +13,26 @@ package import Transport
 package final class PeerLinks: NodeLinks {
     /// A peer that says nothing for so long is gone.
     private static let silenceMax = Duration.seconds(6)
+    /// The first version of the protocol in which a node prefers the link that it dialed.
+    private static let idleVersion: UInt32 = 8
 
     /// By the address that was dialled: one node may be reached at several.
     struct State {
         var calls: [PeerAddress: Linked] = [:]
-        var streams: [PeerAddress: PeerConnection] = [:]
+        var streams: [PeerAddress: (connection: PeerConnection, idle: IdleTimer)] = [:]
         /// Dials that failed since one at that address did not.
         var failures: [PeerAddress: (count: Int, last: NodeTrouble)] = [:]
         var listener: (@Sendable (EndedLink) -> Void)?
     }
 
     struct Linked: Sendable {
-        let name: String
+        let link: BodyLink
         let connection: PeerConnection
         let time: PeerTime?
         let madeAt = ContinuousClock.now
+        var idle = IdleTimer()
+
+        var name: String { link.peer.name }
     }
 
     struct Dialled: Sendable {
@@ -47,6 +52,7 @@ package final class PeerLinks: NodeLinks {
     /// One caller at a time dials an address; who comes second finds what the first made.
     let gate = KeyedFlights<PeerAddress>()
     let absenceMax: Duration
+    private let measured: @Sendable (_ roundTrip: Duration, _ node: String) -> Void
     let state = Mutex(State())
 
     /// - Parameters:
@@ -55,8 +61,10 @@ package final class PeerLinks: NodeLinks {
     ///   - absenceMax: for a host that may lose its network for a while: how long it looks for all of its nodes then.
     package init(
         system: MeshSystem, context: CurrentTLSContext, denied: DeniedPeers, limits: LinkLimits = .peers,
-        entries: [PeerAddress] = [], absenceMax: Duration = .zero, logger: Logger
+        entries: [PeerAddress] = [], absenceMax: Duration = .zero, logger: Logger,
+        measured: @escaping @Sendable (_ roundTrip: Duration, _ node: String) -> Void = { _, _ in }
     ) {
+        self.measured = measured
         self.system = system
         self.denied = denied
         var limits = limits
@@ -86,7 +94,7 @@ package final class PeerLinks: NodeLinks {
         // Known before anybody is told of it, and forgotten after its end: nobody finds a link that is no more.
         let end = await system.serve(dialled.link) { _ in
             state.withLock {
-                $0.calls[dialled.address] = Linked(name: name, connection: connection, time: dialled.time)
+                $0.calls[dialled.address] = Linked(link: dialled.link, connection: connection, time: dialled.time)
             }
             dialled.isReady(nil)
             closeIfDenied(connection)
@@ -106,13 +114,37 @@ package final class PeerLinks: NodeLinks {
         state.withLock { state in
             guard state.calls[dialled.address]?.connection === dialled.connection else { return }
             state.calls[dialled.address] = nil
-            state.streams.removeValue(forKey: dialled.address)?.close()
+            state.streams.removeValue(forKey: dialled.address)?.connection.close()
+        }
+    }
+
+    /// Closes connections that are unused for `time`, until the task is cancelled. For nodes only: a client that closes its
+    /// link has ended its builds. The default is longer than gossip takes to return to a neighbor.
+    package func closeIdle(after time: Duration = .seconds(20)) async {
+        while await Ticks.next(time / IdleTimer.samples) {
+            state.withLock { state in for link in removeIdle(from: &state) { system.leave(link, "idle") } }
+        }
+    }
+
+    private func removeIdle(from state: inout State) -> [BodyLink] {
+        state.streams = state.streams.compactMapValues { connection, idle in
+            var idle = idle
+            let traffic = connection.traffic
+            // A connection closes with its last reference.
+            return idle.isIdle(requests: traffic.openExchanges == 0 ? traffic.exchanges : nil) ? nil : (connection, idle)
+        }
+        return state.calls.compactMap { address, linked in
+            // An older node also calls over links that it did not dial.
+            guard state.calls[address]?.idle.isIdle(requests: system.finishedCalls(on: linked.link)) == true,
+                system.protocolVersion(of: linked.name) ?? 0 >= Self.idleVersion
+            else { return nil }
+            return state.calls.removeValue(forKey: address)?.link
         }
     }
 
     /// Ends what goes on with nodes that are denied by now.
     private func closeDenied() {
-        for connection in state.withLock({ $0.calls.values.map(\.connection) + $0.streams.values }) {
+        for connection in state.withLock({ $0.calls.values.map(\.connection) + $0.streams.values.map(\.connection) }) {
             closeIfDenied(connection)
         }
     }
@@ -129,12 +161,23 @@ package final class PeerLinks: NodeLinks {
         let address = try await resolve(address)
         let failed = failedDials(address)
         return try await gate.run(address) {
+            state.withLock { $0.calls[address]?.idle.reset() }
             if let name = state.withLock({ $0.calls[address]?.name }) {
                 return (name, try NodeDesk.at(name, from: system))
             }
             let name = try await dial(address, since: failed)
             return (name, try NodeDesk.at(name, from: system))
         }
+    }
+
+    /// The connection that carries the calls to a node, for small HTTP requests. Throws `NodeTrouble`.
+    func connection(to address: PeerAddress) async throws -> PeerConnection {
+        let address = try await resolve(address)
+        _ = try await node(at: address)
+        guard let connection = state.withLock({ $0.calls[address]?.connection }) else {
+            throw NodeTrouble("the connection to \(address) has closed")
+        }
+        return connection
     }
 
     /// When the link to the address was made that works; nil when none does.
@@ -155,8 +198,9 @@ package final class PeerLinks: NodeLinks {
                 let reason = await Self.text(of: incoming, head)
                 throw NodeTrouble("\(address) refused: \(reason)", rejection: head.status == .forbidden ? reason : nil)
             }
+            measured(asked.duration(to: .now), peer.name)
             let time = PeerTime(head, asked: asked)
-            let link = BodyLink(peer: peer, incoming: incoming, outgoing: outgoing, executor: connection.executor)
+            let link = BodyLink(peer: peer, incoming: incoming, outgoing: outgoing, executor: connection.executor, isDialed: true)
             if let end = await greet(link, at: address, over: connection, time) {
                 connection.close()
                 throw NodeTrouble("no connection to \(address): \(end)")
@@ -218,11 +262,12 @@ package final class PeerLinks: NodeLinks {
         let address = try await resolve(address)
         let failed = failedDials(address)
         return try await gate.run(address) {
-            if let known = state.withLock({ $0.streams[address] }), known.isUsable { return known }
+            state.withLock { $0.streams[address]?.idle.reset() }
+            if let known = state.withLock({ $0.streams[address]?.connection }), known.isUsable { return known }
             let made = try await attempt(address, since: failed) {
                 try await router.connect(to: address, for: .bytes).connection
             }
-            state.withLock { $0.streams[address] = made }
+            state.withLock { $0.streams[address] = (made, IdleTimer()) }
             closeIfDenied(made)
             return made
         }

@@ -3,6 +3,7 @@ import MeshProtocol
 import NodeState
 import RPC
 import Synchronization
+import Tasks
 
 package final class ClientDemands: Sendable {
     /// Reports of further builds are ignored.
@@ -43,6 +44,6 @@ package final class ClientDemands: Sendable {
                 return reports.mapValues(\.demand.runningElsewhere)
             }
             admission.tick(runningElsewhere: elsewhere)
-        } while (try? await Task.sleep(for: SlotQueue.tickInterval)) != nil
+        } while await Ticks.next(SlotQueue.tickInterval)
     }
 }

@@ -6,6 +6,7 @@ import RPC
 import Solver
 import Stages
 import Synchronization
+import Tasks
 
 extension NodeHost {
     private static let expiryInterval = Duration.seconds(1)
@@ -19,7 +20,7 @@ extension NodeHost {
 
     /// Runs until it is cancelled.
     package func expireTemporaries() async {
-        while (try? await Task.sleep(for: Self.expiryInterval)) != nil {
+        while await Ticks.next(Self.expiryInterval) {
             clients.expire()
             let expired = temporaryUsers.withLock { users in
                 let keys = users.filter { $0.value.disconnectedFor ?? .zero > LastingStages.absenceMax }.map(\.key)

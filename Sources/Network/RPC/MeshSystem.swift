@@ -105,6 +105,20 @@ package final class MeshSystem: DistributedActorSystem, Sendable {
         }
     }
 
+    /// The number of calls that this side has made over `link`; nil while a call runs in either direction.
+    package func finishedCalls(on link: some PeerLink & AnyObject) -> Int? {
+        session(on: link)?.state.withLock { $0.waiters.isEmpty && $0.running.isEmpty ? Int($0.lastID) : nil }
+    }
+
+    /// Says goodbye on one link.
+    package func leave(_ link: some PeerLink & AnyObject, _ reason: String) {
+        session(on: link)?.end(.left(reason), farewell: reason)
+    }
+
+    private func session(on link: AnyObject) -> LinkSession? {
+        state.withLock { $0.sessions }.first { $0.link as AnyObject === link }
+    }
+
     /// Says goodbye on all links: they end, and so do the calls that run over them.
     package func leave(_ reason: String) {
         for session in state.withLock({ $0.sessions }) { session.end(.left(reason), farewell: reason) }

@@ -47,6 +47,8 @@ package protocol PeerLink: Sendable {
     var peer: PeerIdentity { get }
     /// The thread that moves the link's bytes, where frames are best read and written; nil when there is none.
     var executor: (any TaskExecutor)? { get }
+    /// Whether this side made the link. Only that side closes it for being idle.
+    var isDialed: Bool { get }
     /// Waits while the other side doesn't read. Throws when the link has ended. At most `frameBytesMax` bytes.
     func send(_ frame: [UInt8]) async throws
     /// The next frame; nil when the other side has closed the link in order. One reader.
@@ -57,6 +59,7 @@ package protocol PeerLink: Sendable {
 
 extension PeerLink {
     package var executor: (any TaskExecutor)? { nil }
+    package var isDialed: Bool { false }
 }
 
 /// Bytes of one frame.

@@ -29,6 +29,7 @@ package final class BodyLink: PeerLink {
 
     package let peer: PeerIdentity
     package let executor: (any TaskExecutor)?
+    package let isDialed: Bool
     private let incoming: Body
     private let outgoing: Body
     private let unread = Mutex(Incoming())
@@ -37,7 +38,8 @@ package final class BodyLink: PeerLink {
     private static let lengthBytes = 4
 
     /// - Parameter executor: that of the exchange's connection.
-    package init(peer: PeerIdentity, incoming: Body, outgoing: Body, executor: LoopExecutor? = nil) {
+    package init(peer: PeerIdentity, incoming: Body, outgoing: Body, executor: LoopExecutor? = nil, isDialed: Bool = false) {
+        self.isDialed = isDialed
         self.executor = executor
         self.peer = peer
         self.incoming = incoming

@@ -16,7 +16,7 @@ final class WireWatch: ChannelDuplexHandler {
     private let limits: LinkLimits
     private let brokeOff: (String) -> Void
     private let startedAt = NIODeadline.now()
-    private var ticks: RepeatedTask?
+    private var ticks: Scheduled<Void>?
     /// Over in whatever way: it is told of once.
     private(set) var isHandshakeOver = false
     weak var watched: (any Watched)?
@@ -31,22 +31,29 @@ final class WireWatch: ChannelDuplexHandler {
 
     func handshakeEnded() { isHandshakeOver = true }
 
-    func handlerAdded(context: ChannelHandlerContext) {
-        let tick = TimeAmount(limits.tick)
+    func handlerAdded(context: ChannelHandlerContext) { scheduleTick(context) }
+
+    /// Ticks fall on multiples of their interval, so that the loop wakes once for all its connections.
+    private func scheduleTick(_ context: ChannelHandlerContext) {
+        let tick = UInt64(TimeAmount(limits.tick).nanoseconds)
+        let next = NIODeadline.uptimeNanoseconds((NIODeadline.now().uptimeNanoseconds / tick + 1) * tick)
         let bound = NIOLoopBound((self, context), eventLoop: context.eventLoop)
-        ticks = context.eventLoop.scheduleRepeatedTask(initialDelay: tick, delay: tick) { _ in
+        ticks = context.eventLoop.scheduleTask(deadline: next) {
             let (watch, context) = bound.value
+            // The loop may have dequeued this task before it was cancelled.
+            guard watch.ticks != nil else { return }
+            watch.scheduleTick(context)
             watch.look(context)
         }
     }
 
-    func handlerRemoved(context: ChannelHandlerContext) { ticks?.cancel() }
+    func handlerRemoved(context: ChannelHandlerContext) { ticks.take()?.cancel() }
 
     private func look(_ context: ChannelHandlerContext) {
         let now = NIODeadline.now()
         let isSlow = !isHandshakeOver && now - startedAt > TimeAmount(limits.handshakeTimeMax)
         guard let reason = isSlow ? "handshakeTimeMax" : watched?.overdue(at: now) else { return }
-        ticks?.cancel()
+        ticks.take()?.cancel()
         isHandshakeOver = true
         if !reason.isEmpty { brokeOff(reason) }
         context.channel.close(promise: nil)

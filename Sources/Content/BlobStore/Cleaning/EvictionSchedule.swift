@@ -19,6 +19,8 @@ struct EvictionSchedule: Sendable {
 
     /// Between two runs without a reason: free space does not show every change of the store.
     static let idleInterval = Duration.seconds(60)
+    /// The time between two samples near a watermark, and the least between two runs.
+    static let shortInterval = Duration.milliseconds(100)
     /// How long steps wait for space that is in use.
     static let recoveryTimeout = Duration.seconds(30)
     /// A run lists the whole store. One that freed nothing is followed by a pause of ten times its length.
@@ -50,6 +52,14 @@ struct EvictionSchedule: Sendable {
             return true
         }
         return (last.isExceeded(by: disk) || !disk.has(reserve)) && now - endedAt >= backoff
+    }
+
+    /// Far from a watermark the disk is sampled less often: no step writes so much in between.
+    func sampleInterval(_ disk: DiskSpace) -> Duration {
+        guard let last, disk.freeBytes - max(last.freeBytesAtHigh, reserve) > 4 << 30,
+            last.freeInodesAtHigh == 0 || disk.freeInodes - last.freeInodesAtHigh > 500_000
+        else { return Self.shortInterval }
+        return .seconds(1)
     }
 
     mutating func finish(_ outcome: Outcome, startedAt: Duration, now: Duration) {

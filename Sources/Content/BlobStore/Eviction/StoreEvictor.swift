@@ -24,9 +24,9 @@ package final class StoreEvictor: Sendable {
         var incomingBytes: Int64 = 0
         var wantsEverything = false
         var isStopped = false
+        var sampleInterval = EvictionSchedule.shortInterval
     }
 
-    private static let sampleInterval = Duration.milliseconds(100)
     private static let waitInterval = Duration.milliseconds(20)
     /// Covers the time between a blob's arrival and the request that names it.
     private static let recentSeconds: Int64 = 2
@@ -43,6 +43,7 @@ package final class StoreEvictor: Sendable {
     private let store: Store
     private let clean: @Sendable (CleaningRequest) throws -> CleaningReport?
     private let state: Mutex<State>
+    private let wakeups = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
     private let start = ContinuousClock.now
 
     /// Becomes the `evictor` of `store`, for the life of the process.
@@ -131,6 +132,7 @@ package final class StoreEvictor: Sendable {
     private func requestRun() -> Int {
         state.withLock { state in
             state.requested = state.started + 1
+            wakeups.continuation.yield()
             return state.requested
         }
     }
@@ -155,9 +157,17 @@ package final class StoreEvictor: Sendable {
         defer { state.withLock { $0.isStopped = true } }
         // Its own: the shared threads may all be busy with the writes that it makes space for.
         let thread = BlockingThreads(count: 1)
-        repeat {
-            if let eviction = startRun() { await withTaskExecutorPreference(thread) { await evict(eviction) } }
-        } while (try? await Task.sleep(for: Self.sampleInterval)) != nil
+        await withDiscardingTaskGroup { group in
+            group.addTask { [self] in
+                repeat { wakeups.continuation.yield() } while (try? await Task.sleep(for: state.withLock { $0.sampleInterval })) != nil
+            }
+            for await _ in wakeups.stream where !Task.isCancelled {
+                guard let eviction = startRun() else { continue }
+                await withTaskExecutorPreference(thread) { await evict(eviction) }
+                // Requests that come meanwhile share the next run.
+                try? await Task.sleep(for: EvictionSchedule.shortInterval)
+            }
+        }
     }
 
     /// Nil when none is due.
@@ -165,6 +175,7 @@ package final class StoreEvictor: Sendable {
         let disk = store.space
         return state.withLock { state in
             state.schedule.observe(disk)
+            state.sampleInterval = state.schedule.sampleInterval(disk)
             if !disk.has(reserve) { state.statistics.shortSamples += 1 }
             guard state.requested > state.started || state.schedule.isDue(disk, now: now) else { return nil }
             state.started += 1

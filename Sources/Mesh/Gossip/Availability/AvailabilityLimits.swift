@@ -20,7 +20,7 @@ package enum AvailabilityLimits {
     package static let summaryMax = 512
     /// Nodes that are asked for their whole set at once.
     package static let questionsMax = 4
-    /// Nanoseconds from one exchange with a random peer to the next; what is new is signed as often.
+    /// Nanoseconds from one exchange with a neighbor to the next; what is new is signed as often.
     package static let exchangeInterval: Int64 = 1_000_000_000
     /// Nanoseconds until an unanswered question is given up.
     package static let questionTimeout: Int64 = 5_000_000_000

@@ -10,8 +10,9 @@ extension Holdings {
         exchangeAt = now + AvailabilityLimits.exchangeInterval
         sign()
         askOwners()
-        guard !sets.isEmpty else { return }
-        effects.append(.send(.hash(hash), to: sets[choices.below(sets.count)].peer.name))
+        guard let next = neighbors.first else { return }
+        neighbors.append(neighbors.removeFirst())
+        effects.append(.send(.hash(hash), to: next))
     }
 
     /// What is new of this node's own, for others to pass on.

@@ -3,7 +3,7 @@
 /// What this node knows of all sets. It is told events and answers with effects.
 ///
 /// Packets of its own, over the same links as membership's and told from those by their second byte: a set's page is
-/// thousands of times a ping, and must not ride on what decides who lives. Once a second one random peer is sent a hash
+/// thousands of times a ping, and must not ride on what decides who lives. Once a second one neighbor is sent a hash
 /// of all versions; only where it differs are versions compared and batches passed on, by anybody; whole sets come from
 /// their owner. A wrong belief costs one failed fetch, and is noted.
 package struct Holdings: Sendable {
@@ -70,6 +70,8 @@ package struct Holdings: Sendable {
     var sets: [HeldSet] = []
     var slots: [NodeName: Int] = [:]
     var owners: [UInt64: NodeName] = [:]
+    /// In the order of their turns.
+    var neighbors: [NodeName] = []
     var beliefs = 0
     var questions = 0
     var exchangeAt: Moment

@@ -24,6 +24,23 @@ struct MemberTable: Sendable {
     /// Open addressing by name hash; -1: free. At most half full.
     private var places: [Int32] = Array(repeating: -1, count: 16)
 
+    private var aliveCount = 0
+    /// Nil after a change that may affect it.
+    private var chosen: (neighbors: Neighbors, slots: [Int])?
+
+    /// The slots of the neighbors of slot 0. A suspect stays one, and the next member beyond it is one too: when many fail
+    /// at once, gossip still reaches live nodes.
+    mutating func neighbors() -> [Int] {
+        if let chosen { return chosen.slots }
+        let alive = rows.dropFirst().compactMap { $0.state == .alive ? $0.record.nameHash : nil }
+        let neighbors = Neighbors(of: rows[0].record.name, among: alive)
+        let slots = rows.indices.dropFirst().filter {
+            rows[$0].state.isPresent && neighbors.contains(rows[$0].record.nameHash)
+        }
+        chosen = (neighbors, slots)
+        return slots
+    }
+
     static func bucket(_ record: MemberRecord) -> Int { Int(record.nameHash >> 56) }
 
     /// The slot of a member; slots move when one is removed.
@@ -65,6 +82,7 @@ struct MemberTable: Sendable {
     mutating func removeAll(where isUnwanted: (Row) -> Bool) {
         for row in rows where isUnwanted(row) { count(row, by: -1) }
         rows.removeAll(where: isUnwanted)
+        chosen = nil
         rebuildPlaces()
     }
 
@@ -85,6 +103,10 @@ struct MemberTable: Sendable {
     private mutating func count(_ row: Row, by sign: Int) {
         guard row.state.isPresent else { return }
         presentCount += sign
+        if row.state == .alive { aliveCount += sign }
+        if aliveCount <= Neighbors.countMax + 1 || chosen?.neighbors.contains(row.record.nameHash) == true {
+            chosen = nil
+        }
         let content = Mixing.spread(row.record.nameHash ^ Mixing.spread(row.record.incarnation &+ Mixing.step))
         bucketHashes[Self.bucket(row.record)] ^= content
     }

@@ -17,4 +17,10 @@ package struct SeededChoices: Sendable {
         guard limit > 0 else { return 0 }
         return Int(next().multipliedFullWidth(by: UInt64(limit)).high)
     }
+
+    mutating func shuffled<Item>(_ items: [Item]) -> [Item] {
+        var items = items
+        for place in items.indices.reversed() { items.swapAt(place, below(place + 1)) }
+        return items
+    }
 }

@@ -86,16 +86,8 @@ extension Swim {
         for slot in others(timing.gossipFanout, except: 0) where !news.isEmpty { send(.gossip, to: slot) }
     }
 
-    /// Up to `count` random present members, neither this node nor `except`.
+    /// Up to `count` random neighbors other than `except`.
     mutating func others(_ count: Int, except: Int) -> [Int] {
-        var chosen: [Int] = []
-        let wanted = min(count, table.presentCount - 1)
-        // The dead are few among the rows, or the tries end and fewer are asked.
-        for _ in 0..<(8 * count) where chosen.count < wanted {
-            let slot = 1 + choices.below(table.rows.count - 1)
-            guard slot != except, table.rows[slot].state.isPresent, !chosen.contains(slot) else { continue }
-            chosen.append(slot)
-        }
-        return chosen
+        Array(choices.shuffled(table.neighbors().filter { $0 != except }).prefix(count))
     }
 }

@@ -1,4 +1,4 @@
-// Asks one member after the other whether it is there: directly, then through others.
+// Probes one neighbor after the other: directly, then through others.
 
 extension Swim {
     struct Probe: Sendable {
@@ -42,33 +42,18 @@ extension Swim {
         send(.ping(sequence: sequence), to: slot)
     }
 
-    /// Who is said to be dead comes first, then all in turns: each is probed once in a round, in random order.
+    /// Accused members come first. Then each neighbor is probed once in a round, in random order.
     private mutating func nextTarget() -> Int? {
         while let accusation = urgent.popLast() {
             if let slot = table.slot(of: accusation.name), table.rows[slot].state.isPresent { return slot }
         }
-        for round in 0..<2 {
-            while orderPlace < order.count {
-                let slot = Int(order[orderPlace])
-                orderPlace += 1
-                if table.rows[slot].state.isPresent { return slot }
-            }
-            if round == 0 { shuffleOrder() }
-        }
-        return nil
-    }
-
-    private mutating func shuffleOrder() {
-        order = (1..<max(table.rows.count, 1)).compactMap { table.rows[$0].state.isPresent ? Int32($0) : nil }
-        orderPlace = 0
-        for place in order.indices.reversed() { order.swapAt(place, choices.below(place + 1)) }
+        order = order.filter(table.neighbors().contains)
+        if order.isEmpty { order = others(.max, except: 0) }
+        return order.popLast()
     }
 
     /// A new member comes at a random place of the rest of the round.
-    mutating func insertInOrder(_ slot: Int) {
-        order.append(Int32(slot))
-        order.swapAt(order.count - 1, orderPlace + choices.below(order.count - orderPlace))
-    }
+    mutating func insertInOrder(_ slot: Int) { order.insert(slot, at: choices.below(order.count + 1)) }
 
     private mutating func askAgain(_ current: Probe) {
         let interval = timing.repeatInterval(members: members)

@@ -152,6 +152,5 @@ extension Swim {
         table.removeAll { $0.record !== own && isOver($0) }
         // Slots moved: begin a new round.
         order = []
-        orderPlace = 0
     }
 }

@@ -17,9 +17,8 @@ package struct Swim: Sendable {
     var probe: Probe?
     var relays: [Relay] = []
     var urgent: [Accusation] = []
-    /// Slots in the order of probing; from `orderPlace` on not yet probed in this round.
-    var order: [Int32] = []
-    var orderPlace = 0
+    /// The slots that are still to be probed in this round, the next one last.
+    var order: [Int] = []
     var sequence: UInt32 = 0
     /// Local health of Lifeguard: 0 is best.
     var health = 0

@@ -18,7 +18,7 @@ package struct Timing: Hashable, Sendable {
     package var suspicionFactor: Int64 = 3
     /// The longest, as a multiple of the shortest (beta).
     package var suspicionSpread: Int64 = 6
-    /// Between comparisons of the whole table with a random member.
+    /// Between comparisons of the whole table with a random neighbor.
     package var syncInterval = 30 * second
     /// Before the next page of a table that did not fit in one packet.
     package var syncPageInterval = second / 5

@@ -88,7 +88,7 @@ package final class CacheExchange: Sendable {
     /// Hands the copies over while an administrator has the node drained. Runs until it is cancelled.
     package func run() async {
         var (running, retryAt) = (Int?.none, ContinuousClock.now)
-        while (try? await Task.sleep(for: Self.drainInterval)) != nil {
+        while await Ticks.next(Self.drainInterval) {
             guard host.isDraining.withLock({ $0 }) else {
                 (running, retryAt) = (nil, .now)
                 handed.withLock { $0 = [] }
