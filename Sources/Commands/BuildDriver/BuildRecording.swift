@@ -82,7 +82,9 @@ struct BuildRecording {
             cancel: { environment.signals.stop() })
     }
 
-    func run(_ build: () async throws -> BuildOutcome) async throws -> BuildOutcome {
+    func run(
+        _ build: () async throws -> BuildOutcome, whileFlushing other: @escaping @Sendable (BuildOutcome) async -> Void
+    ) async throws -> BuildOutcome {
         let environment = mesh.environment
         if hasKeepers { environment.report(.recording(id: mesh.name, link: link)) }
         environment.recordTap.connect(recorder)
@@ -102,7 +104,10 @@ struct BuildRecording {
             outcome.failure = "cancelled by \(PeerIdentity.certified(name)) with `weft mesh cancel`"
         }
         let isIrreproducible = outcome.verification?.different ?? 0 > 0
+        let ended = outcome
+        async let done: Void = other(ended)
         await finish(failure: outcome.errorMessage ?? (isIrreproducible ? "some stages are not reproducible" : nil))
+        await done
         return outcome
     }
 

@@ -47,6 +47,11 @@ package struct BuildRepos: Sendable {
             : RegistryImages(client: client, repository: try repository(), store: store)
     }
 
+    /// Nil without a registry.
+    func earlyListing(for project: Project) throws -> EarlyListing? {
+        project.hasRepo && !isLocal ? EarlyListing(client: client, repository: try repository()) : nil
+    }
+
     /// With the stages of secondary repos; nil for a project without a repo.
     ///
     /// - Parameters:
@@ -54,13 +59,13 @@ package struct BuildRepos: Sendable {
     ///   - clockOffsets: of this host's clock from those of the mesh's nodes, in milliseconds.
     ///   - lockServers: where the mesh's voters serve locks.
     func repo(
-        _ opened: OpenedProject, _ fetcher: LayerFetcher, ledger: (any Ledger)? = nil,
+        _ opened: OpenedProject, _ fetcher: LayerFetcher, listing: EarlyListing?, ledger: (any Ledger)? = nil,
         clockOffsets: @escaping @Sendable () -> [String: Int64] = { [:] },
         lockServers: @escaping @Sendable () async throws -> [String] = { [] }
     ) throws -> (any RejectingRepo)? {
         guard opened.project.hasRepo else { return nil }
         return others.beside(
-            try ownRepo(opened, fetcher, ledger, clockOffsets, lockServers), of: opened.project.name, self)
+            try ownRepo(opened, fetcher, listing, ledger, clockOffsets, lockServers), of: opened.project.name, self)
     }
 
     /// Copies what this build published and fetched to the cache repos.
@@ -75,7 +80,7 @@ package struct BuildRepos: Sendable {
     }
 
     private func ownRepo(
-        _ opened: OpenedProject, _ fetcher: LayerFetcher, _ ledger: (any Ledger)?,
+        _ opened: OpenedProject, _ fetcher: LayerFetcher, _ listing: EarlyListing?, _ ledger: (any Ledger)?,
         _ clockOffsets: @escaping @Sendable () -> [String: Int64],
         _ lockServers: @escaping @Sendable () async throws -> [String]
     ) throws -> any AdoptingRepo {
@@ -85,10 +90,11 @@ package struct BuildRepos: Sendable {
                 platform: BuildHost.platform, now: Clock.milliseconds, report: report)
         }
         let repository = try repository()
-        let place = RegistryRepo.Place(
+        var place = RegistryRepo.Place(
             client: client, repository: repository, name: flags.repo, project: opened.project.name, store: store,
             isSharedUnknown: !lockPlace.isNamed && ledger == nil, isLockNamed: lockPlace.isNamed,
             isOfThisHost: Endpoint(registry: repository.registry)?.isLoopback == true)
+        place.earlyListing = listing
         let markers = try markers(of: opened.project)
         return RegistryRepo(
             place, locks: try lockPlace.locks(markers, voters: lockServers, ledger: ledger, report: report),

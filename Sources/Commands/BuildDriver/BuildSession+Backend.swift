@@ -61,13 +61,15 @@ extension BuildSession {
         _ reading: Reading, _ mode: BuildRequest.Mode,
         _ body: @escaping @Sendable (BuildBackend) async throws -> BuildOutcome
     ) async throws -> BuildOutcome {
-        if let outcome = try await environment.withMesh({ try await withMesh($0, reading, mode, body) }) {
+        let listing = try environment.repos.earlyListing(for: opened.project)
+        async let _: Void? = listing?.request()
+        if let outcome = try await environment.withMesh({ try await withMesh($0, listing, reading, mode, body) }) {
             return outcome
         }
         if mode == .build { try environment.requireLocalExecution() }
         let fetcher = try environment.fetcher(opened.project)
         let runner = environment.host.runner(reading.sources.inputs, fetcher)
-        let repo = try environment.repos.repo(opened, fetcher)
+        let repo = try environment.repos.repo(opened, fetcher, listing: listing)
         let worker = environment.sharing(Worker(runner: runner), on: "") { layer, _ in
             try await fetcher.bring([layer]) { _ in }
         }
@@ -82,7 +84,7 @@ extension BuildSession {
     }
 
     private func withMesh(
-        _ connection: MeshConnection, _ reading: Reading, _ mode: BuildRequest.Mode,
+        _ connection: MeshConnection, _ listing: EarlyListing?, _ reading: Reading, _ mode: BuildRequest.Mode,
         _ body: @escaping @Sendable (BuildBackend) async throws -> BuildOutcome
     ) async throws -> BuildOutcome {
         let (mesh, client, inputs) = (MeshBuild(connection, environment), connection.client, reading.sources.inputs)
@@ -104,9 +106,9 @@ extension BuildSession {
             environment.repos.isLocal || mode.isPlan ? nil : try await mesh.ledger(of: environment.repos.repository())
         let patience = try flags.publishPatience()
         let repo = try environment.repos.repo(
-            opened, fetcher, ledger: ledger.map { mesh.patient($0, limit: patience) },
+            opened, fetcher, listing: listing, ledger: ledger.map { mesh.patient($0, limit: patience) },
             clockOffsets: mesh.clockOffsets, lockServers: mesh.lockServers
-        ).map { MeshRepo(repo: $0, note: mesh.note, summaries: try ledger.map(mesh.summaries)) }
+        ).map { MeshRepo(repo: $0, note: mesh.note, ledger: ledger, summaries: try ledger.map(mesh.summaries)) }
         let hashing = mesh.askingNodes(fetcher, inputs) { try await $0.checksum(of: $1, in: $2, providing: $3) }
         let checking = mesh.askingNodes(fetcher, inputs, mayProvide: mode == .build) {
             try await $0.firstConflict(of: $1, in: $2, providing: $3)
@@ -121,21 +123,9 @@ extension BuildSession {
         if environment.repos.lockPlace.isMesh, mode == .build { try await mesh.requireLocks() }
         async let _: Void = mesh.reportOutages()
         async let _: Void = mesh.look(at: mode == .build ? ledger : nil)
-        let outcome =
-            if mode == .build, let recording = BuildRecording(mesh, opened, reading.images.map(\.target)) {
-                try await recording.run { try await body(backend) }
-            } else {
-                try await body(backend)
-            }
-        if !environment.signals.isStopped { await share(repo?.summaries, outcome, durations) }
+        let recording = mode == .build ? BuildRecording(mesh, opened, reading.images.map(\.target)) : nil
+        let outcome = try await mesh.run(recording, sharing: repo?.summaries, durations) { try await body(backend) }
         if let repo, ledger != nil, mode == .build, outcome.failure == nil { await mesh.sweep(repo) }
         return outcome
     }
-}
-
-/// Tells the mesh what later builds can use, in one round trip.
-private func share(_ summaries: MeshSummaries?, _ outcome: BuildOutcome, _ durations: MeshDurations?) async {
-    async let added: Void? = durations?.add(outcome.durations)
-    await summaries?.share()
-    await added
 }

@@ -121,6 +121,23 @@ struct MeshBuild {
         return build
     }
 
+    /// Afterwards, one round trip ends the record and tells the mesh what later builds can use.
+    func run(
+        _ recording: BuildRecording?, sharing summaries: MeshSummaries?, _ durations: MeshDurations?,
+        _ build: () async throws -> BuildOutcome
+    ) async throws -> BuildOutcome {
+        @Sendable func share(_ outcome: BuildOutcome) async {
+            guard !environment.signals.isStopped else { return }
+            async let added: Void? = durations?.add(outcome.durations)
+            await summaries?.share()
+            await added
+        }
+        if let recording { return try await recording.run(build, whileFlushing: share) }
+        let outcome = try await build()
+        await share(outcome)
+        return outcome
+    }
+
     /// What this host remembers of the mesh's ledger.
     var ledgerFolder: FilePath { environment.store.root.appending("ledgers").appending(client.mesh) }
 
@@ -238,46 +255,5 @@ private struct NotingWorker: WorkerLink {
     ) async throws {
         for order in shard { note(order.holders) }
         try await worker.perform(shard, report: report, progress: progress)
-    }
-}
-
-/// A repo that is told where the layers are of what it publishes, and asks the mesh for stages before the registry.
-struct MeshRepo: RejectingRepo {
-    let repo: any RejectingRepo
-    let note: @Sendable ([BlobDigest: [Scheduler.NodeID]]) -> Void
-    /// Nil without a ledger.
-    let summaries: MeshSummaries?
-
-    var importTags: (any ImportTags)? { repo.importTags }
-    func otherTags() async -> Set<String> { await repo.otherTags() }
-    func tags() async throws -> [String] {
-        let tags = try await repo.tags()
-        summaries?.note(tags: tags)
-        return tags
-    }
-    func describe(_ id: StageID) async throws -> PublishedStage? {
-        if let known = try await summaries?.describe(id) { return known }
-        return try await repo.describe(id)
-    }
-    func secondaryTags() async throws -> [[String]] { try await repo.secondaryTags() }
-    func inspect(_ id: StageID, in place: Int) async throws -> PublishedStage? { try await repo.inspect(id, in: place) }
-    func adopt(_ id: StageID, from place: Int, selection: Selection, isAncestor: @escaping AncestryCheck) async throws
-        -> PublishedStage?
-    {
-        try await repo.adopt(id, from: place, selection: selection, isAncestor: isAncestor)
-    }
-    func rejectBroken() async throws -> Bool { try await repo.rejectBroken() }
-    func index(_ request: IndexRequest) async throws -> IndexOutcome? { try await repo.index(request) }
-    func keep(_ images: [KeptImage]) async throws { try await repo.keep(images) }
-    func reject(_ id: StageID, reason: String) async throws { try await repo.reject(id, reason: reason) }
-    func sweep(_ records: any ListedLedger, after last: StageID?) async throws -> StageID? {
-        try await repo.sweep(records, after: last)
-    }
-
-    func publish(_ order: PublishOrder) async throws -> PublishOutcome {
-        note(order.holders)
-        let outcome = try await repo.publish(order)
-        summaries?.note(published: outcome.published.id)
-        return outcome
     }
 }

@@ -120,7 +120,12 @@ package final class LinkLedger: ListedLedger {
 /// Voters of older releases can't read these questions, and refuse them.
 extension LinkLedger: StageDocumentCache {
     package func documents(of stages: [StageID]) async throws -> [StageDocuments] {
-        guard case .documents(let found) = try await ask(.documents(stages)) else { throw Self.nonsense }
+        // A build's first question does not wait for the epoch, but counts only once that is confirmed.
+        let epoch = known.withLock { $0.isConfirmed ? $0.epoch : "" }
+        async let answer = voters.heard(
+            LedgerQuery(.documents(stages), repo: repo, buildClass: buildClass, epoch: epoch))
+        _ = try await knownEpoch()
+        guard case .documents(let found) = try await answer else { throw Self.nonsense }
         return found.map { StageDocuments(id: $0.id, manifest: $0.manifest, config: $0.config) }
     }
 

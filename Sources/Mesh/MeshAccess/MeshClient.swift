@@ -91,9 +91,16 @@ package struct MeshClient: Sendable {
                 await denials.run()
                 return nil
             }
-            group.addTask { [denials, join, links] in
-                // All are asked: one that is denied itself would keep it from us.
-                await denials.compare(with: join, within: Self.denialTimeMax)
+            let compared = SharedAnswer<Void>()
+            group.addTask { [denials, join] in
+                // All are asked, since a revoked node would hide its revocation.
+                await denials.compare(with: join)
+                compared.give(())
+                return nil
+            }
+            group.addTask { [links] in
+                // A distant node is not given up: it answers on its first connection, while the link is being set up there.
+                await compared.wait(atMost: Self.denialTimeMax)
                 await keepCertificate()
                 let result: Result<Value, any Error>
                 do { result = .success(try await body()) } catch { result = .failure(error) }

@@ -17,9 +17,17 @@ package struct MeshConnection: Sendable {
 
     /// Finds the nodes, and watches them while `body` runs.
     package func run<Value: Sendable>(_ body: @escaping @Sendable (Self) async throws -> Value) async throws -> Value {
-        try await client.run {
+        async let _: Void = dialEntries()
+        return try await client.run {
             await nodes.discover()
             return try await nodes.watched { try await body(self) }
+        }
+    }
+
+    /// Runs beside the client's exchange of revocation lists. Discovery reports the errors.
+    private func dialEntries() async {
+        await withDiscardingTaskGroup { group in
+            for address in client.join { group.addTask { _ = try? await client.links.node(at: address) } }
         }
     }
 }

@@ -88,7 +88,8 @@ package struct NodeProcess {
             refused: { refusals.note(.role, of: $0.name, $1) })
         let view = MeshView(own: settings.name, denied: trust.denied)
         self.view = view
-        links = PeerLinks(system: system, context: trust.client, denied: trust.denied, logger: logger, measured: view.note)
+        links = PeerLinks(
+            system: system, context: trust.client, denied: trust.denied, logger: logger, measured: view.note)
         gossip = try NodeGossip(settings, Self.card(settings, peers, trust.leaf), trust, links, view, logger)
         claims = Self.claims(gossip.name, links, view)
 

@@ -121,7 +121,8 @@ package final class MeshView: Sendable {
 
     /// The peers to which gossip keeps a connection.
     package var neighbors: [PeerAddress] {
-        state.withLock { state in peers(in: &state).map(\.name.text).filter(state.neighbors.contains) }.compactMap(address)
+        state.withLock { state in peers(in: &state).map(\.name.text).filter(state.neighbors.contains) }.compactMap(
+            address)
     }
 
     private func peers(in state: inout State) -> [Holdings.Peer] {

@@ -116,10 +116,9 @@ final class NodeDiscovery: Sendable {
         do {
             let own = try await links.resolve(address)
             let (name, desk) = try await links.node(at: own)
-            let rows = listsMembers ? try await desk.members().rows : []
-            // The card comes last: the load in it is soon out of date.
+            async let rows = listsMembers ? try await desk.members().rows : []
             let card = try await desk.card()
-            let others = rows.filter { $0.state == .alive || $0.state == .suspect }
+            let others = try await rows.filter { $0.state == .alive || $0.state == .suspect }
                 .compactMap { PeerAddress($0.peerAddress) }
             state.withLock { state in
                 state.failures[address] = nil

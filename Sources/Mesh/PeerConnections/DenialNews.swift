@@ -45,8 +45,8 @@ package struct DenialNews: Sendable {
         }
     }
 
-    /// Compares with all of `nodes` at once; returns when all have answered, or after `limit`.
-    package func compare(with nodes: [PeerAddress], within limit: Duration = PeerPatience.questionTimeMax) async {
+    /// Compares with all of `nodes` at once; returns when all have answered, or after a timeout.
+    package func compare(with nodes: [PeerAddress]) async {
         await withTaskGroup(of: Bool.self) { group in
             for node in nodes {
                 group.addTask {
@@ -55,7 +55,7 @@ package struct DenialNews: Sendable {
                 }
             }
             group.addTask {
-                try? await Task.sleep(for: limit)
+                try? await Task.sleep(for: PeerPatience.questionTimeMax)
                 return false
             }
             var left = nodes.count

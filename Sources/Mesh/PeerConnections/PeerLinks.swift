@@ -51,6 +51,7 @@ package final class PeerLinks: NodeLinks {
     private let dialler: AsyncStream<Dialled>.Continuation
     /// One caller at a time dials an address; who comes second finds what the first made.
     let gate = KeyedFlights<PeerAddress>()
+    private let streamGate = KeyedFlights<PeerAddress>()
     let absenceMax: Duration
     private let measured: @Sendable (_ roundTrip: Duration, _ node: String) -> Void
     let state = Mutex(State())
@@ -131,7 +132,8 @@ package final class PeerLinks: NodeLinks {
             var idle = idle
             let traffic = connection.traffic
             // A connection closes with its last reference.
-            return idle.isIdle(requests: traffic.openExchanges == 0 ? traffic.exchanges : nil) ? nil : (connection, idle)
+            return idle.isIdle(requests: traffic.openExchanges == 0 ? traffic.exchanges : nil)
+                ? nil : (connection, idle)
         }
         return state.calls.compactMap { address, linked in
             // An older node also calls over links that it did not dial.
@@ -170,14 +172,12 @@ package final class PeerLinks: NodeLinks {
         }
     }
 
-    /// The connection that carries the calls to a node, for small HTTP requests. Throws `NodeTrouble`.
-    func connection(to address: PeerAddress) async throws -> PeerConnection {
+    /// For HTTP requests with small bodies: the connection for calls if there is one, to save a handshake. Throws `NodeTrouble`.
+    package func connection(to address: PeerAddress) async throws -> PeerConnection {
         let address = try await resolve(address)
-        _ = try await node(at: address)
-        guard let connection = state.withLock({ $0.calls[address]?.connection }) else {
-            throw NodeTrouble("the connection to \(address) has closed")
-        }
-        return connection
+        let open = state.withLock { $0.calls[address]?.connection } ?? router.resolvedConnection(to: address)
+        if let open, open.isUsable, open.certificate.flatMap(denied.refusal) == nil { return open }
+        return try await stream(to: address)
     }
 
     /// When the link to the address was made that works; nil when none does.
@@ -200,7 +200,8 @@ package final class PeerLinks: NodeLinks {
             }
             measured(asked.duration(to: .now), peer.name)
             let time = PeerTime(head, asked: asked)
-            let link = BodyLink(peer: peer, incoming: incoming, outgoing: outgoing, executor: connection.executor, isDialed: true)
+            let link = BodyLink(
+                peer: peer, incoming: incoming, outgoing: outgoing, executor: connection.executor, isDialed: true)
             if let end = await greet(link, at: address, over: connection, time) {
                 connection.close()
                 throw NodeTrouble("no connection to \(address): \(end)")
@@ -261,7 +262,9 @@ package final class PeerLinks: NodeLinks {
     package func stream(to address: PeerAddress) async throws -> PeerConnection {
         let address = try await resolve(address)
         let failed = failedDials(address)
-        return try await gate.run(address) {
+        // The caller waits while a lost link is dialed again, but calls do not wait for this handshake.
+        try await gate.run(address) {}
+        return try await streamGate.run(address) {
             state.withLock { $0.streams[address]?.idle.reset() }
             if let known = state.withLock({ $0.streams[address]?.connection }), known.isUsable { return known }
             let made = try await attempt(address, since: failed) {

@@ -21,6 +21,12 @@ final class PeerRouter: Sendable {
         var routes: [PeerAddress: Route] = [:]
         /// Opened by `resolve`, for the next `connect`.
         var spares: [PeerAddress: NodeConnection] = [:]
+        /// The same connections, for as long as they are in use.
+        var opened: [PeerAddress: WeakConnection] = [:]
+    }
+
+    private struct WeakConnection {
+        weak var connection: PeerConnection?
     }
 
     /// Of a direct TCP connection over the relay, since firewalls drop packets silently; less where it has lost before.
@@ -44,6 +50,10 @@ final class PeerRouter: Sendable {
         entries.contains(address) ? state.withLock { $0.aliases[address] } : address
     }
 
+    func resolvedConnection(to address: PeerAddress) -> PeerConnection? {
+        state.withLock { $0.opened[address]?.connection }
+    }
+
     func isIndirect(_ address: PeerAddress) -> Bool {
         switch state.withLock({ $0.routes[address] }) {
         case .entry, .relay: true
@@ -52,12 +62,13 @@ final class PeerRouter: Sendable {
     }
 
     func resolve(_ entry: PeerAddress) async throws -> PeerAddress {
-        let node = try await race(to: entry, for: .bytes) { [connector] in
+        let node = try await race(to: entry, for: .calls) { [connector] in
             try await connector.enter(at: entry, connected: $0)
         }
         state.withLock { state in
             (state.aliases[entry], state.aliases[node.address]) = (node.address, node.address)
             state.spares[node.address] = node
+            state.opened[node.address] = WeakConnection(connection: node.connection)
         }
         return node.address
     }

@@ -59,7 +59,8 @@ extension RemoteWorker {
             return try await desk.lacking(NeedsQuery(objects: objects, layers: [], takers: takers)).objects
         }
         for part in shipment.files.parts(of: Self.queryMax) {
-            try await supply(try await lacking(part), lacking) { wanted in
+            try await supply(try await lacking(part), mayBeSent: { !build.claims.takers(of: $0).isEmpty }, lacking) {
+                wanted in
                 try await send(wanted, of: shipment)
                 build.claims.note(wanted, wereSentTo: try await build.links.node(at: address).name)
             }
@@ -71,7 +72,9 @@ extension RemoteWorker {
         async throws
     {
         guard !layers.isEmpty else { return }
-        try await supply(try await desk.lacking(NeedsQuery(objects: [], layers: layers)).layers) { wanted in
+        try await supply(
+            try await desk.lacking(NeedsQuery(objects: [], layers: layers)).layers, mayBeSent: { _ in true }
+        ) { wanted in
             let open = layers.filter { wanted.contains($0.diffID) }
             return try await desk.lacking(NeedsQuery(objects: [], layers: open)).layers
         } send: { wanted in
@@ -85,7 +88,7 @@ extension RemoteWorker {
 
     /// Sends what nobody else of this build is sending; of the rest the node finds what was sent elsewhere meanwhile.
     private func supply(
-        _ lacking: [BlobDigest], _ ask: ([BlobDigest]) async throws -> [BlobDigest],
+        _ lacking: [BlobDigest], mayBeSent: ([BlobDigest]) -> Bool, _ ask: ([BlobDigest]) async throws -> [BlobDigest],
         send: ([BlobDigest]) async throws -> Void
     ) async throws {
         var wanted = lacking
@@ -95,7 +98,7 @@ extension RemoteWorker {
             if !own.isEmpty {
                 defer { build.claims.giveBack(own) }
                 // Somebody may have sent them to another node since the question.
-                let open = try await ask(own)
+                let open = mayBeSent(own) ? try await ask(own) : own
                 if !open.isEmpty { try await send(open) }
             }
             let others = Set(wanted).subtracting(own)

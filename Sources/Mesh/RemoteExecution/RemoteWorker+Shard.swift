@@ -19,6 +19,8 @@ extension RemoteWorker {
     ) async throws {
         do {
             let (node, desk) = try await build.links.node(at: address)
+            // The handshake for sending files overlaps the steps and questions before that.
+            async let _ = shard.contains(where: \.work.takesProjectFiles) ? try? build.links.stream(to: address) : nil
             let bases = ShardBases(shard, build.fetcher)
             let progress = ShardProgress(shard) {
                 tell(bases.withSource($0))
@@ -83,8 +85,9 @@ extension RemoteWorker {
         let watcher = build.newName()
         let (first, shipment) = try await shipped(open[0], watcher)
         tell(.inputTransfer(isUnderWay: true))
+        async let layers: Void = provide(first.layers, desk, report)
         try await provide(shipment, desk)
-        try await provide(first.layers, desk, report)
+        try await layers
         tell(.inputTransfer(isUnderWay: false))
         let provided = Set(first.layers.map(\.diffID))
         var following: [ShippedOrder] = []

@@ -9,6 +9,8 @@ package struct CallLimits: Sendable {
     package var unfinishedBytesMax = 1 << 30
     /// A peer that gives its call more time than that doesn't.
     package var callTimeMax = Duration.seconds(7 * 24 * 60 * 60)
+    /// `MeshSystem.settle` does not wait for the cancellation of a call with less time left, such as a poll.
+    package var briefCallTime = Duration.seconds(30)
     /// Own calls that wait for an answer; more fail with `busy`.
     package var outgoingCallsMax = 16_384
     /// A call that fails with `busy` has not run. With this pause it is repeated until its timeout; with nil it fails.

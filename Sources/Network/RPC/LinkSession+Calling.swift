@@ -45,13 +45,13 @@ extension LinkSession {
     /// Ends a call that waits; does nothing when it has ended.
     func giveUp(_ id: UInt64, _ error: any Error) {
         guard let waiter = state.withLock({ $0.waiters.removeValue(forKey: id) }) else { return }
+        if waiter.deadline - clock.now() > limits.briefCallTime { state.withLock { $0.hasTakenBack = true } }
         waiter.continuation.resume(throwing: error)
         takeBack(id)
     }
 
     private func takeBack(_ id: UInt64) {
         guard case .not = outbox.withdraw(call: id) else { return }
-        state.withLock { $0.hasTakenBack = true }
         post(.cancel(id: id))
     }
 

@@ -38,7 +38,9 @@ package final class BodyLink: PeerLink {
     private static let lengthBytes = 4
 
     /// - Parameter executor: that of the exchange's connection.
-    package init(peer: PeerIdentity, incoming: Body, outgoing: Body, executor: LoopExecutor? = nil, isDialed: Bool = false) {
+    package init(
+        peer: PeerIdentity, incoming: Body, outgoing: Body, executor: LoopExecutor? = nil, isDialed: Bool = false
+    ) {
         self.isDialed = isDialed
         self.executor = executor
         self.peer = peer

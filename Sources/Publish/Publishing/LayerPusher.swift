@@ -5,6 +5,7 @@ import Fetching
 import Images
 import Registry
 import Reports
+import Tasks
 
 struct LayerPusher: Sendable {
     /// The blob in which the repository has the layer. `isPulled`: this host had to download it from another registry.
@@ -39,6 +40,25 @@ struct LayerPusher: Sendable {
             // The damaged blob was removed from the store, and is fetched or made again.
             return try await send(layer, mountFrom: source)
         }
+    }
+
+    /// Pushes the config and the layers of a stage side by side.
+    func push(_ draft: ImageDraft, built: [BlobDigest], isConfigNew: Bool, _ uploaded: UploadedLayers) async throws
+        -> (image: PushedImage, layers: [Pushed])
+    {
+        let config = draft.config.encoded()
+        guard !draft.layers.isEmpty else {
+            let image = try await PushedImage(config, layers: []).withLayer(in: repository, client, blobs.store)
+            try await client.push(image.config, to: repository, asksFirst: !isConfigNew)
+            return (image, [])
+        }
+        async let configPush: Void = client.push(config, to: repository, asksFirst: !isConfigNew)
+        let layers = try await mapBounded(draft.layers, atOnce: RegistryRepo.layersAtOnce) { layer -> Pushed in
+            if let blob = layer.blob, layer.repository == repository { return (blob, false) }
+            return try await uploaded.ensure(layer) { try await push(layer, beside: built) }
+        }
+        try await configPush
+        return (PushedImage(config, layers: layers.map(\.descriptor)), layers)
     }
 
     /// Sends a blob of the store.

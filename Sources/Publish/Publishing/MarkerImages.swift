@@ -46,7 +46,7 @@ package struct MarkerImages: Sendable {
 
     func pushBlobs(labels: [String: String]) async throws -> Blobs {
         let layer = try EmptyLayer.make()
-        try await client.push(layer.document, to: repository)
+        async let layerPush: Void = client.push(layer.document, to: repository)
         var config = ImageConfig(platform: platform)
         config.config.labels = labels.merging(["werf": project]) { given, _ in given }
         config.created = Timestamp.text(milliseconds: now())
@@ -55,6 +55,7 @@ package struct MarkerImages: Sendable {
         let encoded = config.encoded()
         // It holds the present time, so the registry does not have it.
         try await client.push(encoded, to: repository, asksFirst: false)
+        try await layerPush
         return Blobs(config: encoded, layer: layer.document)
     }
 

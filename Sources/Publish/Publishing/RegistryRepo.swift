@@ -62,6 +62,7 @@ package final class RegistryRepo: RejectingRepo {
         package let isLockNamed: Bool
         /// No other host reaches its registry.
         package let isOfThisHost: Bool
+        package var earlyListing: EarlyListing?
 
         package init(
             client: RegistryClient, repository: RepositoryName, name: String, project: String, store: Store,
@@ -86,7 +87,7 @@ package final class RegistryRepo: RejectingRepo {
     ) {
         client = place.client
         repository = place.repository
-        lister = TagLister(client: client, repository: repository)
+        lister = TagLister(client: client, repository: repository, early: place.earlyListing)
         name = place.name
         project = place.project
         store = place.store
@@ -180,20 +181,13 @@ package final class RegistryRepo: RejectingRepo {
         var draft = ImageDraft(order, root: root, platform: platform, created: created)
         // `imageSpec` inherits the time, and would give the very manifest that the cleanup deletes.
         if markedDigests.withLock({ $0.contains(order.digest) }) { draft.config.created = created }
-        let layers = try await mapBounded(draft.layers, atOnce: Self.layersAtOnce) {
-            [self] layer -> LayerPusher.Pushed in
-            if let blob = layer.blob, layer.repository == repository { return (blob, false) }
-            return try await uploadedLayers.ensure(layer) {
-                try await pusher(for: order.title.description).push(layer, beside: order.content.layers.map(\.diffID))
-            }
-        }
+        // A config that holds the present time is not in the registry yet.
+        let (pushed, layers) = try await pusher(for: order.title.description).push(
+            draft, built: order.content.layers.map(\.diffID), isConfigNew: draft.config.created == created,
+            uploadedLayers)
         let pulledFrom: BaseSource? = layers.contains(where: \.isPulled) ? .registry : nil
         let descriptors = layers.map(\.descriptor)
-        let pushed = try await PushedImage(draft.config.encoded(), layers: descriptors)
-            .withLayer(in: repository, client, store)
         let (config, manifest) = (pushed.config, pushed.document)
-        // A config that holds the present time is not in the registry yet.
-        try await client.push(config, to: repository, asksFirst: draft.config.created != created)
         let diffIDs = try pushed.keep(in: store).config.diffIDs
         // The ledger's record names them: whoever finishes the publication after a crash must find them.
         try store.blobs.sync([config.digest, manifest.digest])

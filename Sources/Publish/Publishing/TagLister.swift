@@ -16,16 +16,22 @@ final class TagLister: Sendable {
 
     private let client: RegistryClient
     private let repository: RepositoryName
+    private let early: EarlyListing?
     private let state = Mutex(State())
 
-    init(client: RegistryClient, repository: RepositoryName) { (self.client, self.repository) = (client, repository) }
+    init(client: RegistryClient, repository: RepositoryName, early: EarlyListing?) {
+        self.client = client
+        self.repository = repository
+        self.early = early
+    }
 
     /// Empty for a repository that does not exist yet.
     func all() async throws -> [String] {
         var sorted: [String]?
         defer { state.withLock { [sorted] in $0.sorted = sorted } }
         do {
-            let pages = try await client.tagPages(of: repository)
+            let pages =
+                if let first = try await early?.take() { first } else { try await client.tagPages(of: repository) }
             if pages.honoursLast, pages.names.isAscending { sorted = pages.names }
             return pages.names
         } catch let error as RegistryError where error.isNotFound { return [] }

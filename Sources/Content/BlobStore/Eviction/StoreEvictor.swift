@@ -159,7 +159,9 @@ package final class StoreEvictor: Sendable {
         let thread = BlockingThreads(count: 1)
         await withDiscardingTaskGroup { group in
             group.addTask { [self] in
-                repeat { wakeups.continuation.yield() } while (try? await Task.sleep(for: state.withLock { $0.sampleInterval })) != nil
+                repeat {
+                    wakeups.continuation.yield()
+                } while (try? await Task.sleep(for: state.withLock { $0.sampleInterval })) != nil
             }
             for await _ in wakeups.stream where !Task.isCancelled {
                 guard let eviction = startRun() else { continue }

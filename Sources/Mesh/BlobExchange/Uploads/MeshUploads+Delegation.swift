@@ -43,9 +43,10 @@ extension MeshUploads {
     ) async throws {
         let (answers, name) = (Body(), holder.name)
         defer { answers.finish() }
-        let (head, body) = try await layers.links.stream(to: holder.address)
+        let (head, body) = try await layers.links.connection(to: holder.address)
             .exchange(request.head(PeerPath.uploads), body: answers)
-        defer { body.abandon() }
+        var isComplete = false
+        defer { if !isComplete { body.abandon() } }
         guard head.status != .notFound else {
             throw Obstacle(reason: "\(name) runs a version of weft that cannot upload them. Upgrade it")
         }
@@ -63,8 +64,8 @@ extension MeshUploads {
                 let token = try await token(for: request.repository, client, node: name)
                 try await answers.write(Array(token.utf8) + [LineReader.newline])
             case .uploaded:
-                answers.finish()
-                return await lines.drain()
+                isComplete = true
+                return lines.drainInBackground()
             case .unconfigured:
                 throw Obstacle(
                     reason: "to have nodes upload them directly, list the registry under `uploads` in the config of "

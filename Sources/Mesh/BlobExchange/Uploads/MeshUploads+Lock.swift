@@ -27,7 +27,7 @@ extension MeshUploads {
         try Task.checkCancellation()
         try await work()
         held?.request.finish()
-        await held?.response.drain()
+        held?.response.drainInBackground()
     }
 
     /// The open exchange that stands for the lock; nil when no node gives one.
@@ -39,7 +39,7 @@ extension MeshUploads {
         for (node, _) in ranked.sorted(by: { $0.rank < $1.rank }).prefix(Self.lockNodesMax) {
             let open = Body()
             do {
-                let (head, body) = try await layers.links.stream(to: node.address)
+                let (head, body) = try await layers.links.connection(to: node.address)
                     .exchange(request.head(PeerPath.uploadLocks), body: open)
                 let lines = LineReader(body)
                 if head.status == .ok, try await lines.next().flatMap({ UploadEvent($0) }) == .locked {

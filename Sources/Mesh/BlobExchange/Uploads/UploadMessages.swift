@@ -99,6 +99,9 @@ actor LineReader {
     /// An exchange that ends in order needs no reset of its stream, and a connection tolerates only so many of those.
     func drain() async { while (try? await body.next()) != nil {} }
 
+    /// Saves the caller that round trip. The task ends with the exchange or its connection.
+    nonisolated func drainInBackground() { Task { await drain() } }
+
     /// Nil at the end of the body.
     func next() async throws -> String? {
         while true {
