@@ -403,8 +403,8 @@ let modules: [Target] = [
     tests(
         of: "Publishing",
         with: [
-            "Digests", "FileTrees", "Images", "LedgerTesting", "Ledgers", "Locks", "MeshSimulation", "Registry",
-            "RegistryCleanup", "Reports", "Solver", "Stages", .system,
+            "Digests", "FileTrees", "HTTPMessages", "Images", "LedgerTesting", "Ledgers", "Locks", "MeshSimulation",
+            "Registry", "RegistryCleanup", "Reports", "Solver", "Stages", "Transport", .httpTypes, .logging, .system,
         ], except: ["Simulation/StoryTeller.swift"]),
     tests(
         of: "LedgerRPC",

@@ -53,6 +53,22 @@ private func disk(free: Int64) -> DiskSpace { DiskSpace(totalBytes: 1 << 50, fre
         #expect(schedule.isDue(disk(free: 300), now: .seconds(60)))
     }
 
+    @Test func `samples less often only far from the watermarks and the reserve`() {
+        let (short, long, margin) = (EvictionSchedule.shortInterval, Duration.seconds(1), Int64(4) << 30)
+        var large = disk(free: 1 << 40)
+        #expect(EvictionSchedule(reserve: 100).sampleInterval(large) == short, "before the first run")
+        for (high, limit) in [(300, 300), (0, 100)] as [(Int64, Int64)] {
+            let bytes = schedule(after: .init(disk: large, freeBytesAtHigh: high))
+            #expect(bytes.sampleInterval(disk(free: margin + limit)) == short)
+            #expect(bytes.sampleInterval(disk(free: margin + limit + 1)) == long)
+        }
+        let inodes = schedule(after: .init(disk: large, freeInodesAtHigh: 1_000))
+        large.freeInodes = 501_000
+        #expect(inodes.sampleInterval(large) == short)
+        large.freeInodes += 1
+        #expect(inodes.sampleInterval(large) == long)
+    }
+
     @Test func `measures a stale size again, in at most a tenth of the time`() {
         var schedule = EvictionSchedule(reserve: 100)
         schedule.finish(.init(disk: disk(free: 500)), startedAt: .zero, now: .seconds(2))

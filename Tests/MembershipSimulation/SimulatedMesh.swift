@@ -36,6 +36,7 @@ package struct SimulatedMesh {
     package private(set) var warnings: [(node: Int, warning: Swim.Warning)] = []
     /// Called at each change of a view.
     package var onChange: ((Change, borrowing SimulatedMesh) -> Void)?
+    package var onSend: ((_ from: Int, _ to: Int) -> Void)?
     /// The first words that a node which is up is dead, once for each of its records.
     package private(set) var falseDeaths: [Change] = []
     private var buried: Set<Burial> = []
@@ -155,6 +156,7 @@ package struct SimulatedMesh {
             bytesSent += packet.encodedCount
             packetsSent += 1
             guard let to = number(destination), to != node else { return }
+            onSend?(node, to)
             for time in links.arrivals(from: node, to: to, at: now, &choices) {
                 heap.deliver(packet, from: node, to: to, at: time)
             }

@@ -4,16 +4,18 @@ package import RPC
 /// One end. As on a stream, frames are neither doubled nor reordered: they arrive, or the link ends, or it is silent.
 package final class SimulatedLink: PeerLink {
     package let peer: PeerIdentity
+    package let isDialed: Bool
     private let outgoing: SimulatedPipe
     private let incoming: SimulatedPipe
 
-    private init(peer: PeerIdentity, outgoing: SimulatedPipe, incoming: SimulatedPipe) {
+    private init(peer: PeerIdentity, isDialed: Bool, outgoing: SimulatedPipe, incoming: SimulatedPipe) {
         self.peer = peer
+        self.isDialed = isDialed
         self.outgoing = outgoing
         self.incoming = incoming
     }
 
-    /// Two ends of one link: `left` is held by the left one, so its `peer` is `right`.
+    /// Two ends of one link: `left` is held by the left one, which dialed it, so its `peer` is `right`.
     ///
     /// - Parameter longestDelay: each frame takes up to so long, whole milliseconds.
     package static func pair<Source: Clock>(
@@ -24,8 +26,8 @@ package final class SimulatedLink: PeerLink {
         let there = SimulatedPipe(clock, seed: seed, longestDelay: longestDelay)
         let back = SimulatedPipe(clock, seed: ~seed, longestDelay: longestDelay)
         return (
-            SimulatedLink(peer: right, outgoing: there, incoming: back),
-            SimulatedLink(peer: left, outgoing: back, incoming: there)
+            SimulatedLink(peer: right, isDialed: true, outgoing: there, incoming: back),
+            SimulatedLink(peer: left, isDialed: false, outgoing: back, incoming: there)
         )
     }
 

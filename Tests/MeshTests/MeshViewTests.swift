@@ -33,4 +33,33 @@ import Testing
         view.refresh(try [row("me", microseconds: nil), row("b", microseconds: 100), row("c", microseconds: 200)])
         #expect(view.nearest.map(\.name) == ["b", "c"])
     }
+
+    @Test func `ranks an unmeasured node between near and distant ones until it is dialed`() throws {
+        let view = MeshView(own: "me")
+        let rows = try [row("far", microseconds: 50_000), row("lan", microseconds: 500), row("new", microseconds: nil)]
+        view.refresh(rows)
+        #expect(view.nearest.map(\.name) == ["lan", "new", "far"])
+        view.note(roundTrip: .microseconds(100), to: "new")
+        view.refresh(rows)
+        #expect(view.nearest.map(\.name) == ["new", "lan", "far"])
+        // The round trip is forgotten with the member.
+        view.refresh([])
+        view.refresh(rows)
+        #expect(view.nearest.map(\.name) == ["lan", "new", "far"])
+    }
+
+    @Test func `is measured by probes for neighbors and by dials for others`() throws {
+        let (view, own) = (MeshView(own: "me"), try #require(NodeName("me")))
+        var names: [NodeName] = []
+        for number in 0..<30 {
+            let peer = try row("n\(number)", microseconds: 200)
+            view.note(peer)
+            view.note(roundTrip: .microseconds(900), to: peer.name.text)
+            names.append(peer.name)
+            let chosen = Neighbors(of: own, among: names.map(\.stableHash))
+            let expected = names.filter { chosen.contains($0.stableHash) }.sorted()
+            #expect(view.neighbors.map(\.host) == expected.map(\.text))
+            for name in names { #expect(view.distance(to: name) == (expected.contains(name) ? 200 : 900)) }
+        }
+    }
 }

@@ -15,6 +15,22 @@ import Testing
         #expect((queue.runningCount, queue.waitingCount) == (2, 1))
     }
 
+    @Test(arguments: [false, true]) func `are briefly held against an equal build only after a COPY`(isCopy: Bool) {
+        var queue = SlotQueue(slots: 1)
+        queue.tick()
+        _ = queue.enter("one", isCopy: isCopy)
+        let other = queue.enter("other") ?? 0
+        for ticket in queue.grant() { queue.leave(ticket) }
+        var continued = queue
+        let next = continued.enter("one") ?? 0
+        #expect(continued.grant() == [isCopy ? next : other])
+        for _ in 0..<SlotQueue.holdTicks / 2 where isCopy {
+            #expect(queue.grant() == [])
+            queue.tick()
+        }
+        #expect(queue.grant() == [other])
+    }
+
     @Test func `are shared by builds, however many orders one of them has`() {
         var queue = SlotQueue(slots: 2)
         let many = (0..<100).compactMap { _ in queue.enter("many") }

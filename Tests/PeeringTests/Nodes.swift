@@ -120,12 +120,13 @@ final class TestNode: Sendable {
 
     fileprivate init(
         _ name: String, _ nodes: TestNodes, holders: [String], partTime: Duration, atOnce: Int,
-        _ instead: @escaping Uplink.Instead
+        protocols: ClosedRange<UInt32>?, _ instead: @escaping Uplink.Instead
     ) async throws {
         self.name = name
         store = try Store(root: nodes.folder.appending(name)) { _ in }
         let threads = BlockingThreads(count: 4)
-        let system = MeshSystem(name: name, program: "weft-test", clock: MeshClock(ContinuousClock()))
+        let system = MeshSystem(
+            name: name, program: "weft-test", clock: MeshClock(ContinuousClock()), protocols: protocols)
         let client = try CurrentTLSContext(nodes.settings(.client, name))
         denied = DeniedPeers(nodes.authority.certificate, memory: nil, logger: nodes.logger)
         distrust = Distrust(logger: nodes.logger)
@@ -230,9 +231,10 @@ final class TestNodes: Sendable {
     ///   - atOnce: layers that it fetches side by side.
     func add(
         _ name: String, _ blobs: [TestBlob] = [], holders: [String] = ["maker"], partTime: Duration = .zero,
-        atOnce: Int = .max, _ instead: @escaping Uplink.Instead = { _, _ in nil }
+        atOnce: Int = .max, protocols: ClosedRange<UInt32>? = nil, _ instead: @escaping Uplink.Instead = { _, _ in nil }
     ) async throws -> TestNode {
-        let node = try await TestNode(name, self, holders: holders, partTime: partTime, atOnce: atOnce, instead)
+        let node = try await TestNode(
+            name, self, holders: holders, partTime: partTime, atOnce: atOnce, protocols: protocols, instead)
         for blob in blobs { try node.store.blobs.write { try $0.append(blob.bytes) } }
         nodes.withLock { $0.append(node) }
         return node
