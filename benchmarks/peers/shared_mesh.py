@@ -61,7 +61,7 @@ DEFAULTS: dict[Callable[[argparse.Namespace], cases.Columns], dict[str, object]]
     cases.targets: {'targets': 1024, 'per-bake': 32, 'slots': 4, 'settle': 5, 'window': 10},
     cases.durations: {'images': 200, 'slots': 44, 'sleep': 14.8},
     cases.slots: {'slots': 16, 'sleep': 6},
-    cases.idle: {'nodes': '5,30', 'settle': 30, 'window': 20, 'build': 0},
+    cases.idle: {'nodes': '5,30', 'settle': 35, 'window': 20, 'build': 0},
     cases.trips: {'slots': 4, 'delays': '0,100,200', 'rounds': 3},
 }
 COMMON_DEFAULTS = {'voters': 3, 'timeout': 240}

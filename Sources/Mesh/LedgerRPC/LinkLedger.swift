@@ -52,8 +52,11 @@ package final class LinkLedger: ListedLedger {
             }
             try learned(found)
         }
-        self.known.withLock { ($0.epoch, $0.isConfirmed) = (found, true) }
-        return found
+        return self.known.withLock { known in
+            // Of concurrent callers the first decides.
+            if !known.isConfirmed { (known.epoch, known.isConfirmed) = (found, true) }
+            return known.epoch
+        }
     }
 
     package func succeeds(_ epoch: String) async throws -> Bool {

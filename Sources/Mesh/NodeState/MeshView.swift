@@ -22,7 +22,7 @@ package final class MeshView: Sendable {
         var homes: Homes?
         var peers: [Holdings.Peer]?
         var neighbors: Set<String> = []
-        /// Microseconds of a round trip when the node was last dialed. Probes keep only those of neighbors current.
+        /// The shortest round trip of a dial, in microseconds. Probes keep only those of neighbors current.
         var dialed: [String: Int] = [:]
 
         var seen: [Swim.Row] { rows.values.filter { !denied.contains($0.name.text) } }
@@ -77,7 +77,7 @@ package final class MeshView: Sendable {
     }
 
     @Sendable package func note(roundTrip: Duration, to node: String) {
-        state.withLock { $0.dialed[node] = Int(roundTrip / .microseconds(1)) }
+        state.withLock { $0.dialed[node] = min($0.dialed[node] ?? .max, Int(roundTrip / .microseconds(1))) }
     }
 
     private func leaveOutDenied() {
@@ -129,7 +129,8 @@ package final class MeshView: Sendable {
         if let peers = state.peers { return peers }
         let peers = state.seen.filter { $0.state.isPresent && $0.name.text != own }
             .map { Holdings.Peer(name: $0.name, key: $0.card.key) }.sorted { $0.name < $1.name }
-        let chosen = NodeName(own).map { Neighbors(of: $0, among: peers.map(\.name.stableHash)) }
+        let alive = state.seen.filter { $0.state == .alive && $0.name.text != own }.map(\.name.stableHash)
+        let chosen = NodeName(own).map { Neighbors(of: $0, among: alive) }
         state.neighbors = Set(peers.filter { chosen?.contains($0.name.stableHash) == true }.map(\.name.text))
         state.peers = peers
         return peers

@@ -13,6 +13,8 @@ package import Transport
 package final class PeerLinks: NodeLinks {
     /// A peer that says nothing for so long is gone.
     private static let silenceMax = Duration.seconds(6)
+    /// HTTP requests beside the calls on one connection. Cancelling them all stays far below the peer's limit on resets.
+    private static let sharedExchangesMax = 64
     /// The first version of the protocol in which a node prefers the link that it dialed.
     private static let idleVersion: UInt32 = 8
 
@@ -176,7 +178,11 @@ package final class PeerLinks: NodeLinks {
     package func connection(to address: PeerAddress) async throws -> PeerConnection {
         let address = try await resolve(address)
         let open = state.withLock { $0.calls[address]?.connection } ?? router.resolvedConnection(to: address)
-        if let open, open.isUsable, open.certificate.flatMap(denied.refusal) == nil { return open }
+        if let open, open.isUsable, open.traffic.openExchanges < Self.sharedExchangesMax,
+            open.certificate.flatMap(denied.refusal) == nil
+        {
+            return open
+        }
         return try await stream(to: address)
     }
 

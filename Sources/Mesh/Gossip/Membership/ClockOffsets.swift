@@ -1,25 +1,17 @@
 // How far this node's wall clock is from its peers': the median of what their answers showed.
 
 struct ClockOffsets: Sendable {
-    /// The latest offsets, one a peer.
-    static let peersMax = 32
+    /// The latest offsets, one a peer. Only neighbors are probed again, so more would go stale.
+    static let peersMax = Neighbors.countMax
     /// Fewer peers say nothing.
     static let peersMin = 2
 
     private var latest: [(peer: UInt64, milliseconds: Int64)] = []
-    private var next = 0
     private(set) var isWrong = false
 
     /// `offset` is this clock minus the peer's.
     mutating func note(_ offset: Int64, peer: UInt64) {
-        if let known = latest.firstIndex(where: { $0.peer == peer }) {
-            latest[known].milliseconds = offset
-        } else if latest.count < Self.peersMax {
-            latest.append((peer, offset))
-        } else {
-            latest[next] = (peer, offset)
-            next = (next + 1) % Self.peersMax
-        }
+        latest = latest.filter { $0.peer != peer }.suffix(Self.peersMax - 1) + [(peer, offset)]
     }
 
     /// This clock minus the median of its peers', milliseconds; nil while too few were heard.

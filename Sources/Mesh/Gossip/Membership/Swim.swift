@@ -77,7 +77,8 @@ package struct Swim: Sendable {
         case .changed(let card): if !own.hasLeft { renew(card) }
         case .leave: leave()
         }
-        wakeWas = wakeAt
+        // News after a quiet time is due at once, not in the past.
+        wakeWas = max(wakeAt, now)
         var made: [Effect] = []
         swap(&made, &effects)
         return made
