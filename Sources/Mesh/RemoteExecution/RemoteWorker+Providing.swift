@@ -39,11 +39,7 @@ extension RemoteWorker {
         }
         // Lowest first: a miss names the first one that is lost.
         var seen: Set<BlobDigest> = []
-        return (rooted, layers.filter { seen.insert($0.diffID).inserted }.map { shipped($0, order) })
-    }
-
-    private func shipped(_ layer: LayerName, _ order: StageOrder) -> ShippedLayer {
-        ShippedLayer(layer, holders: order.holders[layer.diffID, default: []].compactMap { build.nodeName($0.raw) })
+        return (rooted, layers.filter { seen.insert($0.diffID).inserted }.map { build.shipped($0, order) })
     }
 
     /// Makes sure that the node has a layer which the node `holder` built.
@@ -170,6 +166,12 @@ extension RemoteWorker {
     private func check(_ answer: (head: HTTPResponse, body: Body), _ what: String) async throws {
         guard answer.head.status.kind != .successful else { return answer.body.abandon() }
         throw NodeTrouble("\(address) did not accept \(what): \(await PeerLinks.text(of: answer.body, answer.head))")
+    }
+}
+
+extension RemoteWorker.Build {
+    fileprivate func shipped(_ layer: LayerName, _ order: StageOrder) -> ShippedLayer {
+        ShippedLayer(layer, holders: order.holders[layer.diffID, default: []].compactMap { nodeName($0.raw) })
     }
 }
 

@@ -18,7 +18,7 @@ package struct SeededChoices: Sendable {
         return Int(next().multipliedFullWidth(by: UInt64(limit)).high)
     }
 
-    mutating func shuffled<Item>(_ items: [Item]) -> [Item] {
+    mutating func permuted<Item>(_ items: [Item]) -> [Item] {
         var items = items
         for place in items.indices.reversed() { items.swapAt(place, below(place + 1)) }
         return items

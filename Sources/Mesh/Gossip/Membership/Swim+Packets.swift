@@ -88,6 +88,6 @@ extension Swim {
 
     /// Up to `count` random neighbors other than `except`.
     mutating func others(_ count: Int, except: Int) -> [Int] {
-        Array(choices.shuffled(table.neighbors().filter { $0 != except }).prefix(count))
+        Array(choices.permuted(table.neighbors().filter { $0 != except }).prefix(count))
     }
 }
