@@ -11,6 +11,8 @@ enum TrafficKind: Sendable { case calls, bytes }
 final class RelayPool: Sendable {
     /// Half of the streams that a node allows on one connection.
     private static let tunnelsPerConnection = 128
+    /// Further connections to an entry address that refuses one.
+    private static let retriesMax = 3
 
     private struct State {
         /// One that is replaced closes with its last tunnel.
@@ -48,8 +50,8 @@ final class RelayPool: Sendable {
         if let current, current.tunnels <= Self.tunnelsPerConnection, connector.isUsable(current.relay) {
             return current.relay
         }
-        let (found, failures) = try await firstAnswer(of: entries) { [connector] entry in
-            let node = try await connector.enter(at: entry)
+        let (found, failures) = try await firstAnswer(of: entries) { entry in
+            let node = try await self.enter(at: entry)
             guard node.canRelay else { throw NodeTrouble("\(node.peer.name) is too old to relay") }
             return node
         }
@@ -60,5 +62,13 @@ final class RelayPool: Sendable {
         }
         state.withLock { $0.current[kind] = (found, 1) }
         return found
+    }
+
+    /// A load balancer keeps a dead backend for a while, and the next connection may reach another.
+    private func enter(at entry: PeerAddress) async throws -> NodeConnection {
+        for _ in 0..<Self.retriesMax {
+            do { return try await connector.enter(at: entry) } catch TransportFailure.absent {}
+        }
+        return try await connector.enter(at: entry)
     }
 }

@@ -19,12 +19,12 @@ import Testing
         mesh.run(seconds: 3)
         #expect(
             mesh.lines == [
-"2.0 s  n2 is killed", "4.4 s  n3: n2 is suspect", "4.4 s  n0: n2 is suspect",
-"4.4 s  n1: n2 is suspect", "7.4 s  n3: n2 is dead", "7.4 s  n0: n2 is dead",
-"7.4 s  n1: n2 is dead", "22.0 s  n2 starts again", "22.0 s  n2: n0 is alive",
-"22.0 s  n2: n1 is alive", "22.0 s  n2: n3 is alive", "22.0 s  n0: n2 is alive",
-"22.0 s  n1: n2 is alive", "22.0 s  n3: n2 is alive",
-])
+                "2.0 s  n2 is killed", "4.4 s  n3: n2 is suspect", "4.4 s  n0: n2 is suspect",
+                "4.4 s  n1: n2 is suspect", "7.4 s  n3: n2 is dead", "7.4 s  n0: n2 is dead",
+                "7.4 s  n1: n2 is dead", "22.0 s  n2 starts again", "22.0 s  n2: n0 is alive",
+                "22.0 s  n2: n1 is alive", "22.0 s  n2: n3 is alive", "22.0 s  n0: n2 is alive",
+                "22.0 s  n1: n2 is alive", "22.0 s  n3: n2 is alive",
+            ])
         // It went beyond the incarnation that the others had buried.
         #expect(mesh.nodes[2].swim.incarnation == 2 && mesh.agree())
     }
@@ -36,11 +36,11 @@ import Testing
         mesh.run(seconds: 12)
         #expect(
             mesh.lines == [
-"2.0 s  n3 stands still", "3.1 s  n4: n3 is suspect", "3.1 s  n0: n3 is suspect",
-"3.1 s  n2: n3 is suspect", "3.2 s  n1: n3 is suspect", "5.5 s  n3 warns: stalled for 3069 ms",
-"5.5 s  n0: n3 is alive", "5.5 s  n1: n3 is alive", "5.5 s  n4: n3 is alive",
-"5.5 s  n2: n3 is alive",
-])
+                "2.0 s  n3 stands still", "3.1 s  n4: n3 is suspect", "3.1 s  n0: n3 is suspect",
+                "3.1 s  n2: n3 is suspect", "3.2 s  n1: n3 is suspect", "5.5 s  n3 warns: stalled for 3069 ms",
+                "5.5 s  n0: n3 is alive", "5.5 s  n1: n3 is alive", "5.5 s  n4: n3 is alive",
+                "5.5 s  n2: n3 is alive",
+            ])
         #expect(mesh.agree())
     }
 
