@@ -11,7 +11,8 @@ extension Holdings {
         slots = Dictionary(sets.indices.map { (sets[$0].peer.name, $0) }) { first, _ in first }
         owners = Dictionary(sets.map { ($0.peer.name.stableHash, $0.peer.name) }) { first, _ in first }
         let chosen = Neighbors(of: name, among: sets.map(\.peer.name.stableHash))
-        neighbors = choices.permuted(sets.map(\.peer.name).filter { chosen.contains($0.stableHash) })
+        neighbors = sets.map(\.peer.name).filter { chosen.contains($0.stableHash) }
+        round = round.filter(neighbors.contains)
         beliefs = sets.reduce(0) { $0 + $1.names.count }
     }
 

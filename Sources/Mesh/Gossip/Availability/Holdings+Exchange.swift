@@ -10,8 +10,9 @@ extension Holdings {
         exchangeAt = now + AvailabilityLimits.exchangeInterval
         sign()
         askOwners()
-        guard let next = neighbors.first else { return }
-        neighbors.append(neighbors.removeFirst())
+        // A fixed order would meet periodic loss at the same neighbor in every round.
+        if round.isEmpty { round = choices.permuted(neighbors) }
+        guard let next = round.popLast() else { return }
         effects.append(.send(.hash(hash), to: next))
     }
 

@@ -70,8 +70,9 @@ package struct Holdings: Sendable {
     var sets: [HeldSet] = []
     var slots: [NodeName: Int] = [:]
     var owners: [UInt64: NodeName] = [:]
-    /// In the order of their turns.
     var neighbors: [NodeName] = []
+    /// The neighbors that have not had their turn yet.
+    var round: [NodeName] = []
     var beliefs = 0
     var questions = 0
     var exchangeAt: Moment
