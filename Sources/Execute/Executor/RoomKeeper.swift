@@ -4,7 +4,6 @@ import Reports
 import Sandbox
 import Stages
 import Synchronization
-import Tasks
 
 /// Control groups hold memory, and nothing holds what a step writes. On the same disk may lie the records of the mesh.
 package final class RoomKeeper: Sendable {
@@ -62,9 +61,9 @@ package final class RoomKeeper: Sendable {
     /// Looks again and again until it is cancelled.
     package func run() async {
         await withDiscardingTaskGroup { group in
-            group.addTask { while await Ticks.next(Self.interval) { await self.look() } }
+            group.addTask { while (try? await Task.sleep(for: Self.interval)) != nil { await self.look() } }
             // Apart: it takes its time, and steps write meanwhile.
-            group.addTask { while await Ticks.next(Self.interval) { await self.makeRoom() } }
+            group.addTask { while (try? await Task.sleep(for: Self.interval)) != nil { await self.makeRoom() } }
         }
     }
 

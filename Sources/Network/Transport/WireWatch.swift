@@ -35,7 +35,8 @@ final class WireWatch: ChannelDuplexHandler {
 
     /// Ticks fall on multiples of their interval, so that the loop wakes once for all its connections.
     private func scheduleTick(_ context: ChannelHandlerContext) {
-        let tick = UInt64(TimeAmount(limits.tick).nanoseconds)
+        // 1% longer, so that a timeout of whole ticks has passed at its last tick despite jitter.
+        let tick = UInt64(TimeAmount(limits.tick * 1.01).nanoseconds)
         let next = NIODeadline.uptimeNanoseconds((NIODeadline.now().uptimeNanoseconds / tick + 1) * tick)
         let bound = NIOLoopBound((self, context), eventLoop: context.eventLoop)
         ticks = context.eventLoop.scheduleTask(deadline: next) {
