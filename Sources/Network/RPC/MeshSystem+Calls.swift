@@ -62,7 +62,7 @@ extension MeshSystem {
     private func session(to node: String) throws -> LinkSession {
         if let session = IncomingCall.current?.session, session.peer.name == node { return session }
         let session = state.withLock { state in
-            let open = state.sessions.filter { $0.peer.name == node && $0.peer.role == .node && $0.ended == nil }
+            let open = state.sessions.lazy.filter { $0.peer.name == node && $0.peer.role == .node && $0.ended == nil }
             return open.last(where: \.link.isDialed) ?? open.last
         }
         guard let session else { throw LinkLost(peer: node, reason: "not connected") }
