@@ -44,7 +44,8 @@ import Testing
 
         func run() async {
             await withDiscardingTaskGroup { group in
-                for keeper in all.withLock({ $0.values.map(\.self) }) { group.addTask { await keeper.run() } }
+                // A dictionary's order differs between processes, and a seed would not repeat.
+                for name in names { group.addTask { await self[name]?.run() } }
             }
         }
     }

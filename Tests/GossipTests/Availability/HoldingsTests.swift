@@ -70,6 +70,20 @@ import Testing
         #expect(mesh.nodes[5].count(of: mesh.name(0)) == 60)
     }
 
+    @Test func `arrives in one round trip a second after a request to the owner was lost`() throws {
+        var mesh = PlayedMesh(3)
+        mesh.isCut = { from, _ in from == 2 }
+        mesh.tell(0, .held([heldName(1)]))
+        mesh.run(5)
+        mesh.tell(2, .delivered(.summary(mesh.nodes[1].sets.map(\.known), wantsAnswer: false), from: mesh.name(1)))
+        mesh.run(1)
+        #expect(mesh.holders(heldName(1), at: 2) == [])
+        for case .send(let packet, let peer) in mesh.nodes[2].step(.tick, at: mesh.nodes[2].wakeAt) {
+            mesh.tell(try #require(mesh.peers.firstIndex { $0.name == peer }), .delivered(packet, from: mesh.name(2)))
+        }
+        #expect(mesh.holders(heldName(1), at: 2) == ["n0"])
+    }
+
     @Test func `is forgotten with the node, and learned again`() {
         var mesh = PlayedMesh(3)
         mesh.tell(0, .held([heldName(1)]))

@@ -9,10 +9,13 @@ extension Holdings {
     mutating func exchange() {
         exchangeAt = now + AvailabilityLimits.exchangeInterval
         sign()
+        let unanswered = sets.filter { $0.askedUntil != nil }.map(\.known)
         askOwners()
         // A fixed order would meet periodic loss at the same neighbor in every round.
         if round.isEmpty { round = choices.permuted(neighbors) }
         guard let next = round.popLast() else { return }
+        // An owner's page is large and has a long timeout. Meanwhile a neighbor can fill a small gap in one round trip.
+        if !unanswered.isEmpty { effects.append(.send(.summary(unanswered, wantsAnswer: false), to: next)) }
         effects.append(.send(.hash(hash), to: next))
     }
 
