@@ -237,6 +237,9 @@ def test_queued_steps_move_to_and_from_an_older_node(world):
             only(mesh, busy)
             blocker = start_job(mesh, f'before-{client}-{busy}', BLOCKED)
             wait_blocked(world, 1)
+            if client == 'older':
+                # No claim is granted for 3 s after a drain, and 0.2.0 does not move a step that has waited for one.
+                time.sleep(5)
             with running(world, program):
                 job = start_job(mesh, f'{client}-{busy}', BLOCKED)
             wait_total(mesh, 'waiting', 1)
