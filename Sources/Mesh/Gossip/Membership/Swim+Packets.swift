@@ -67,8 +67,8 @@ extension Swim {
 
     private mutating func takeNews() -> [News] {
         guard !news.isEmpty else { return [] }
-        let table = table
-        return news.take(bytesMax: Timing.newsBytesMax, sendsMax: timing.newsSends(members: members)) { item in
+        let (table, bytesMax) = (table, Timing.newsBytesMax * Int(meshFactor))
+        return news.take(bytesMax: bytesMax, sendsMax: timing.newsSends(members: members)) { item in
             guard let slot = table.slot(of: item.name) else { return false }
             let row = table.rows[slot]
             switch item {
@@ -81,7 +81,7 @@ extension Swim {
     }
 
     mutating func gossip() {
-        gossipAt = now + timing.gossipInterval
+        gossipAt = now + timing.gossipInterval * meshFactor
         guard !news.isEmpty else { return }
         for slot in others(timing.gossipFanout, except: 0) where !news.isEmpty { send(.gossip, to: slot) }
     }

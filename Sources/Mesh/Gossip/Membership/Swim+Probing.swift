@@ -17,8 +17,7 @@ extension Swim {
         var nextAt: Moment { isAnswered ? endAt : min(againAt, endAt) }
     }
 
-    /// Nanoseconds, longer while this node itself is slow.
-    private func scaled(_ nanoseconds: Int64) -> Int64 { nanoseconds * Int64(1 + health) }
+    private func scaled(_ nanoseconds: Int64) -> Int64 { nanoseconds * backoff.probeFactor(members: members) }
 
     mutating func settleProbe() {
         if let current = probe {
@@ -76,21 +75,16 @@ extension Swim {
         counts.failedProbes += 1
         // Relays that answer that they got no answer either show that this node is well.
         let missing = failed.relaysAsked == 0 ? 1 : failed.relaysAsked - failed.nacks
-        adjustHealth(by: max(missing, 0))
+        backoff.adjustHealth(by: max(missing, 0))
         guard let slot = table.slot(of: failed.target), table.rows[slot].state.isPresent else { return }
         accuse(slot, .silent)
-    }
-
-    mutating func adjustHealth(by change: Int) {
-        guard timing.usesLifeguard else { return }
-        health = min(max(health + change, 0), Timing.healthMax - 1)
     }
 
     /// `peer` answered, for itself or for the target.
     mutating func noteAck(_ sequence: UInt32, wallMilliseconds wall: Int64, from peer: NodeName) {
         if forwardAck(sequence, wallMilliseconds: wall, from: peer) { return }
         guard let current = probe, current.sequence == sequence else { return }
-        if !current.isAnswered { adjustHealth(by: -1) }
+        if !current.isAnswered { backoff.adjustHealth(by: -1) }
         probe?.isAnswered = true
         // Which of several pings is answered, nobody knows (Karn's rule).
         guard peer == current.target, !current.isRepeated, let slot = table.slot(of: peer) else { return }

@@ -8,6 +8,7 @@ extension Swim {
         guard record.incarnation > table.rows[slot].record.incarnation, isGenuine(record, from: peer) else {
             return false
         }
+        if table.rows[slot].state == .suspect { backoff.noteRefutation(by: record.nameHash, at: now) }
         forgetSuspicion(of: table.rows[slot].record)
         let wasPresent = table.rows[slot].state.isPresent
         table.change(slot) { row in

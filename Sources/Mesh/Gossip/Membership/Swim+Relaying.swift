@@ -12,6 +12,8 @@ extension Swim {
         var saidNo = false
     }
 
+    private var relayTimeout: Int64 { timing.probeTimeout * meshFactor }
+
     mutating func relay(_ requesterSequence: UInt32, _ target: NodeName, for requester: NodeName) {
         guard relays.count < Timing.relaysMax, let slot = table.slot(of: target), slot != 0 else { return }
         sequence &+= 1
@@ -19,7 +21,7 @@ extension Swim {
             Relay(
                 sequence: sequence, target: target, requester: requester, requesterSequence: requesterSequence,
                 // Four fifths, so that the "no" is there before the requester gives up.
-                at: now + timing.probeTimeout / 5 * 4))
+                at: now + relayTimeout / 5 * 4))
         send(.ping(sequence: sequence), to: slot)
     }
 
@@ -40,7 +42,7 @@ extension Swim {
                 relays.remove(at: place)
             } else {
                 relays[place].saidNo = true
-                relays[place].at = now + timing.probeTimeout
+                relays[place].at = now + relayTimeout
                 if timing.usesLifeguard { answer(relay, .nack(sequence: relay.requesterSequence)) }
             }
         }

@@ -54,7 +54,7 @@ extension Swim {
         let isQuoted = table.slot(of: accusation.accuser) == nil && table.slot(of: peer) != nil
         guard isQuoted || isGenuine(accusation, from: peer) else { return }
         counts.refutations += 1
-        adjustHealth(by: 1)
+        backoff.adjustHealth(by: 1)
         renew(own.card)
     }
 
@@ -124,9 +124,8 @@ extension Swim {
 
     private mutating func setEnd(_ place: Int?) {
         guard let place, suspicions[place].againAt == nil else { return }
-        let time = timing.suspicionTime(
-            members: members, confirmations: suspicions[place].accusers.count - 1)
-        suspicions[place].endAt = suspicions[place].startedAt + time
+        let time = timing.suspicionTime(members: members, confirmations: suspicions[place].accusers.count - 1)
+        suspicions[place].endAt = suspicions[place].startedAt + time * meshFactor
         suspicionAt = min(suspicionAt, suspicions[place].nextAt(lastWait))
     }
 
@@ -177,7 +176,7 @@ extension Swim {
         let nanoseconds = moment.since(wakeWas)
         counts.standstills += 1
         warn(.standstill, own.name, "stalled for \(nanoseconds / 1_000_000) ms")
-        adjustHealth(by: 1)
+        backoff.adjustHealth(by: 1)
         for place in suspicions.indices { suspicions[place].move(by: nanoseconds) }
         suspicionAt = suspicionAt + nanoseconds
         probe = nil

@@ -123,6 +123,7 @@ extension Swim {
     mutating func retry() {
         retryAt = now + timing.retryInterval
         warned = []
+        backoff.expire(at: now)
         forgetTombstones()
         guard !own.hasLeft else { return }
         let missing = seeds.filter { address in !isPresent(address) }

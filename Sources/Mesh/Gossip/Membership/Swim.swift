@@ -20,8 +20,7 @@ package struct Swim: Sendable {
     /// The slots that are still to be probed in this round, the next one last.
     var order: [Int] = []
     var sequence: UInt32 = 0
-    /// Local health of Lifeguard: 0 is best.
-    var health = 0
+    var backoff: ProbeBackoff
 
     var seeds: [String] = []
     var sync: NodeName?
@@ -49,6 +48,7 @@ package struct Swim: Sendable {
     ) {
         self.signer = signer
         self.timing = timing
+        backoff = ProbeBackoff(isEnabled: timing.usesLifeguard)
         choices = SeededChoices(seed: seed)
         now = reading.moment
         wallMilliseconds = reading.wallMilliseconds
@@ -88,6 +88,8 @@ package struct Swim: Sendable {
 
     /// Members that are there, this node included.
     var members: Int { table.presentCount }
+
+    var meshFactor: Int64 { backoff.meshFactor(members: members) }
 
     /// When to send the next `tick`: earlier is harmless, later counts as standing still.
     package var wakeAt: Moment {

@@ -108,7 +108,7 @@ extension Swim {
     package var presentCount: Int { table.presentCount }
 
     /// 0: all well; more: this node itself is slow, and gives others more time.
-    package var localHealth: Int { health }
+    package var localHealth: Int { backoff.health }
 
     /// This node's wall clock minus the median of its peers', milliseconds; nil while too few answered.
     package var clockOffset: Int64? { offsets.median }

@@ -4,7 +4,7 @@
 package struct Timing: Hashable, Sendable {
     static let second: Int64 = 1_000_000_000
 
-    /// From one probe to the next. Times local health, which is 1 when all is well.
+    /// The time between two probes, which `ProbeBackoff` multiplies.
     package var probeInterval = second
     /// Until a probe without an answer is tried through others.
     package var probeTimeout = second / 2
