@@ -79,6 +79,22 @@ import Testing
         #expect(isRefusal(failures.server))
     }
 
+    @Test func `the CA can be left out of the chain`() throws {
+        let byteCounts = try [true, false].map { sendsAuthorities in
+            var settings = try peers(.server, "node-1").settings
+            settings.sendsAuthorities = sendsAuthorities
+            let context = try TLSContext(settings)
+            #expect(try failures(client: try peers(.client, "node-2"), server: context) == (nil, nil))
+            let stranger = try peers(.client, "node-2", authority: "other")
+            #expect(try failures(client: stranger, server: context).client == .unknownAuthority)
+            let server = try End(context)
+            server.receive(try End(try peers(.client, "node-2"), peer: .dns("node-1")).takeSent())
+            return server.takeSent().count
+        }
+        // No certificate is shorter.
+        #expect(byteCounts[0] - byteCounts[1] > 200)
+    }
+
     @Test func `a server of another name is refused`() throws {
         let other = try failures(
             client: try peers(.client, "node-1"), server: try peers(.server, "node-2"), peer: .dns("node-1"))

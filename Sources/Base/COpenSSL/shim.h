@@ -28,6 +28,10 @@ static inline int weft_SSL_CTX_add1_chain_cert(SSL_CTX *context, X509 *certifica
     return (int)SSL_CTX_add1_chain_cert(context, certificate);
 }
 
+static inline void weft_SSL_CTX_set_no_auto_chain(SSL_CTX *context) {
+    SSL_CTX_set_mode(context, SSL_MODE_NO_AUTO_CHAIN);
+}
+
 static inline void weft_SSL_CTX_set_no_cache(SSL_CTX *context) {
     SSL_CTX_set_session_cache_mode(context, SSL_SESS_CACHE_OFF);
 }

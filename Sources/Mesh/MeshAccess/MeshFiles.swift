@@ -23,7 +23,10 @@ package struct MeshFiles {
         package let key: NodeKey
 
         package func settings(_ side: TLSSettings.Side) -> TLSSettings {
-            TLSSettings.peers(side, identity: identity, authorities: authority)
+            var settings = TLSSettings.peers(side, identity: identity, authorities: authority)
+            // Every peer has the mesh's CA.
+            settings.sendsAuthorities = false
+            return settings
         }
     }
 

@@ -30,6 +30,7 @@ import COpenSSL
         try setVerification()
         if let identity = settings.identity {
             try use(identity)
+            if !settings.sendsAuthorities { unsafe weft_SSL_CTX_set_no_auto_chain(pointer) }
         } else if settings.side == .server {
             throw .badSettings("a TLS server needs a certificate")
         }

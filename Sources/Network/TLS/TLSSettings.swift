@@ -29,6 +29,9 @@ package struct TLSSettings: Sendable {
     package var authorities: [UInt8]
     /// Whether the CAs of this host are trusted, too. Without it nothing but `authorities` is.
     package var trustsSystemCAs = false
+    /// Whether issuers of `identity` among `authorities` are sent with it. OpenSSL verifies that chain for each handshake,
+    /// and the peer parses it.
+    package var sendsAuthorities = true
     package var clientCertificates = ClientCertificates.required
     /// For a server: one of `protocols` whose clients are not asked for a certificate.
     package var anonymousProtocol: String?
