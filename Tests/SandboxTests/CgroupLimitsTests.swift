@@ -9,6 +9,11 @@ import Testing
         return [limits.memory, limits.cores]
     }
 
+    @Test func `are compared with counters that are found by their whole key`() {
+        let text = "anon_thp 1\ninactive_anon 2\nanon 3\nmax x\nshmem 4"
+        #expect(["anon", "shmem", "max", "file"].map { Cgroup.count($0, in: text) } == [3, 4, 0, 0])
+    }
+
     @Test func `are the lowest on the way to the root`() {
         let files = [
             "/a/memory.max": "500\n", "/a/b/memory.max": "max\n", "/a/b/memory.high": "700\n",

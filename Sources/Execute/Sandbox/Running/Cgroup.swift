@@ -133,10 +133,11 @@ struct Cgroup {
             || number("pids.peak").map { $0 >= limit } ?? false
     }
 
-    /// The number after `key` in a control file of such lines.
+    /// The number after `key` in a control file of such lines. It compares bytes, as every running step is polled.
     static func count(_ key: String, in text: String) -> Int {
-        let line = text.split(separator: "\n").first { $0.hasPrefix(key + " ") }
-        return line.flatMap { Int($0.dropFirst(key.count + 1)) } ?? 0
+        let prefix = Array((key + " ").utf8)
+        let line = Array(text.utf8).split(separator: UInt8(ascii: "\n")).first { $0.starts(with: prefix) }
+        return line.flatMap { Int(String(decoding: $0.dropFirst(prefix.count), as: UTF8.self)) } ?? 0
     }
 
     /// Names of the groups below it.
