@@ -91,7 +91,7 @@ extension ClaimKeeper {
     package func run() async {
         await withDiscardingTaskGroup { group in
             group.addTask { [world, waker] in
-                while (try? await world.clock.sleep(Self.tickInterval)) != nil { waker.yield() }
+                while await world.clock.tick(Self.tickInterval) { waker.yield() }
             }
             for await _ in wakes {
                 for effect in due() { group.addTask { await self.send(effect) } }

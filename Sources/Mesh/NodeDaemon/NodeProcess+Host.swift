@@ -58,7 +58,7 @@ extension NodeProcess {
     static func claims(_ name: NodeName, _ links: PeerLinks, _ view: MeshView) -> ClaimKeeper {
         let world = ClaimKeeper.World(
             view: { view.homes }, desk: { try await links.desk(of: $0, in: view) },
-            clock: MeshClock(ContinuousClock(), timerMax: MeshClock.realTimerMax))
+            clock: .ofNode)
         return ClaimKeeper(own: name, firstNumber: UInt64(clamping: Clock.milliseconds()), world: world)
     }
 
@@ -80,7 +80,7 @@ extension NodeProcess {
     static func health(_ runner: NodeRunner, _ bounds: StepBounds, _ logger: Logger) -> NodeHealth {
         let trial = HostTrial(runner, policies: bounds.distinctPolicies)
         let world = NodeHealth.World(
-            clock: MeshClock(ContinuousClock(), timerMax: MeshClock.realTimerMax), trial: { try await trial.run() },
+            clock: .ofNode, trial: { try await trial.run() },
             suspectsFault: { await trial.isStoreUnwritable() },
             changed: { fault in
                 guard let fault else { return logger.notice("a trial step passed: the node is healthy again") }

@@ -84,7 +84,7 @@ package struct NodeProcess {
         self.refusals = refusals
         let system = MeshSystem(
             name: settings.name, program: Self.program,
-            clock: MeshClock(ContinuousClock(), timerMax: MeshClock.realTimerMax),
+            clock: .ofNode,
             refused: { refusals.note(.role, of: $0.name, $1) })
         let view = MeshView(own: settings.name, denied: trust.denied)
         self.view = view

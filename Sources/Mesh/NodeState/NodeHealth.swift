@@ -75,7 +75,7 @@ package final class NodeHealth: Sendable {
 
     /// Runs trials as they are due, until it is cancelled.
     package func run() async {
-        while (try? await world.clock.sleep(Self.pollInterval)) != nil {
+        while await world.clock.tick(Self.pollInterval) {
             let history = history
             let isSuspected = history.fault == nil ? await world.suspectsFault() : false
             if isSuspected || world.clock.now() >= history.nextTrialAt { await check() }

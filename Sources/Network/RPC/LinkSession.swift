@@ -109,7 +109,7 @@ final class LinkSession: Sendable {
 
     /// Sends a sign of life now and then, and ends a link that gives none. Runs until it is cancelled.
     func watch() async {
-        while (try? await clock.sleep(limits.aliveInterval)) != nil {
+        while await clock.tick(limits.aliveInterval) {
             // The farewell had its time.
             guard ended == nil else { return link.close() }
             let silence = clock.now() - state.withLock { $0.heardAt }
