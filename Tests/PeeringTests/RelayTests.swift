@@ -62,9 +62,20 @@ import Transport
         #expect(found.address == (isBelieved ? claimed : entry) && found.canRelay == isBelieved)
     }
 
+    @Test(arguments: [(0, 0), (2, 2), (40, 32)])
+    func `names other members to a client that enters`(members: Int, named: Int) async throws {
+        let (makers, view) = (try Makers(), MeshView(own: "relay"))
+        for number in 0..<members { view.note(try makers.row("n\(number)")) }
+        let service = RelayService(own: PeerAddress(host: "localhost", port: 1), view: view) { _ in false }
+        let entry = try await node(with: service).address
+        let router = PeerRouter(connector, entries: [entry])
+        _ = try await router.resolve(entry)
+        #expect(router.announced == view.nearest[..<named].map(\.address))
+    }
+
     @Test func `is not expected of an older node`() async throws {
         let entry = try await nodes.add("old").address
         let found = try await connector.enter(at: entry)
-        #expect(found.address == entry && !found.canRelay)
+        #expect(found.address == entry && !found.canRelay && found.members.isEmpty)
     }
 }

@@ -17,7 +17,7 @@ package struct MeshConnection: Sendable {
 
     /// Finds the nodes, and watches them while `body` runs.
     package func run<Value: Sendable>(_ body: @escaping @Sendable (Self) async throws -> Value) async throws -> Value {
-        async let _: Void = dialEntries()
+        async let _: Void = dialAhead()
         return try await client.run {
             await nodes.discover()
             return try await nodes.watched { try await body(self) }
@@ -25,9 +25,20 @@ package struct MeshConnection: Sendable {
     }
 
     /// Runs beside the client's exchange of revocation lists. Discovery reports the errors.
-    private func dialEntries() async {
+    private func dialAhead() async {
+        let links = client.links
+        async let entries: Void = forEach(client.join) { _ = try await links.node(at: $0) }
+        // All entry addresses are resolved first: one of them may be the only direct route to a member.
+        await forEach(client.join) { _ = try await links.resolve($0) }
+        await forEach(links.announcedMembers) { _ = try await links.node(at: $0) }
+        await entries
+    }
+
+    private func forEach(_ addresses: [PeerAddress], _ body: @escaping @Sendable (PeerAddress) async throws -> Void)
+        async
+    {
         await withDiscardingTaskGroup { group in
-            for address in client.join { group.addTask { _ = try? await client.links.node(at: address) } }
+            for address in addresses { group.addTask { try? await body(address) } }
         }
     }
 }

@@ -13,8 +13,9 @@ struct NodeConnection: Sendable {
     let peer: PeerIdentity
     /// Its host is in the node's certificate.
     let address: PeerAddress
-    /// Known only of a connection to an entry address.
+    /// These two are known only of a connection to an entry address.
     var canRelay = false
+    var members: [PeerAddress] = []
 
     func isCertified(for address: PeerAddress) -> Bool {
         guard let peer = try? CertifiedPeer(der: connection.certificate ?? []),
@@ -42,7 +43,11 @@ struct NodeConnector: Sendable {
         let text = await PeerLinks.text(of: body, head)
         try Task.checkCancellation()
         if head.status == .ok, let own = PeerAddress(text), found.isCertified(for: own) {
-            return NodeConnection(connection: found.connection, peer: found.peer, address: own, canRelay: true)
+            let members = (head.headerFields[.weftMembers] ?? "").split(separator: " ").compactMap {
+                PeerAddress(String($0))
+            }
+            return NodeConnection(
+                connection: found.connection, peer: found.peer, address: own, canRelay: true, members: members)
         }
         if head.status == .forbidden { throw NodeTrouble("\(entry) refused: \(text)", rejection: text) }
         guard found.isCertified(for: entry) else {

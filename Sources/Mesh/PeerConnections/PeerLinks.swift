@@ -253,6 +253,9 @@ package final class PeerLinks: NodeLinks {
         }
     }
 
+    /// Known after `resolve` of an entry address, two round trips before an RPC can list the members.
+    package var announcedMembers: [PeerAddress] { router.announced }
+
     package func resolve(_ address: PeerAddress) async throws -> PeerAddress {
         if let known = router.resolved(address) { return known }
         let failed = failedDials(address)

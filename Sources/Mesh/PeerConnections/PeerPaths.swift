@@ -22,7 +22,7 @@ package enum PeerPath {
     package static let cacheOffers = "/weft/caches/offers"
     /// Whom the mesh denies.
     package static let denied = "/weft/denied"
-    /// GET: the node's own peer address. POST: a tunnel to the member at `weftRelayTarget`.
+    /// GET: the node's own peer address, and `weftMembers`. POST: a tunnel to the member at `weftRelayTarget`.
     package static let relay = "/weft/relay"
     /// Of the distribution-spec.
     package static let registry = "/v2/"
@@ -42,6 +42,8 @@ extension HTTPField.Name {
     /// Bytes of a body that comes in pieces; content-length is the transport's.
     package static let weftSize = HTTPField.Name("weft-size") ?? .contentLength
     package static let weftRelayTarget = HTTPField.Name("weft-relay-target") ?? .location
+    /// Peer addresses of other members, separated by spaces.
+    static let weftMembers = HTTPField.Name("weft-members") ?? .contentLocation
 }
 
 extension ServedResponse {

@@ -23,6 +23,7 @@ final class PeerRouter: Sendable {
         var spares: [PeerAddress: NodeConnection] = [:]
         /// The same connections, for as long as they are in use.
         var opened: [PeerAddress: WeakConnection] = [:]
+        var announced: [PeerAddress] = []
     }
 
     private struct WeakConnection {
@@ -54,6 +55,9 @@ final class PeerRouter: Sendable {
         state.withLock { $0.opened[address]?.connection }
     }
 
+    /// Some members, as a node at an entry address has named them.
+    var announced: [PeerAddress] { state.withLock { $0.announced } }
+
     func isIndirect(_ address: PeerAddress) -> Bool {
         switch state.withLock({ $0.routes[address] }) {
         case .entry, .relay: true
@@ -68,6 +72,7 @@ final class PeerRouter: Sendable {
         state.withLock { state in
             (state.aliases[entry], state.aliases[node.address]) = (node.address, node.address)
             state.spares[node.address] = node
+            if !node.members.isEmpty { state.announced = Array(node.members.prefix(RelayService.announcedMax)) }
             state.opened[node.address] = WeakConnection(connection: node.connection)
         }
         return node.address

@@ -24,20 +24,25 @@ package final class RelayService: Sendable {
         }
     }
 
+    /// Limits of `weftMembers`, which keep it below the 16 KiB of a head.
+    static let announcedMax = 32
+    private static let addressBytesMax = 260
+
     private let own: PeerAddress
     private let tunnelsMax: Int
     private let isMember: MemberCheck
+    private let view: MeshView?
     private let tunnels = Mutex<[String: Int]>([:])
     private let bytes = Atomic(0)
 
     /// - Parameter tunnelsMax: one identity may have half of them.
-    package init(own: PeerAddress, tunnelsMax: Int = 8_192, isMember: @escaping MemberCheck) {
-        (self.own, self.tunnelsMax, self.isMember) = (own, tunnelsMax, isMember)
+    package init(own: PeerAddress, tunnelsMax: Int = 8_192, view: MeshView? = nil, isMember: @escaping MemberCheck) {
+        (self.own, self.tunnelsMax, self.view, self.isMember) = (own, tunnelsMax, view, isMember)
     }
 
     /// A member can advertise any address, so its certificate must have answered there before a client's bytes follow.
     package convenience init(own: PeerAddress, _ view: MeshView, _ links: PeerLinks) {
-        self.init(own: own) { target in
+        self.init(own: own, view: view) { target in
             guard target != own else { return true }
             let names = view.nearest.filter { $0.address == target }.map(\.name)
             guard names.isEmpty else { return names.contains(try await links.node(at: target).name) }
@@ -52,7 +57,7 @@ package final class RelayService: Sendable {
 
     /// Status 410 tells the client that retrying is of no use. 404 does not: a relay that has just started knows no member.
     package func answer(_ request: ServedRequest, from peer: PeerIdentity) async -> ServedResponse {
-        guard request.head.method == .post else { return .text(.ok, own.description) }
+        guard request.head.method == .post else { return addresses() }
         guard let target = request.head.headerFields[.weftRelayTarget].flatMap({ PeerAddress($0) }) else {
             return .text(.badRequest, "the relay target must be HOST:PORT")
         }
@@ -78,6 +83,13 @@ package final class RelayService: Sendable {
             let trouble = NodeTrouble(connecting: target, error)
             return .text(trouble.isAbsent ? .gone : .badGateway, trouble.description)
         }
+    }
+
+    private func addresses() -> ServedResponse {
+        var head = HTTPResponse(status: .ok)
+        head.headerFields[.weftMembers] = view?.nearest.prefix(Self.announcedMax).map(\.address.description)
+            .filter { $0.utf8.count <= Self.addressBytesMax }.joined(separator: " ")
+        return ServedResponse(head, body: .bytes(Array("\(own)\n".utf8)))
     }
 
     private func reserve(for name: String) -> Slot? {
