@@ -141,6 +141,8 @@ def idle_nodes(pool: Pool, traffic: footprint.PortTraffic, seconds: float) -> Fi
         held = [footprint.held(node.process.pid) for node in members]
         figures[f'{role}: % of a core'] = statistics.mean(shares[node] for node in members)
         figures |= {f'{role}: {name}': statistics.median_high(one[name] for one in held) for name in held[0]}
+    figures['Seconds to start and meet'] = pool.mesh.join_seconds
+    figures['Times a node saw a live one as dead'] = sum(node.log.count('state=dead') for node in nodes)
     return figures | {'Fewest members seen alive': int(min(node.metrics()['weft_members', 'alive'] for node in nodes))}
 
 

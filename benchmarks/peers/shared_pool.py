@@ -32,7 +32,7 @@ class SeededMesh(meshnodes.Mesh):
     """Nodes start one after another, and know only the voters."""
 
     def start(self) -> None:
-        nodes = list(self.nodes.values())
+        nodes, begun = list(self.nodes.values()), time.monotonic()
         self.voters: list[Any] = [node for node in nodes if node.name.startswith('voter')]
         self.workers: list[Any] = [node for node in nodes if node not in self.voters]
         for node in self.voters:
@@ -40,8 +40,15 @@ class SeededMesh(meshnodes.Mesh):
         for node in nodes:
             node.start([voter.address for voter in self.voters if voter is not node])
             meshnodes.wait_until(node.is_up, f'{node.name} answers')
-        meshnodes.wait_until(lambda: all(node.metrics().get(('weft_members', 'alive')) == len(nodes) for node in nodes),
-                             'nodes have met', JOIN_SECONDS_MAX, SAMPLE_SECONDS)
+        meshnodes.wait_until(self.has_met, 'nodes have met', JOIN_SECONDS_MAX, SAMPLE_SECONDS)
+        self.join_seconds = time.monotonic() - begun
+
+    def has_met(self) -> bool:
+        try:
+            return all(node.metrics().get(('weft_members', 'alive')) == len(self.nodes) for node in self.nodes.values())
+        except TimeoutError:
+            # The handshakes of many joins saturate the cores.
+            return False
 
     def stop(self) -> None:
         """Leaves the logs beside the mesh's directory."""
