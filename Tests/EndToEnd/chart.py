@@ -120,6 +120,16 @@ def check_values_arrived(release):
         assert json.loads(variables(pod)['WEFT_NODE_LEDGER_REPOS']) == [{'name': ODD, 'aliases': ['1']}]
 
 
+def check_nodes_have_the_cache_login(release):
+    pods = templates(release)
+    assert 'cache-login' not in json.dumps(pods.pop('weft-buildx'))
+    for pod in pods.values():
+        [volume] = (each for each in pod['spec']['volumes'] if each.get('secret', {}).get('secretName') == 'cache-login')
+        [mount] = (each for each in pod['spec']['containers'][0]['volumeMounts'] if each['name'] == volume['name'])
+        assert volume['secret']['items'] == [{'key': '.dockerconfigjson', 'path': 'config.json'}]
+        assert f'cache:\n  dockerConfig: {mount["mountPath"]}\n' in pod['metadata']['annotations']['weft/config']
+
+
 def check_buildx_is_restricted(release):
     pod = {**templates(release)['weft-buildx'], 'metadata': {'name': 'weft-buildx'}}
     release.cluster.call('POST', '/api/v1/namespaces/strict/pods', pod)
@@ -171,6 +181,7 @@ def test_a_release_from_install_to_reinstall(world):
 
     upgrade_with_the_manuals_values(release)
     check_values_arrived(release)
+    check_nodes_have_the_cache_login(release)
     check_buildx_is_restricted(release)
     check_monitoring(release)
     check_autoscalers(release)
@@ -196,6 +207,8 @@ def test_bad_values_are_refused(world):
             ('voters.storage.size=10GiB', '/voters/storage/size'), ('config.tls.key=k', 'config.tls is set by the chart'),
             ('buildx.enabled=true', '--set buildx.tlsSecret='), ('buildx.replicas=2', "'replicas' not allowed"),
             ('buildx.allowFetch={http://localhost}', '/buildx/allowFetch/0'), ('buildx.storeBudget=5Gi', '/buildx/storeBudget'),
+            ('cache.repo=localhost:1/cache:tag', '/cache/repo'), ('cache.repo=http://localhost:1/cache', '/cache/repo'),
+            ('cache.dockerConfig=/etc', "'dockerConfig' not allowed"), ('config.cache.mounts=false', 'config.cache is set by'),
             ('voters.config.capacity.slots=1', 'use workers.slots'), (scaled, 'monitoring.prometheusURL'),
             (f'{scaled},monitoring.prometheusURL=http://localhost:1,workers.autoscaling.minReplicas=11', 'exceeds maxReplicas')):
         run = helm(world, 'template', 'weft', CHART, f'--set=image={IMAGE}', f'--set={setting}')
@@ -205,6 +218,29 @@ def test_bad_values_are_refused(world):
         assert run.code == 1 and "the release's name" in run.errors, f'{name}: {run}'
 
 
+def parse_yaml(world, texts):
+    """Helm is the parser: Python has none for YAML."""
+    parser = Path(world.path('parser'))
+    (parser / 'templates').mkdir(parents=True, exist_ok=True)
+    (parser / 'Chart.yaml').write_text('{apiVersion: v2, name: parser, version: 1.0.0}')
+    (parser / 'templates/all.yaml').write_text('{{ range .Values.texts }}\n---\n{{ fromYaml . | toJson }}{{ end }}')
+    parsed = helm(world, 'template', str(parser), values={'texts': texts})
+    return [json.loads(line) for line in parsed.output.splitlines() if line.startswith('{')]
+
+
+def test_voters_and_workers_get_the_remote_cache(world):
+    need_from_conda('helm')
+    repo = {'repo': 'localhost:1/team/cache'}
+    changed = {**repo, 'plainHTTP': True, 'mounts': False}
+    for values, expected in (({}, None), (None, None), ({'dockerConfigSecret': 'login'}, None),
+                             (repo, {**repo, 'plainHTTP': False, 'mounts': True}), (changed, changed)):
+        run = helm(world, 'template', 'weft', CHART, values={'image': IMAGE, 'cache': values})
+        assert run.code == 0 and 'cache-credentials' not in run.output, run
+        configs = [item['spec']['template']['metadata']['annotations']['weft/config']
+                   for item in parse_yaml(world, run.output.split('---\n')[1:]) if item['kind'] in ('StatefulSet', 'Deployment')]
+        assert [config.get('cache') for config in parse_yaml(world, configs)] == [expected] * 2, (values, configs)
+
+
 def buildx_objects(world, **values):
     """Kind → object, of those that `buildx` adds."""
     need_from_conda('helm')
@@ -212,13 +248,7 @@ def buildx_objects(world, **values):
         'image': IMAGE, 'ci': {'address': 'weft.example.com:1'}, 'service': {'port': 6000},
         'buildx': {'enabled': True, 'tlsSecret': 'served', **values}})
     assert run.code == 0, run
-    # Helm is the parser: Python has none for YAML.
-    parser = Path(world.path('parser'))
-    (parser / 'templates').mkdir(parents=True, exist_ok=True)
-    (parser / 'Chart.yaml').write_text('{apiVersion: v2, name: parser, version: 1.0.0}')
-    (parser / 'templates/all.yaml').write_text('{{ range .Values.texts }}\n---\n{{ fromYaml . | toJson }}{{ end }}')
-    parsed = helm(world, 'template', str(parser), values={'texts': run.output.split('---\n')[1:]})
-    return {item['kind']: item for item in (json.loads(line) for line in parsed.output.splitlines() if line.startswith('{'))}
+    return {item['kind']: item for item in parse_yaml(world, run.output.split('---\n')[1:])}
 
 
 def test_the_buildx_server_is_optional(world):

@@ -17,6 +17,16 @@ ledger:
   quota: 4GiB
   repos: []
 
+# The remote cache of all nodes, which outlives the workers.
+cache:
+  # Such as registry.example.com/weft-cache. Default: no remote cache.
+  repo: ''
+  # A Secret of type kubernetes.io/dockerconfigjson that may pull from and push to `repo`.
+  dockerConfigSecret: ''
+  plainHTTP: false
+  # Whether it holds cache mounts too.
+  mounts: true
+
 # The identity in the Secret RELEASE-ci.
 ci:
   class: default
@@ -79,7 +89,7 @@ workers:
     enabled: false
     minReplicas: 0
     maxReplicas: 10
-    # How long spare workers stay. Their caches go with them.
+    # How long spare workers stay. Without `cache.repo`, the cache goes with the last one.
     idleSeconds: 600
   resources:
     requests: {cpu: 1, memory: 4Gi}

@@ -3,7 +3,7 @@
 {{- define "weft.config" -}}
 {{- $root := first . }}{{ $group := last . -}}
 {{- $config := mergeOverwrite (deepCopy ($root.Values.config | default dict)) (deepCopy ($group.config | default dict)) -}}
-{{- range list "name" "store" "tls" "peers" "ledger" "metrics" "drainTimeout" -}}
+{{- range list "name" "store" "tls" "peers" "ledger" "cache" "metrics" "drainTimeout" -}}
   {{- if hasKey $config . }}{{ fail (printf "config.%s is set by the chart; see values.yaml" .) }}{{ end -}}
 {{- end -}}
 {{- $capacity := $config.capacity | default dict -}}
@@ -11,11 +11,20 @@
 {{- $_ := set $config "capacity" (set $capacity "slots" (int $group.slots)) -}}
 {{- $_ = set $config "metrics" (dict "listen" "0.0.0.0:5070") -}}
 {{- $_ = set $config "drainTimeout" (printf "%ds" (int $group.drainSeconds)) -}}
+{{- /* With --reuse-values, a release of an earlier chart has no `cache`. */ -}}
+{{- if ($root.Values.cache).repo -}}
+  {{- $_ = set $config "cache" (pick $root.Values.cache "repo" "plainHTTP" "mounts") -}}
+  {{- if include "weft.cacheSecret" . }}{{ $_ = set $config.cache "dockerConfig" "/etc/weft-cache" }}{{ end -}}
+{{- end -}}
 {{- $administrators := dig "administrators" (list "client:admin") $config -}}
 {{- /* All possible voters: a new one adds itself before the old ones restart with a new list. */ -}}
 {{- range until 7 }}{{ $administrators = append $administrators (printf "node:%s-voter-%d" $root.Release.Name .) }}{{ end -}}
 {{- $_ = set $config "administrators" (uniq $administrators) -}}
 {{- toYaml $config -}}
+{{- end }}
+
+{{- define "weft.cacheSecret" -}}
+{{- with (first .).Values.cache }}{{ if .repo }}{{ .dockerConfigSecret | default "" }}{{ end }}{{ end -}}
 {{- end }}
 
 {{/*
@@ -54,6 +63,14 @@ volumes:
       items:
         - path: extra.yaml
           fieldRef: {fieldPath: "metadata.annotations['weft/config']"}
+  {{- with include "weft.cacheSecret" . }}
+  - name: cache-credentials
+    secret:
+      secretName: {{ quote . }}
+      {{- /* 0440: a voter reads it through its fsGroup. */}}
+      defaultMode: 288
+      items: [{key: .dockerconfigjson, path: config.json}]
+  {{- end }}
 {{- end }}
 
 {{- define "weft.image" -}}
@@ -81,6 +98,9 @@ livenessProbe:
 {{- define "weft.volumeMounts" -}}
 - {name: data, mountPath: /var/lib/weft}
 - {name: config, mountPath: /etc/weft-config, readOnly: true}
+{{- if include "weft.cacheSecret" . }}
+- {name: cache-credentials, mountPath: /etc/weft-cache, readOnly: true}
+{{- end }}
 {{- range (last .).volumeMounts }}
 - {{ toJson . }}
 {{- end }}
