@@ -58,16 +58,17 @@ C_IMAGE = 'app2'
 
 # ---- what is downloaded once
 
-def prepare(cache: pathlib.Path) -> None:
+def prepare(cache: pathlib.Path, bases: dict[str, list[str]], packages: list[str], wheels: list[str]) -> None:
+    """`bases` has the flags of mmdebstrap. The packages come with all that the base `slim` lacks for them."""
     if (cache / 'complete').exists():
         return
-    print('making two Debian 12 bases and downloading packages (some minutes) …', file=sys.stderr, flush=True)
+    print('making Debian 12 bases and downloading packages (some minutes) …', file=sys.stderr, flush=True)
     shutil.rmtree(cache, ignore_errors=True)
     debs = cache / 'served/debs'
     debs.mkdir(parents=True)
-    download = [f'--customize-hook=chroot "$1" apt-get install -qq --download-only --no-install-recommends {" ".join(PACKAGES)}',
+    download = [f'--customize-hook=chroot "$1" apt-get install -qq --download-only --no-install-recommends {" ".join(packages)}',
                 f'--customize-hook=mv "$1"/var/cache/apt/archives/*.deb {debs}']
-    for name, flags in BASES.items():
+    for name, flags in bases.items():
         subprocess.run(['mmdebstrap', '--quiet', '--variant=minbase', *flags, *(download if name == 'slim' else []),
                         '--dpkgopt=force-unsafe-io', 'bookworm', cache / f'{name}.tar'], check=True)
         tar = (cache / f'{name}.tar').read_bytes()
@@ -83,12 +84,12 @@ def prepare(cache: pathlib.Path) -> None:
                        + f'Filename: {deb.name}\nSize: {len(content)}\nSHA256: {hashlib.sha256(content).hexdigest()}\n')
     (debs / 'Packages').write_text('\n'.join(entries))
     subprocess.run([sys.executable, '-m', 'pip', 'download', '--quiet', '--only-binary=:all:', '--python-version=3.11',
-                    f'--dest={cache}/served/wheels', *WHEELS], check=True)
+                    f'--dest={cache}/served/wheels', *wheels], check=True)
     (cache / 'complete').touch()
 
 
 def push_bases(cache: pathlib.Path, registry: Registry) -> None:
-    for name in BASES:
+    for name in sorted(path.stem for path in cache.glob('*.gz')):
         image = images.HandMade([], {'Env': [PATH]})
         blob = (cache / f'{name}.gz').read_bytes()
         image.blobs = [blob]
@@ -112,6 +113,11 @@ def served(folder: pathlib.Path) -> Iterator[str]:
 
 def timed(command: str) -> str:
     return f'RUN began=$(date +%s.%N) && {command} && echo "ran from $began to $(date +%s.%N)"\n'
+
+
+def run_spans(output: str) -> set[tuple[float, float]]:
+    """When each `timed` command of a build began and ended."""
+    return {(float(began), float(ended)) for began, ended in re.findall(r'ran from ([\d.]+) to ([\d.]+)', output)}
 
 
 def dockerfile(number: int, registry: str, server: str) -> str:
@@ -175,7 +181,7 @@ class Engine:
         command = self.command()
         os.sync()
         seconds, cpu, output = run(command, self.project)
-        spans = {(float(began), float(ended)) for began, ended in re.findall(r'ran from ([\d.]+) to ([\d.]+)', output)}
+        spans = run_spans(output)
         if len(spans) != len(edited):
             sys.exit(f'{self.directory.name}: {len(spans)} RUN commands ran, not {len(edited)}:\n{output[-3000:]}')
         for name in self.versions:
@@ -300,7 +306,7 @@ def report(options: argparse.Namespace, stack: contextlib.ExitStack) -> None:
     load, count, cache = os.getloadavg(), rounds.round_count(options), pathlib.Path(options.cache).resolve()
     inputs, place = cache / 'real-steps', None
     bounds.enter_setup()
-    prepare(inputs)
+    prepare(inputs, BASES, PACKAGES, WHEELS)
     if not options.no_buildkit:
         stages = runpy.run_path(f'{HERE}/stages')
         reference = stages['load_reference']()
